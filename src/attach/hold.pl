@@ -15,7 +15,8 @@ my ($ptrace, $wait) = @$calls;
 my ($CONT, $SEIZE, $INTERRUPT) = (7, 0x4206, 0x4207);
 my ($NOHANG, $WALL) = (1, 0x40000000);
 my $STOPPED = 128;    # PTRACE_EVENT_STOP
-my %held;
+# Threads that were told to stop, and those that have.
+my (%told, %held);
 
 sub refuse { print "@_\n"; exit 1 }
 
@@ -30,71 +31,76 @@ sub entries {
     return grep { /^\d+$/ } readdir $folder;
 }
 
-# A thread that has stopped or ended, and its status, of which Perl's own `waitpid` keeps a part.
-sub changed {
-    my ($thread, $how) = @_;
-    my $status = pack 'i', 0;
-    my $found = syscall $wait, $thread, $status, $how, 0;
-    return ($found, unpack 'i', $status);
+# The parent of a process or thread; nothing if it has ended, also if it waits for that to be noticed.
+sub parent {
+    # `ID (NAME) STATE PARENT ...`
+    my ($parent) = (first_line("/proc/$_[0]/stat") // '') =~ /\) [^ZX] (\d+) [^)]*$/;
+    return $parent;
 }
 
-# Every thread of the family.
-sub threads {
-    my (%parent, %family);
-    for my $process (entries('/proc')) {
-        # `ID (NAME) STATE PARENT ...`; one that only waits to be noticed has no threads any more.
-        my ($state, $parent) = (first_line("/proc/$process/stat") // '') =~ /.*\) (\S) (\d+)/s or next;
-        $parent{$process} = $parent if $state ne 'Z';
-    }
-    my @found = grep { exists $parent{$_} } @roots;
+# The threads of the eldest processes that do not stand still yet. Parents come first: one that is
+# starting a program (vfork) cannot stop until its child has got that far.
+sub next_threads {
+    my %parent = map { $_ => parent($_) } entries('/proc');
+    my @alive = grep { defined $parent{$_} } keys %parent;
+    my (%family, @next);
+    my @found = grep { defined $parent{$_} } @roots;
     while (@found) {
         @family{@found} = ();
-        @found = grep { exists $family{ $parent{$_} } && !exists $family{$_} } keys %parent;
+        @next = grep { !$held{$_} && defined parent($_) } map { entries("/proc/$_/task") } @found if !@next;
+        @found = grep { exists $family{ $parent{$_} } && !exists $family{$_} } @alive;
     }
     # Somebody else's listening socket may be that of the system's first process.
     refuse('they have started the whole system, or this program') if exists $family{1} || exists $family{$$};
-    return map { entries("/proc/$_/task") } keys %family;
+    return map { $_ + 0 } @next;
 }
 
-# Whether a thread has stopped as it was told. Until it does, its signals are passed on.
-sub stands {
-    my ($thread) = @_;
-    while (1) {
-        my ($found, $status) = changed($thread, $WALL);
-        return 0 if $found != $thread || ($status & 0xff) != 0x7f;
-        return 1 if $status >> 16 == $STOPPED;
-        syscall($ptrace, $CONT, $thread, 0, $status >> 16 ? 0 : $status >> 8);
+# Takes note of the next thread that stops or ends; false if there is none. It never waits for a certain
+# one: the end of a process's first thread is told only after that of all its others.
+sub notice {
+    my ($how) = @_;
+    # Perl's own `waitpid` keeps only a part of the status.
+    my $status = pack 'i', 0;
+    my $thread = syscall $wait, -1, $status, $WALL | $how, 0;
+    return 0 if $thread <= 0;
+    $status = unpack 'i', $status;
+    if (($status & 0xff) != 0x7f) {
+        delete $_->{$thread} for \%told, \%held;
+    } elsif ($status >> 16 == $STOPPED) {
+        delete $told{$thread};
+        $held{$thread} = 1;
+    } else {
+        # A signal came first and is passed on. Stopping for it may have used up what the thread was told.
+        syscall($ptrace, $INTERRUPT, $thread, 0, 0);
+        syscall($ptrace, $CONT, $thread, 0, $status >> 8);
     }
-    return 0;
+    return 1;
 }
 
 $| = 1;
 # A thread that waits for a disk stands still only when that has answered.
 my $patience = 15;
-my $awaited;
-alarm $patience;
 $SIG{ALRM} = sub {
+    my ($thread) = keys %told or refuse("they started new ones for $patience s");
     # The kernel's function in which it waits; 0 if it does not.
-    my $place = first_line("/proc/$awaited/wchan") || 'no call that waits';
-    refuse("thread $awaited did not within $patience s: does it wait for a disk? It is in $place");
+    my $place = first_line("/proc/$thread/wchan") || 'no call that waits';
+    refuse("thread $thread did not within $patience s: does it wait for a disk? It is in $place");
 };
-while (my @new = grep { !$held{$_} } threads()) {
-    my @told;
-    for my $thread (map { $_ + 0 } @new) {
+alarm $patience;
+while (my @next = next_threads()) {
+    for my $thread (@next) {
         if (syscall($ptrace, $SEIZE, $thread, 0, 0) == 0) {
             syscall($ptrace, $INTERRUPT, $thread, 0, 0);
-            push @told, $thread;
-        } elsif (-e "/proc/$thread") {
-            refuse("process $thread cannot be traced: $!");
+            $told{$thread} = 1;
+        } else {
+            my $why = "$!";
+            refuse("process $thread cannot be traced: $why") if defined parent($thread);
         }
     }
-    for (@told) {
-        $awaited = $_;
-        $held{$_} = 1 if stands($_);
-    }
+    1 while %told && notice(0);
 }
 alarm 0;
-refuse('there are none any more') if !%held;
+refuse('they were ended, while they were to stand still') if !%held;
 print 'held ', scalar(keys %held), "\n";
 close STDOUT;
 close STDERR;
@@ -102,11 +108,7 @@ close STDERR;
 while (%held) {
     select undef, undef, undef, 0.1;
     # Somebody else may end them, and others wait for their end.
-    while (1) {
-        my ($thread, $status) = changed(-1, $WALL | $NOHANG);
-        last if $thread <= 0;
-        delete $held{$thread} if ($status & 0xff) != 0x7f;
-    }
+    1 while notice($NOHANG);
     my ($heard, $now) = (first_line("$folder/heard"), first_line('/proc/uptime'));
     last if !defined $heard || $now - $heard > $silence;
 }

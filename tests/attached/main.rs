@@ -7,6 +7,7 @@ mod access;
 mod endings;
 mod foreign;
 mod groups;
+mod holder;
 mod hosts;
 mod leaves;
 mod namespace;

@@ -1,8 +1,6 @@
 //! Nodes of a cluster that runs already stand still for as long as a run says, and then go on.
 
-use std::env::consts::ARCH;
 use std::fs;
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -47,24 +45,6 @@ fn a_process_of_this_host_stands_still_and_goes_on() {
 fn containers_and_hosts_stand_still_and_go_on() {
     check(Access::Containers);
     check(Access::Ssh);
-}
-
-/// Of a run whose folder is gone nothing is heard either.
-#[test]
-fn a_process_goes_on_when_nobody_can_say_that_it_should_not() {
-    let mut held = Command::new("sleep").arg("60").spawn().unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/src/attach/hold.pl");
-    let output = Command::new("timeout")
-        .args(["30", "perl", program, ARCH])
-        .arg(folder.path())
-        .args(["1", &held.id().to_string()])
-        .output();
-    held.kill().unwrap();
-    held.wait().unwrap();
-    let output = output.unwrap();
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert_eq!(output.stdout, b"held 1\n");
 }
 
 /// Whoever started it does not wait for us.
