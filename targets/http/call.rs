@@ -1,19 +1,16 @@
 //! One HTTP request as a template: method, URL, headers, body.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use reqwest::{Client, ClientBuilder, Method, Url};
+use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use hyper::{Method, Request};
 use serde_json::Value as Json;
 
 use super::condition::Answer;
+use super::pool::{NoAnswer, Pool};
 use super::template::{Arguments, Place, Scope, Slot, Template};
 use super::token::Token;
 use super::tree::Tree;
-use crate::login::{Login, Secret, Tls, trusts_nobody};
 use crate::section::{Mistake, Section};
 
 /// A compiled request.
@@ -35,46 +32,9 @@ enum Body {
 /// How requests reach the nodes.
 #[derive(Clone)]
 pub struct Link {
-    pub client: Client,
+    pub pool: Arc<Pool>,
     /// What comes with every request.
     pub token: Option<Arc<Token>>,
-}
-
-/// Why there is no answer.
-#[derive(Debug)]
-pub struct NoAnswer {
-    /// Nothing had been sent: it surely did not happen.
-    pub unsent: bool,
-    pub text: String,
-}
-
-/// Where every HTTP client begins: without a proxy, and protected as the login says. The library would
-/// else read the system's authorities for each.
-pub fn client_builder(tls: Option<&Tls>) -> ClientBuilder {
-    let config = tls.map_or_else(trusts_nobody, |tls| tls.config.clone());
-    Client::builder().no_proxy().tls_backend_preconfigured((*config).clone())
-}
-
-/// A client that does nothing unasked: no redirects, no proxy, no retries. A node may take as long as
-/// `connect_limit` to accept a connection. With a user, it logs in by basic authentication wherever a
-/// request has no `Authorization` of its own.
-pub fn http_client(connect_limit: Duration, login: &Login) -> Result<Client, String> {
-    let mut headers = HeaderMap::new();
-    if let Some(user) = &login.user {
-        let password = login.password.as_ref().map_or("", Secret::reveal);
-        let basic = format!("Basic {}", STANDARD.encode(format!("{user}:{password}")));
-        let mut basic = HeaderValue::from_str(&basic).expect("base64 is plain ASCII");
-        basic.set_sensitive(true);
-        headers.insert(AUTHORIZATION, basic);
-    }
-    client_builder(login.tls.as_ref())
-        .default_headers(headers)
-        .connect_timeout(connect_limit)
-        .redirect(reqwest::redirect::Policy::none())
-        .retry(reqwest::retry::never())
-        .http1_only()
-        .build()
-        .map_err(|error| format!("cannot build an HTTP client: {}", chain(&error)))
 }
 
 impl Call {
@@ -109,58 +69,37 @@ impl Call {
     /// Sends it and waits for the whole answer.
     pub async fn send(&self, link: &Link, arguments: &Arguments<'_>) -> Result<Answer, NoAnswer> {
         match &link.token {
-            Some(token) => token.send(self, &link.client, arguments).await,
-            None => self.send_with(&link.client, arguments, HeaderMap::new()).await,
+            Some(token) => token.send(self, &link.pool, arguments).await,
+            None => self.send_with(&link.pool, arguments, HeaderMap::new()).await,
         }
     }
 
     /// Sends it once, with these headers over its own, and waits for the whole answer.
     pub async fn send_with(
         &self,
-        client: &Client,
+        pool: &Pool,
         arguments: &Arguments<'_>,
         headers: HeaderMap,
     ) -> Result<Answer, NoAnswer> {
-        let unsent = |text: String| NoAnswer { unsent: true, text };
-        let url = self.url.render(arguments);
-        let url = Url::parse(&url).map_err(|error| unsent(format!("{url}: {error}")))?;
-        let own = render_headers(&self.headers, arguments)?;
-        let mut request = client.request(self.method.clone(), url).headers(own);
-        request = match &self.body {
-            Body::Empty => request,
-            Body::Text(template) => request.body(template.render(arguments)),
+        let mut own = render_headers(&self.headers, arguments)?;
+        let mut request = Request::new(match &self.body {
+            Body::Empty => String::new(),
+            Body::Text(template) => template.render(arguments),
             Body::Json(tree) => {
                 if !self.headers.iter().any(|(name, _)| name == CONTENT_TYPE) {
-                    request = request.header(CONTENT_TYPE, "application/json");
+                    own.insert(
+                        CONTENT_TYPE,
+                        const { HeaderValue::from_static("application/json") },
+                    );
                 }
-                request.body(tree.render(arguments).to_string())
+                serde_json::to_string(&tree.render(arguments)).expect("any JSON can be written")
             }
-        };
-        request = request.headers(headers);
-        let no_answer = |error: reqwest::Error| NoAnswer {
-            unsent: error.is_connect() || error.is_builder(),
-            text: chain(&error),
-        };
-        let response = request.send().await.map_err(no_answer)?;
-        let status = response.status().as_u16();
-        let headers = response.headers().clone();
-        let body = response.text().await.map_err(|error| NoAnswer {
-            unsent: false,
-            text: format!("{status}, but the answer broke off: {}", chain(&error)),
-        })?;
-        Ok(Answer::new(status, headers, body))
+        });
+        own.extend(headers);
+        *request.method_mut() = self.method.clone();
+        *request.headers_mut() = own;
+        pool.send(&self.url.render(arguments), request).await
     }
-}
-
-/// An error with its causes: reqwest's own text leaves out what the system said.
-pub(crate) fn chain(error: &reqwest::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(error);
-    while let Some(inner) = cause {
-        text = format!("{text}: {inner}");
-        cause = inner.source();
-    }
-    text
 }
 
 fn read_method(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<Method> {

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use reqwest::header::HeaderMap;
+use hyper::header::HeaderMap;
 use serde_json::Value as Json;
 
 use crate::section::{Mistake, Section, is_pointer};

@@ -1,7 +1,7 @@
 //! The request before the request: a read whose answer fills in the one that changes something,
 //! such as the revision that a database wants to be named.
 
-use reqwest::header::HeaderName;
+use hyper::header::HeaderName;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Value};
 

@@ -7,7 +7,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use reqwest::header::LOCATION;
+use hyper::header::LOCATION;
 use serde_json::{Value as Json, json};
 use splitbrain_checkers::history::Name;
 

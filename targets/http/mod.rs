@@ -9,6 +9,8 @@ mod first_use;
 mod leader;
 mod opening;
 mod operation;
+mod origin;
+mod pool;
 mod primary;
 mod secure;
 mod session;
@@ -30,14 +32,14 @@ use async_trait::async_trait;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Name};
 
-#[cfg(feature = "rabbitmq")]
-pub(crate) use self::call::chain;
-pub use self::call::client_builder;
-use self::call::{Link, http_client};
+use self::call::Link;
 use self::client::HttpClient;
 use self::first_use::FirstUse;
 use self::leader::{Leader, Way};
 use self::operation::{DELETE, OPERATIONS, Operation, field_name, key_alone};
+#[cfg(feature = "rabbitmq")]
+pub(crate) use self::pool::chain;
+pub(crate) use self::pool::{NoAnswer, Pool};
 use self::primary::Primary;
 use self::session::Session;
 use self::template::{ALL_SLOTS, Scope, Slot, address_of};
@@ -46,9 +48,16 @@ use self::transaction::{Transaction, Transactions};
 use self::typed::{Common, OfType};
 use self::version::Version;
 use crate::driver::{Client, Cluster, Driver, Node};
-use crate::login::Login;
+use crate::login::{Login, Tls, trusts_nobody};
 use crate::section::{Mistake, Section};
 use crate::transaction::TYPES;
+
+/// Where a client for occasional requests begins: without a proxy, and protected as the login says. The
+/// library would else read the system's authorities for each.
+pub fn client_builder(tls: Option<&Tls>) -> reqwest::ClientBuilder {
+    let config = tls.map_or_else(trusts_nobody, |tls| tls.config.clone());
+    reqwest::Client::builder().no_proxy().tls_backend_preconfigured((*config).clone())
+}
 
 /// A database that is spoken to as its target YAML says.
 pub struct HttpDriver {
@@ -214,40 +223,30 @@ impl HttpDriver {
     }
 
     /// The node's connection pool on this runtime.
-    fn pool(&self, cluster: &Cluster, node: &Node) -> Result<Link, String> {
+    fn pool(&self, cluster: &Cluster, node: &Node) -> Link {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
         let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(pool) = pools.get(&place) {
-            return Ok(pool.clone());
-        }
-        let pool = self.link(cluster)?;
-        pools.insert(place, pool.clone());
-        Ok(pool)
+        pools.entry(place).or_insert_with(|| self.link(cluster)).clone()
     }
 
     /// A client for one type of data.
-    fn client(
-        &self,
-        of_type: &Arc<OfType>,
-        cluster: &Cluster,
-        node: &Node,
-    ) -> Result<Box<dyn Client>, String> {
-        let (pool, described) = (self.pool(cluster, node)?, self.described.clone());
+    fn client(&self, of_type: &Arc<OfType>, cluster: &Cluster, node: &Node) -> Box<dyn Client> {
+        let (pool, described) = (self.pool(cluster, node), self.described.clone());
         let place = (cluster.clone(), node.clone());
-        Ok(Box::new(HttpClient::new(described, of_type.clone(), pool, place)))
+        Box::new(HttpClient::new(described, of_type.clone(), pool, place))
     }
 
     /// New connections.
-    fn link(&self, cluster: &Cluster) -> Result<Link, String> {
-        let client = http_client(cluster.surroundings.connect_limit(), &self.login)?;
-        Ok(Link { client, token: self.token.clone() })
+    fn link(&self, cluster: &Cluster) -> Link {
+        let pool = Pool::new(cluster.surroundings.connect_limit(), &self.login);
+        Link { pool: Arc::new(pool), token: self.token.clone() }
     }
 }
 
 #[async_trait]
 impl Driver for HttpDriver {
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        self.client(&self.described.registers, cluster, node)
+        Ok(self.client(&self.described.registers, cluster, node))
     }
 
     fn types(&self) -> Vec<&str> {
@@ -262,17 +261,17 @@ impl Driver for HttpDriver {
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
         if TYPES.contains(&data_type) {
-            let (described, link) = (self.described.clone(), self.pool(cluster, node)?);
+            let (described, link) = (self.described.clone(), self.pool(cluster, node));
             let (node, is_committing) = (node.clone(), false);
             return Ok(Box::new(Transactions { described, link, node, is_committing }));
         }
         let of_type = self.described.types.get(data_type).unwrap_or(&self.described.registers);
-        self.client(of_type, cluster, node)
+        Ok(self.client(of_type, cluster, node))
     }
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         match &self.described.primary {
-            Some(primary) => primary.find(&self.link(cluster)?, cluster, self.described.port).await,
+            Some(primary) => primary.find(&self.link(cluster), cluster, self.described.port).await,
             None => Err("the target's http section has no `primary`".to_string()),
         }
     }
@@ -287,8 +286,7 @@ impl Driver for HttpDriver {
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
         let version = self.version.as_ref()?;
-        let (pool, address) =
-            (self.pool(cluster, node).ok()?, address_of(node, self.described.port));
+        let (pool, address) = (self.pool(cluster, node), address_of(node, self.described.port));
         version.find(&primary::ask(&version.call, &pool, node, &address, &[]).await.ok()?)
     }
 

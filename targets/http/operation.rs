@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Value};
 
-use super::call::{Call, NoAnswer};
+use super::call::Call;
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::{First, Place};
+use super::pool::NoAnswer;
 use super::template::{Scope, Slot};
 use super::value::{Shape, ValuePlace};
 use crate::driver::Reply;

@@ -5,8 +5,9 @@ use std::net::Ipv4Addr;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Name, Value};
 
-use super::call::{Call, Link, NoAnswer};
+use super::call::{Call, Link};
 use super::condition::{Answer, read_pointer, read_pointers};
+use super::pool::NoAnswer;
 use super::template::{Arguments, Scope, Slot, address_of};
 use crate::driver::{Cluster, Node};
 use crate::primary::answers;

@@ -3,11 +3,12 @@
 //! A template is compiled once. Settings and variables are known by then and become constants;
 //! what an operation brings (key, values, node) stays a slot that every request fills anew.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
@@ -164,6 +165,14 @@ impl Arguments<'_> {
         matches!(slot, Slot::Taken(_)) && self.json(slot).is_null()
     }
 
+    fn text(&self, slot: Slot) -> Cow<'_, str> {
+        match slot {
+            Slot::Key => self.key.into(),
+            Slot::Address => self.address.into(),
+            _ => text_of(&self.json(slot)).into(),
+        }
+    }
+
     pub fn json(&self, slot: Slot) -> Json {
         match slot {
             Slot::Key => Json::from(self.key),
@@ -250,7 +259,7 @@ impl Template {
         let parts: Option<Vec<Part>> = side_by_side(names).map(part).collect();
         match parts.as_deref() {
             Some([Part::Text(constant)]) => {
-                self.push_text(&encode(constant.clone(), filter, false, self.place));
+                self.push_text(&encode(constant, filter, false, self.place));
             }
             Some([_, ..]) => self.pieces.extend(parts.map(|it| Piece::Placeholder(it, filter))),
             _ => return Err(format!("`{{{inner}}}` names nothing that is known here")),
@@ -274,17 +283,18 @@ impl Template {
 
     /// The text of one request.
     pub fn render(&self, arguments: &Arguments) -> String {
-        let mut text = String::new();
+        let mut text = String::with_capacity(64);
         for piece in &self.pieces {
             match piece {
                 Piece::Constant(constant) => text.push_str(constant),
                 Piece::Placeholder(parts, filter) => {
                     let raw = parts.iter().map(|part| match part {
-                        Part::Text(text) => text.clone(),
-                        Part::Slot(slot) => text_of(&arguments.json(*slot)),
+                        Part::Text(text) => Cow::from(text),
+                        Part::Slot(slot) => arguments.text(*slot),
                     });
+                    let raw = raw.reduce(|all, next| all + next).unwrap_or_default();
                     let is_data = parts.iter().filter_map(Part::slot).any(Slot::is_data);
-                    text.push_str(&encode(raw.collect(), *filter, is_data, self.place));
+                    text.push_str(&encode(&raw, *filter, is_data, self.place));
                 }
             }
         }
@@ -322,27 +332,21 @@ fn parse_placeholder(inner: &str) -> Result<(&str, Filter), String> {
 }
 
 /// Base64 in a URL is percent-encoded as well: its alphabet has `+`, `/` and `=`.
-fn encode(text: String, filter: Filter, is_data: bool, place: Place) -> String {
+fn encode(text: &str, filter: Filter, is_data: bool, place: Place) -> Cow<'_, str> {
     match (filter, place) {
-        (Filter::Base64, Place::Text) => STANDARD.encode(text),
-        (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)),
-        (Filter::Url, _) => percent_encode(&text),
-        (Filter::Plain, Place::Url) if is_data => percent_encode(&text),
-        (Filter::Plain | Filter::Text, _) => text,
+        (Filter::Base64, Place::Text) => STANDARD.encode(text).into(),
+        (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)).into_owned().into(),
+        (Filter::Url, _) => percent_encode(text),
+        (Filter::Plain, Place::Url) if is_data => percent_encode(text),
+        (Filter::Plain | Filter::Text, _) => text.into(),
     }
 }
 
 /// RFC 3986, section 2.1: everything but unreserved characters.
-fn percent_encode(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(byte as char);
-        } else {
-            write!(encoded, "%{byte:02X}").expect("writing to a string cannot fail");
-        }
-    }
-    encoded
+fn percent_encode(text: &str) -> Cow<'_, str> {
+    const ENCODED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ENCODED).into()
 }
 
 #[cfg(test)]

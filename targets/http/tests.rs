@@ -1,5 +1,6 @@
 //! The whole driver against a scripted server on loopback.
 
+mod connections;
 mod first;
 mod first_use;
 mod leader;

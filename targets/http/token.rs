@@ -4,13 +4,14 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use reqwest::header::{HeaderMap, HeaderName};
+use hyper::header::{HeaderMap, HeaderName};
 use serde_json::{Value as Json, json};
 use splitbrain_checkers::history::Name;
 
-use super::call::{Call, NoAnswer, read_headers, render_headers};
+use super::call::{Call, read_headers, render_headers};
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::Place;
+use super::pool::{NoAnswer, Pool};
 use super::primary::SLOTS;
 use super::template::{Arguments, Scope, Template};
 use crate::login::Login;
@@ -77,16 +78,16 @@ impl Token {
     pub async fn send(
         &self,
         call: &Call,
-        client: &reqwest::Client,
+        pool: &Pool,
         arguments: &Arguments<'_>,
     ) -> Result<Answer, NoAnswer> {
-        let token = self.get(client, arguments, None).await?;
-        let answer = call.send_with(client, arguments, self.headers(&token, arguments)?).await?;
+        let token = self.get(pool, arguments, None).await?;
+        let answer = call.send_with(pool, arguments, self.headers(&token, arguments)?).await?;
         if !self.expired.iter().any(|expired| expired.holds(&answer)) {
             return Ok(answer);
         }
-        let token = self.get(client, arguments, Some(&token)).await?;
-        call.send_with(client, arguments, self.headers(&token, arguments)?).await
+        let token = self.get(pool, arguments, Some(&token)).await?;
+        call.send_with(pool, arguments, self.headers(&token, arguments)?).await
     }
 
     fn headers(&self, token: &Json, arguments: &Arguments<'_>) -> Result<HeaderMap, NoAnswer> {
@@ -97,7 +98,7 @@ impl Token {
     /// The node's token, another one than the `refused`.
     async fn get(
         &self,
-        client: &reqwest::Client,
+        pool: &Pool,
         arguments: &Arguments<'_>,
         refused: Option<&Json>,
     ) -> Result<Json, NoAnswer> {
@@ -109,7 +110,7 @@ impl Token {
             return Ok(token.clone());
         }
         let none = |text: String| NoAnswer { unsent: true, text: format!("no token: {text}") };
-        let asked = self.call.send_with(client, arguments, HeaderMap::new()).await;
+        let asked = self.call.send_with(pool, arguments, HeaderMap::new()).await;
         let answer = asked.map_err(|silence| none(silence.text))?;
         if !Condition::success().holds(&answer) {
             return Err(none(answer.summary()));

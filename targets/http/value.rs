@@ -141,7 +141,7 @@ impl ValuePlace {
 
 #[cfg(test)]
 mod tests {
-    use reqwest::header::HeaderMap;
+    use hyper::header::HeaderMap;
 
     use super::*;
 

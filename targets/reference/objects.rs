@@ -8,19 +8,17 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use axum::Json;
-use axum::extract::{Path, State};
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
+use hyper::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use splitbrain_checkers::history::{Function, Name, Value};
 
-use super::http::{Front, failure};
+use super::http::{Front, Response, failure, success};
 use super::mode::{self, Mode};
 use super::operation::Answer;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
-use crate::http::HttpDriver;
+use crate::http::{HttpDriver, NoAnswer, Pool};
+use crate::login::Login;
 use crate::section::Mistake;
 
 /// How many writes of each node a client has seen.
@@ -42,16 +40,12 @@ struct Told {
 }
 
 /// The node's end.
-pub async fn answer(
-    State(front): State<Front>,
-    Path(data_type): Path<String>,
-    Json(asked): Json<Asked>,
-) -> Response {
+pub async fn answer(front: &Front, data_type: &str, asked: Asked) -> Response {
     let Asked { f, key, value, mut seen } = asked;
     front.received(format_args!("{f} {key} {}", json!(value)));
     let request = Request { f, key, value };
-    match front.slot.replica().object(&data_type, &request, &mut seen).await {
-        Reply::Ok(value) => Json(json!(Told { value, seen })).into_response(),
+    match front.slot.replica().object(data_type, &request, &mut seen).await {
+        Reply::Ok(value) => success(&Told { value, seen }),
         Reply::Mismatch => failure(StatusCode::CONFLICT, "mismatch"),
         Reply::Fail(why) => failure(StatusCode::SERVICE_UNAVAILABLE, &why),
         Reply::Info(why) => failure(StatusCode::GATEWAY_TIMEOUT, &why),
@@ -108,18 +102,14 @@ impl Driver for ReferenceDriver {
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
         let address = node.address(super::PORT);
-        let client = crate::http::client_builder(None)
-            .connect_timeout(cluster.surroundings.connect_limit())
-            .retry(reqwest::retry::never())
-            .build()
-            .map_err(|error| error.to_string())?;
+        let pool = Pool::new(cluster.surroundings.connect_limit(), &Login::default());
         let url = format!("http://{address}/objects/{data_type}");
-        Ok(Box::new(ObjectClient { client, url, seen: Seen::new() }))
+        Ok(Box::new(ObjectClient { pool, url, seen: Seen::new() }))
     }
 }
 
 struct ObjectClient {
-    client: reqwest::Client,
+    pool: Pool,
     url: String,
     seen: Seen,
 }
@@ -129,28 +119,24 @@ impl Client for ObjectClient {
     async fn request(&mut self, request: &Request) -> Reply {
         let Request { f, key, value } = request.clone();
         let asked = Asked { f, key, value, seen: self.seen.clone() };
-        let sent = self.client.post(&self.url).json(&asked).send().await;
-        let answer = match sent {
-            Ok(answer) => answer,
-            Err(error) if error.is_connect() => return Reply::Fail(error.to_string()),
-            Err(error) => return request.unknown(error.to_string()),
-        };
-        let status = answer.status();
-        let body = match answer.text().await {
-            Ok(body) => body,
-            Err(error) => return request.unknown(error.to_string()),
+        let mut sent = hyper::Request::new(json!(asked).to_string());
+        *sent.method_mut() = Method::POST;
+        let (status, body) = match self.pool.send(&self.url, sent).await {
+            Ok(answer) => (StatusCode::from_u16(answer.status), answer.body),
+            Err(NoAnswer { unsent: true, text }) => return Reply::Fail(text),
+            Err(NoAnswer { text, .. }) => return request.unknown(text),
         };
         match status {
-            StatusCode::OK => match serde_json::from_str(&body) {
+            Ok(StatusCode::OK) => match serde_json::from_str(&body) {
                 Ok(Told { value, seen }) => {
                     self.seen = seen;
                     Reply::Ok(value)
                 }
                 Err(error) => request.unknown(format!("{error} in {body}")),
             },
-            StatusCode::CONFLICT => Reply::Mismatch,
-            StatusCode::SERVICE_UNAVAILABLE => Reply::Fail(reason(body)),
-            StatusCode::BAD_REQUEST => Reply::Broken(reason(body)),
+            Ok(StatusCode::CONFLICT) => Reply::Mismatch,
+            Ok(StatusCode::SERVICE_UNAVAILABLE) => Reply::Fail(reason(body)),
+            Ok(StatusCode::BAD_REQUEST) => Reply::Broken(reason(body)),
             _ => request.unknown(reason(body)),
         }
     }

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use splitbrain_checkers::history::Function;
@@ -50,7 +49,7 @@ pub trait Replica: Send + Sync {
     }
 
     /// Takes a message of another replica of the same mode and returns the answer.
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError>;
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError>;
 
     /// Takes a node into the cluster, or lets it go; returns when the others have agreed.
     async fn set_member(&self, _node: &str, _is_member: bool) -> Result<(), String> {

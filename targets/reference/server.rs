@@ -5,12 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
-use axum::serve::ListenerExt;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep};
 
 use super::bug::Bug;
-use super::http::{self, Front};
+use super::http::Front;
 use super::mode::Mode;
 use super::peers::{MESSAGE_LIMIT, Peers};
 use super::replica::{Node, Replica, Tasks};
@@ -60,7 +59,7 @@ impl Server {
         Ok(Server { mode, node, log, slot: Slot(Arc::new(RwLock::new(running))) })
     }
 
-    /// Answers requests until the listener fails or the future is dropped.
+    /// Answers requests until a restart fails or the future is dropped.
     pub async fn run(&self, listener: TcpListener) -> io::Result<()> {
         let all_reached = Arc::new(AtomicBool::new(false));
         let front = Front {
@@ -69,10 +68,6 @@ impl Server {
             slot: self.slot.clone(),
             all_reached: all_reached.clone(),
         };
-        let listener = listener.tap_io(|connection| {
-            // Else an answer may wait for the client's delayed acknowledgement.
-            let _ = connection.set_nodelay(true);
-        });
         let look_after = async {
             reach_all(&self.node.peers).await;
             all_reached.store(true, Ordering::Relaxed);
@@ -87,7 +82,7 @@ impl Server {
             }
         };
         tokio::select! {
-            ended = axum::serve(listener, http::router(front)) => ended,
+            never = Arc::new(front).serve(listener) => match never {},
             error = look_after => Err(io::Error::other(error)),
         }
     }

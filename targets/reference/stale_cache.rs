@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use tokio::time::Instant;
 
 use super::operation::{Answer, Operation, Value};
@@ -54,7 +53,7 @@ impl Replica for StaleCache {
         self.inner.replica_read(key)
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
         self.inner.peer_message(message).await
     }
 

@@ -7,20 +7,21 @@
 use std::io;
 use std::net::SocketAddr;
 
-use axum::body::Bytes;
-use axum::extract::Request;
-use axum::http::StatusCode;
-use axum::http::header::{CONNECTION, UPGRADE};
-use axum::response::{IntoResponse, Response};
+use hyper::body::Incoming;
+use hyper::header::{CONNECTION, UPGRADE};
+use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 
+use super::http::Response;
 use super::server::Slot;
 
 /// The path at which a connection is upgraded.
 pub const PATH: &str = "/peer";
 const PROTOCOL: &str = "splitbrain-peer";
+/// In bytes; far more than the whole state of a node.
+const LENGTH_LIMIT: u64 = 1 << 30;
 
 /// The asking end of a connection.
 #[derive(Debug)]
@@ -77,16 +78,17 @@ impl Connection {
 }
 
 /// The answering end: takes the connection of a request over.
-pub fn upgrade(slot: Slot, mut request: Request) -> Response {
-    let upgraded = hyper::upgrade::on(&mut request);
+pub fn upgrade(slot: Slot, request: Request<Incoming>) -> Response {
+    let upgraded = hyper::upgrade::on(request);
     tokio::spawn(async move {
         if let Ok(connection) = upgraded.await {
             // Whoever still needs a connection that has broken off opens another.
             let _ = answer(&slot, BufReader::new(TokioIo::new(connection))).await;
         }
     });
-    let headers = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
-    (StatusCode::SWITCHING_PROTOCOLS, headers).into_response()
+    let response = hyper::Response::builder().status(StatusCode::SWITCHING_PROTOCOLS);
+    let response = response.header(CONNECTION, "upgrade").header(UPGRADE, PROTOCOL);
+    response.body(String::new()).expect("its headers are plain text")
 }
 
 /// Answers until the other end closes the connection. What is no message of the replica's mode has
@@ -97,7 +99,7 @@ async fn answer(slot: &Slot, mut stream: impl AsyncRead + AsyncWrite + Unpin) ->
         let message = take(&mut stream).await?;
         let answer = match message.is_empty() {
             true => Vec::new(),
-            false => slot.replica().peer_message(Bytes::from(message)).await.unwrap_or_default(),
+            false => slot.replica().peer_message(&message).await.unwrap_or_default(),
         };
         bytes.clear();
         put(&answer, &mut bytes);
@@ -113,8 +115,10 @@ fn put(message: &[u8], bytes: &mut Vec<u8>) {
 
 async fn take(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
     let length = stream.read_u64().await?;
-    let mut message = Vec::new();
-    // Grows as bytes come in: the length alone reserves nothing.
-    let read = stream.take(length).read_to_end(&mut message).await?;
-    if (read as u64) < length { Err(io::ErrorKind::UnexpectedEof.into()) } else { Ok(message) }
+    if length > LENGTH_LIMIT {
+        return Err(io::Error::other(format!("a message of {length} bytes is too long")));
+    }
+    let mut message = vec![0; length as usize];
+    stream.read_exact(&mut message).await?;
+    Ok(message)
 }

@@ -15,7 +15,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use tokio::time::Instant;
 
 use super::copies::{Copies, Message, Register, Stamped, Values, value_of};
@@ -122,7 +121,7 @@ impl Replica for Abd {
         value_of(self.copies.get(key))
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        encode(&self.copies.answer(&decode(&message)?))
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        encode(&self.copies.answer(&decode(message)?))
     }
 }

@@ -8,7 +8,6 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use splitbrain_checkers::history::Function;
 
 use super::writes::{Writes, see};
@@ -71,8 +70,8 @@ impl Replica for Causal {
         }
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        self.0.take(decode(&message)?);
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        self.0.take(decode(message)?);
         encode(&self.0.seen())
     }
 }

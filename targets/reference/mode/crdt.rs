@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Function;
 
@@ -146,8 +145,8 @@ impl Replica for Crdt {
         }
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        let message: Message<Object> = decode(&message)?;
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        let message: Message<Object> = decode(message)?;
         if self.0.node.bug == Bug::ResurrectOnRejoin && matches!(message.wanted, Wanted::All(_)) {
             self.take_for_new(&message);
         }

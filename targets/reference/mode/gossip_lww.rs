@@ -10,7 +10,6 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use splitbrain_checkers::history::Function;
 
 use super::copies::{Copies, Register, rewritten, value_of, write_last};
@@ -74,7 +73,7 @@ impl Replica for GossipLww {
         Reply::Ok(Value::Nil)
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        encode(&self.0.answer(&decode(&message)?))
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        encode(&self.0.answer(&decode(message)?))
     }
 }

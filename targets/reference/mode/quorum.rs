@@ -15,7 +15,6 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use rand::SeedableRng;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
@@ -165,7 +164,7 @@ impl Replica for Quorum {
         value_of(self.copies.get(key))
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        encode(&self.copies.answer(&decode(&message)?))
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        encode(&self.copies.answer(&decode(message)?))
     }
 }

@@ -12,7 +12,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
@@ -130,8 +129,8 @@ impl Replica for Session {
         }
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        match decode(&message)? {
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        match decode(message)? {
             Message::Take(writes) => {
                 self.writes.take(writes);
                 encode(&self.writes.seen())

@@ -10,7 +10,6 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use splitbrain_checkers::history::Function;
 
 use super::copies::{Copies, Dots, Message, rewritten};
@@ -91,8 +90,8 @@ impl Replica for Siblings {
         Reply::Ok(Value::Nil)
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        let message: Message<Dots> = decode(&message)?;
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        let message: Message<Dots> = decode(message)?;
         let answer = self.0.answer(&message);
         if self.0.node.bug == Bug::KeepOneSibling {
             for key in message.values.keys().filter(|key| self.0.get(key).values().len() > 1) {

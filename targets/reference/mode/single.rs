@@ -3,7 +3,6 @@
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 
 use super::{Mode, Starting};
 use crate::reference::StartError;
@@ -65,7 +64,7 @@ impl Replica for Single {
         self.state.lock().expect("no holder of the lock panics").registers.get(key)
     }
 
-    async fn peer_message(&self, _: Bytes) -> Result<Vec<u8>, MessageError> {
+    async fn peer_message(&self, _: &[u8]) -> Result<Vec<u8>, MessageError> {
         Err(MessageError(serde::de::Error::custom("one node has no peers")))
     }
 

@@ -2,5 +2,6 @@
 
 mod bugs;
 mod cluster;
+mod front;
 mod modes;
 mod table;

@@ -18,7 +18,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use openraft::raft::{AppendEntriesRequest, InstallSnapshotRequest, VoteRequest};
 use openraft::{ChangeMembers, EmptyNode, Raft, RaftMetrics, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
@@ -325,8 +324,8 @@ impl Replica for Majority {
         self.machine.get(key)
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        match decode(&message)? {
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        match decode(message)? {
             Message::Forward(operation) => encode(&self.lead(operation).await),
             Message::SetMember(node, is_member) => encode(&self.change(&node, is_member).await),
             Message::Append(request) => {

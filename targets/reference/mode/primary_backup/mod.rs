@@ -13,7 +13,6 @@ mod state;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 
@@ -177,8 +176,8 @@ impl Replica for PrimaryBackup {
         self.state().log.registers().get(key)
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        match decode(&message)? {
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        match decode(message)? {
             Message::Forward(operation) => encode(&self.lead(operation).await),
             Message::Append(append) => encode(&self.state().append(append, self.node.bug)),
             Message::Adopt(adopt) => encode(&self.state().adopt(adopt, self.node.bug)),

@@ -53,6 +53,8 @@ pub enum Held {
 pub(super) async fn ship(replica: Arc<PrimaryBackup>, peer: String) {
     let mut wake = replica.wake.subscribe();
     loop {
+        // All that is new by now goes with this message, and needs no other.
+        wake.mark_unchanged();
         let (term, message) = {
             let state = replica.state();
             (state.term, state.next_message(&replica.node.name, &peer))

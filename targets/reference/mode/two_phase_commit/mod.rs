@@ -16,7 +16,6 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::body::Bytes;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Function, NOT_HELD};
 use tokio::time::{Instant, sleep};
@@ -343,7 +342,7 @@ impl Replica for TwoPhaseCommit {
         }
     }
 
-    async fn peer_message(&self, message: Bytes) -> Result<Vec<u8>, MessageError> {
-        encode(&self.answer(decode(&message)?))
+    async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
+        encode(&self.answer(decode(message)?))
     }
 }

@@ -1,0 +1,186 @@
+//! The connections over which operations go, kept open between them.
+//!
+//! Nothing is done unasked: no redirects, no proxy, and no request is sent twice. One that is given up
+//! closes its connection, so no answer is ever taken for that of another.
+
+use std::error::Error;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::client::conn::http1::{Builder, SendRequest};
+use hyper::header::{ACCEPT, AUTHORIZATION, HOST, HeaderValue};
+use hyper::{Request, Response};
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tower_service::Service;
+
+use super::condition::Answer;
+use super::origin::{Origin, basic, split};
+use crate::login::{Login, Secret, Tls};
+
+/// How often the kernel asks whether a silent server is still there, and when it gives it up.
+const KEEPALIVE: Duration = Duration::from_secs(15);
+const SILENCE_LIMIT: Duration = Duration::from_secs(30);
+
+type Connection = SendRequest<String>;
+type Cause = Box<dyn Error + Send + Sync>;
+
+/// Connections to any number of servers, for the runtime on which it is used.
+pub struct Pool {
+    connect_limit: Duration,
+    tls: Option<Tls>,
+    login: Option<HeaderValue>,
+    servers: Mutex<Vec<Arc<Server>>>,
+}
+
+struct Server {
+    /// How its URLs begin.
+    written: String,
+    origin: Origin,
+    idle: Mutex<Vec<Connection>>,
+}
+
+/// Why there is no answer.
+#[derive(Debug)]
+pub struct NoAnswer {
+    /// Nothing had been sent: it surely did not happen.
+    pub unsent: bool,
+    pub text: String,
+}
+
+impl Pool {
+    /// A server may take as long as `connect_limit` to accept a connection. With a user, it logs in by
+    /// basic authentication wherever a request has no `Authorization` of its own.
+    pub fn new(connect_limit: Duration, login: &Login) -> Pool {
+        let password = login.password.as_ref().map_or("", Secret::reveal);
+        Pool {
+            connect_limit,
+            tls: login.tls.clone(),
+            login: login.user.as_ref().map(|user| basic(user, password)),
+            servers: Mutex::default(),
+        }
+    }
+
+    /// Sends a request to that URL once, and waits for the whole answer.
+    pub async fn send(&self, url: &str, mut request: Request<String>) -> Result<Answer, NoAnswer> {
+        let server = self.address(url, &mut request);
+        let server =
+            server.map_err(|why| NoAnswer { unsent: true, text: format!("{url}: {why}") })?;
+        loop {
+            let kept = server.take_idle();
+            let was_kept = kept.is_some();
+            let mut connection = match kept {
+                Some(connection) => connection,
+                // Rare and large: every request would else carry the room for it.
+                None => Box::pin(self.connect(&server.origin))
+                    .await
+                    .map_err(|cause| server.silence(true, &*cause))?,
+            };
+            let mut failure = match connection.try_send_request(request).await {
+                Ok(response) => {
+                    let answer = whole(response).await?;
+                    locked(&server.idle).push(connection);
+                    return Ok(answer);
+                }
+                Err(failure) => failure,
+            };
+            // It comes back only if not a byte of it has left.
+            request = match failure.take_message() {
+                Some(request) if was_kept => request,
+                unsent => return Err(server.silence(unsent.is_some(), failure.error())),
+            };
+        }
+    }
+
+    /// Gives a request its path and the headers that all have; returns whom it is for.
+    fn address(&self, url: &str, request: &mut Request<String>) -> Result<Arc<Server>, String> {
+        let (written, asked) = split(url)?;
+        let server = self.server(written)?;
+        *request.uri_mut() = asked;
+        let headers = request.headers_mut();
+        headers.entry(ACCEPT).or_insert(const { HeaderValue::from_static("*/*") });
+        headers.entry(HOST).or_insert_with(|| server.origin.host.clone());
+        if let Some(login) = server.origin.login.as_ref().or(self.login.as_ref()) {
+            headers.entry(AUTHORIZATION).or_insert_with(|| login.clone());
+        }
+        Ok(server)
+    }
+
+    fn server(&self, written: &str) -> Result<Arc<Server>, String> {
+        let mut servers = locked(&self.servers);
+        if let Some(known) = servers.iter().find(|server| server.written == written) {
+            return Ok(known.clone());
+        }
+        let origin = Origin::parse(written)?;
+        let server = Arc::new(Server { written: written.into(), origin, idle: Mutex::default() });
+        servers.push(server.clone());
+        Ok(server)
+    }
+
+    async fn connect(&self, origin: &Origin) -> Result<Connection, Cause> {
+        let mut connector = HttpConnector::new();
+        connector.enforce_http(false);
+        connector.set_nodelay(true);
+        connector.set_keepalive(Some(KEEPALIVE));
+        connector.set_keepalive_interval(Some(KEEPALIVE));
+        connector.set_tcp_user_timeout(Some(SILENCE_LIMIT));
+        let connecting = async {
+            let stream = connector.call(origin.uri.clone()).await?.into_inner();
+            let Some(name) = &origin.certified else { return speak(stream).await };
+            let tls = self.tls.as_ref().ok_or("https takes `tls` in the target's section")?;
+            speak(TlsConnector::from(tls.config.clone()).connect(name.clone(), stream).await?).await
+        };
+        timeout(self.connect_limit, connecting).await.map_err(|_| "timed out while connecting")?
+    }
+}
+
+impl Server {
+    /// The connection that was used last of those that can take a request now.
+    fn take_idle(&self) -> Option<Connection> {
+        let mut idle = locked(&self.idle);
+        let ready = idle.iter().rposition(Connection::is_ready);
+        if ready.is_none() {
+            idle.retain(|connection| !connection.is_closed());
+        }
+        Some(idle.remove(ready?))
+    }
+
+    fn silence(&self, unsent: bool, cause: &dyn Error) -> NoAnswer {
+        let what = if unsent { "nothing was sent to" } else { "no answer from" };
+        NoAnswer { unsent, text: format!("{what} {}: {}", self.origin.uri, chain(cause)) }
+    }
+}
+
+/// Speaks HTTP/1.1 over a stream, until the connection is dropped or the server closes it.
+async fn speak(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) -> Result<Connection, Cause> {
+    let (connection, work) = Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
+    tokio::spawn(work);
+    Ok(connection)
+}
+
+async fn whole(response: Response<Incoming>) -> Result<Answer, NoAnswer> {
+    let (head, body) = response.into_parts();
+    let status = head.status.as_u16();
+    let body = body.collect().await.map_err(|error| NoAnswer {
+        unsent: false,
+        text: format!("{status}, but the answer broke off: {}", chain(&error)),
+    })?;
+    Ok(Answer::new(status, head.headers, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
+}
+
+/// An error with its causes: a library's own text leaves out what the system said.
+pub fn chain(error: &dyn Error) -> String {
+    let causes = std::iter::successors(error.source(), |&cause| cause.source());
+    causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
