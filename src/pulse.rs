@@ -5,6 +5,8 @@
 //! clients, which also have to wait for their turn. It needs little time, and gets that sooner than
 //! a server that always wants some, so it alone does not show that a machine is fully taken.
 
+use std::fs::File;
+use std::os::unix::fs::FileExt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -17,6 +19,7 @@ use crate::clock::Clock;
 
 /// From one beat to the next. One that is a whole pace late is left out.
 const PACE: Duration = Duration::from_millis(10);
+const UPTIME: &str = "/proc/uptime";
 
 #[derive(Debug, Clone, Copy)]
 struct Beat {
@@ -40,9 +43,10 @@ impl Heart {
         let heart = Heart { beats: Arc::default(), stopping: Arc::default() };
         let (beats, stopping) = (Arc::clone(&heart.beats), Arc::clone(&heart.stopping));
         let work = move || {
+            let uptime = File::open(UPTIME).ok();
             while !stopping.load(Ordering::Relaxed) {
                 let now = clock.now();
-                let beat = Beat { at: now, idle: idle() };
+                let beat = Beat { at: now, idle: uptime.as_ref().and_then(idle) };
                 beats.lock().unwrap_or_else(PoisonError::into_inner).push(beat);
                 let next = (now.0 / PACE.as_nanos() as u64 + 1) * PACE.as_nanos() as u64;
                 thread::sleep(Time(next).since(now));
@@ -65,8 +69,10 @@ impl Heart {
 }
 
 /// The second number of /proc/uptime, which counts in hundredths of a second.
-fn idle() -> Option<Duration> {
-    let text = std::fs::read_to_string("/proc/uptime").ok()?;
+fn idle(uptime: &File) -> Option<Duration> {
+    let mut bytes = [0; 64];
+    let length = uptime.read_at(&mut bytes, 0).ok()?;
+    let text = str::from_utf8(&bytes[..length]).ok()?;
     Duration::try_from_secs_f64(text.split_whitespace().nth(1)?.parse().ok()?).ok()
 }
 
@@ -119,7 +125,8 @@ mod tests {
         assert_eq!(idle_percent(&first, &half), Some(50));
         assert_eq!(idle_percent(&first, &first), None);
         assert_eq!(idle_percent(&first, &Beat { idle: None, ..half }), None);
-        assert!(idle().is_some());
+        let uptime = File::open(UPTIME).unwrap();
+        assert!(idle(&uptime).unwrap() <= idle(&uptime).unwrap());
     }
 
     #[test]

@@ -97,6 +97,7 @@ impl Network {
         validate(nodes, sysctl)?;
         let ipv6 = ipv6_works();
         run_ip(&links_batch(nodes, ipv6))?;
+        let_bridge_pass();
         let opened: Result<Vec<NetworkNode>, NetworkError> =
             nodes.iter().map(|(name, ip)| open(inside, name, *ip)).collect();
         let network = Network { nodes: opened?, ipv6, second_addresses: AtomicBool::new(false) };
@@ -285,6 +286,14 @@ fn validate(
     match sysctl.keys().find(|key| !key.starts_with("net.") || !key.chars().all(fits)) {
         Some(key) => Err(NetworkError::NotPerNode(key.clone())),
         None => Ok(()),
+    }
+}
+
+/// Where `br_netfilter` is loaded, as beside Docker, the bridge would show each packet to the sandbox's own
+/// firewall, which has no rules. The settings are those of its namespace; without them it does not.
+fn let_bridge_pass() {
+    for firewall in ["iptables", "ip6tables"] {
+        let _ = fs::write(format!("/proc/sys/net/bridge/bridge-nf-call-{firewall}"), "0");
     }
 }
 

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Kind, Time};
 use splitbrain_targets::driver::Node;
+use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
@@ -39,16 +40,16 @@ pub(super) fn serve(
         let _ = faults.send(HarnessFault::Sandbox(reason));
         return;
     }
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            let _ = faults.send(HarnessFault::Sandbox(format!("no runtime: {error}")));
-            return;
-        }
-    };
-    let local = tokio::task::LocalSet::new();
+    let runtime =
+        match Builder::new_current_thread().enable_all().build_local(LocalOptions::default()) {
+            Ok(runtime) => runtime,
+            Err(error) => {
+                let _ = faults.send(HarnessFault::Sandbox(format!("no runtime: {error}")));
+                return;
+            }
+        };
     let mut wanted = told.mode.clone();
-    local.block_on(&runtime, async {
+    runtime.block_on(async {
         tokio::select! {
             () = Beside::new(shared, node, told.pace).serve(told.mode, told.commands) => {}
             // Never the mode, so this waits until the handle is dropped.

@@ -268,9 +268,7 @@ impl Worker {
             let hasty = clock.now().0 < self.shared.hasty_until.load(Ordering::Relaxed);
             let tick = if hasty { HASTY_TICK } else { TICK };
             self.send();
-            // Half a tick later whatever gets through has arrived. Or sooner, if somebody is in a
-            // hurry from now on.
-            self.pause(tick / 2)?;
+            // The kernel delivers as it sends. What it has put off is read a tick later, with its stamp.
             self.look()?;
             let passed = clock.now().since(start).as_nanos() / tick.as_nanos();
             let next = start + Duration::from_nanos((tick.as_nanos() * (passed + 1)) as u64);
