@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::scene::{Scene, events, faults, text};
 
+/// Whoever may lead stays away for the store's `failover-allowance` at least: an election can take that long.
 const PHASES: [&str; 8] = [
     "healthy: 1s",
     "{ kill: n1, for: 3s }",
@@ -11,7 +12,7 @@ const PHASES: [&str; 8] = [
     "{ pause: replica, for: 3s }",
     "healthy: 2s",
     "{ faults: [{ run: \"touch {data}/here\", undo: \"rm {data}/here\", node: n2 }, \
-     { stop: n3, from: 1s, for: 2s }], for: 4s }",
+     { stop: n3, from: 1s, for: 4s }], for: 6s }",
     "healthy: 2s",
     "settle: 10s",
 ];
