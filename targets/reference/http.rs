@@ -110,6 +110,9 @@ impl Front {
         let (kind, name, rest) = (parts.next().unwrap_or_default(), parts.next(), parts.next());
         let name = name.map(|name| percent_decode_str(name).decode_utf8().map(String::from));
         let name = name.transpose().map_err(|error| format!("{path}: {error}"))?;
+        let body = Limited::new(body, BODY_LIMIT).collect().await;
+        let body = body.map_err(|error| format!("the body: {error}"))?.to_bytes();
+        // Only now: the node may have started again while the body came.
         let replica = self.slot.replica();
         let answer = match (method, kind, name, rest) {
             (&Method::GET, "registers", Some(key), None) => {
@@ -117,18 +120,14 @@ impl Front {
                 replica.execute(Operation::Read { key }).await
             }
             (&Method::PUT, "registers", Some(key), None) => {
-                let Put { value } = read(body).await?;
+                let Put { value } = parse(&body)?;
                 self.received(format_args!("write {key} {}", json!(value)));
                 replica.execute(Operation::Write { key, value }).await
             }
             (&Method::POST, "registers", Some(key), Some("cas")) => {
-                let Cas { expected, new } = read(body).await?;
-                match &expected {
-                    Some(old) => {
-                        self.received(format_args!("cas {key} {} {}", json!(old), json!(new)))
-                    }
-                    None => self.received(format_args!("cas {key} nothing {}", json!(new))),
-                }
+                let Cas { expected, new } = parse(&body)?;
+                let old = expected.as_ref().map_or("nothing".into(), |old| json!(old).to_string());
+                self.received(format_args!("cas {key} {old} {}", json!(new)));
                 replica.execute(Operation::Cas { key, expected, new }).await
             }
             (&Method::GET, "replica", Some(key), None) => {
@@ -140,7 +139,7 @@ impl Front {
                 changed.map_or_else(Answer::Unavailable, |()| Answer::Done)
             }
             (&Method::POST, "objects", Some(data_type), None) => {
-                return Ok(objects::answer(self, &data_type, read(body).await?).await);
+                return Ok(objects::answer(self, &data_type, parse(&body)?).await);
             }
             (&Method::GET, "status", None, None) => return Ok(self.status()),
             _ => return Err(format!("no such request: {method} {path}; try GET /registers/KEY")),
@@ -168,10 +167,8 @@ impl Front {
     }
 }
 
-async fn read<T: DeserializeOwned>(body: Incoming) -> Result<T, String> {
-    let body = Limited::new(body, BODY_LIMIT).collect().await;
-    let body = body.map_err(|error| format!("the body: {error}"))?;
-    serde_json::from_slice(&body.to_bytes()).map_err(|error| format!("the body: {error}"))
+fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
+    serde_json::from_slice(body).map_err(|error| format!("the body: {error}"))
 }
 
 impl From<Answer> for Response {

@@ -20,8 +20,8 @@ use super::server::Slot;
 /// The path at which a connection is upgraded.
 pub const PATH: &str = "/peer";
 const PROTOCOL: &str = "splitbrain-peer";
-/// In bytes; far more than the whole state of a node.
-const LENGTH_LIMIT: u64 = 1 << 30;
+/// So many bytes at most are set aside for a message before they have come: a length alone proves nothing.
+const RESERVED: u64 = 4096;
 
 /// The asking end of a connection.
 #[derive(Debug)]
@@ -115,10 +115,37 @@ fn put(message: &[u8], bytes: &mut Vec<u8>) {
 
 async fn take(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
     let length = stream.read_u64().await?;
-    if length > LENGTH_LIMIT {
-        return Err(io::Error::other(format!("a message of {length} bytes is too long")));
+    let mut message = Vec::with_capacity(length.min(RESERVED) as usize);
+    let mut rest = stream.take(length);
+    while rest.limit() > 0 {
+        if rest.read_buf(&mut message).await? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
     }
-    let mut message = vec![0; length as usize];
-    stream.read_exact(&mut message).await?;
     Ok(message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn messages_of_any_length_stay_apart() {
+        let messages = [vec![1; 3], vec![], vec![2; 100_000], vec![3]];
+        let mut bytes = Vec::new();
+        messages.iter().for_each(|message| put(message, &mut bytes));
+        let mut stream = &bytes[..];
+        for message in messages {
+            assert_eq!(take(&mut stream).await.unwrap(), message);
+        }
+    }
+
+    #[tokio::test]
+    async fn fewer_bytes_than_were_announced_are_no_message() {
+        for length in [4, u64::MAX] {
+            let bytes = [&length.to_be_bytes()[..], b"abc"].concat();
+            let error = take(&mut &bytes[..]).await.unwrap_err();
+            assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
+        }
+    }
 }
