@@ -1,5 +1,6 @@
 //! Numbers and words as every output prints them, and text fitted to a width.
 
+use std::error::Error;
 use std::time::Duration;
 
 use unicode_width::UnicodeWidthChar;
@@ -175,6 +176,11 @@ pub fn wrap_within(text: &str, width: usize, limit: usize) -> Vec<String> {
         }
     }
     lines
+}
+
+/// The innermost reason of an error: the outer ones often say only that a request failed.
+pub fn root_cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), root_cause)
 }
 
 #[cfg(test)]

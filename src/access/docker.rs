@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::env;
-use std::error::Error;
 use std::io::ErrorKind;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -17,6 +16,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use splitbrain_targets::http::client_builder;
 use tokio::net::UnixStream;
+
+use crate::text::root_cause;
 
 const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 const PODMAN_SOCKET: &str = "/run/podman/podman.sock";
@@ -118,7 +119,7 @@ impl Engine<'_> {
             let why = if error.is_timeout() {
                 format!("no answer within {} s", PATIENCE.as_secs())
             } else {
-                cause(&error)
+                root_cause(&error)
             };
             format!("the container engine at {}: {why}", self.socket.display())
         };
@@ -157,15 +158,6 @@ impl Engine<'_> {
             names => format!("these run: {}", names.join(", ")),
         }
     }
-}
-
-/// The innermost reason: the outer ones say only that a request failed.
-fn cause(error: &reqwest::Error) -> String {
-    let mut cause: &dyn Error = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
-    cause.to_string()
 }
 
 /// What of `GET /containers/{name}/json` is used.

@@ -12,6 +12,7 @@ use super::command;
 use super::node::RunningNode;
 use crate::fault::HarnessFault;
 use crate::plan::{Ready, ReadyProbe};
+use crate::text::root_cause;
 
 /// Pause between two questions.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -75,7 +76,7 @@ async fn ask(
 ) -> Result<String, String> {
     match probe {
         ReadyProbe::Http(url) => {
-            let failed = |error| format!("{url}: {}", cause(&error));
+            let failed = |error| format!("{url}: {}", root_cause(&error));
             let answer = client.get(url).send().await.map_err(failed)?;
             let status = answer.status();
             let text = answer.text().await.map_err(failed)?;
@@ -102,11 +103,6 @@ async fn ask(
             }
         }
     }
-}
-
-/// What is behind an error, which by itself says only that the request failed.
-fn cause(error: &dyn std::error::Error) -> String {
-    error.source().map_or_else(|| error.to_string(), cause)
 }
 
 /// Enough of an answer to see what it is.

@@ -16,14 +16,14 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
 use tower_service::Service;
 
 use super::condition::Answer;
 use super::origin::{Origin, basic, split};
 use crate::login::{Login, Secret, Tls};
 
-/// How often the kernel asks whether a silent server is still there, and when it gives it up.
+/// How often the kernel asks whether a silent server is still there, and when it gives it up. So an idle
+/// connection can be kept for as long as the server keeps it.
 const KEEPALIVE: Duration = Duration::from_secs(15);
 const SILENCE_LIMIT: Duration = Duration::from_secs(30);
 
@@ -133,7 +133,7 @@ impl Pool {
             let stream = connector.call(origin.uri.clone()).await?.into_inner();
             let Some(name) = &origin.certified else { return speak(stream).await };
             let tls = self.tls.as_ref().ok_or("https takes `tls` in the target's section")?;
-            speak(TlsConnector::from(tls.config.clone()).connect(name.clone(), stream).await?).await
+            speak(tls.protect(stream, name.clone()).await?).await
         };
         timeout(self.connect_limit, connecting).await.map_err(|_| "timed out while connecting")?
     }

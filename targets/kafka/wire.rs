@@ -42,7 +42,7 @@ impl Connection {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         let stream: Box<dyn Stream> = match &login.tls {
-            Some(tls) => Box::new(tls.protect(stream, (*address.ip()).into()).await?),
+            Some(tls) => Box::new(tls.protect(stream, *address.ip()).await?),
             None => Box::new(stream),
         };
         let mut connection = Connection { stream, requests: 0 };

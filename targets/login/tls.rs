@@ -2,7 +2,6 @@
 
 use std::fmt::Debug;
 use std::io;
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 
@@ -62,9 +61,13 @@ impl Tls {
         }
     }
 
-    /// Protects a connection to that address.
-    pub async fn protect(&self, stream: TcpStream, ip: IpAddr) -> io::Result<TlsStream<TcpStream>> {
-        TlsConnector::from(self.config.clone()).connect(ServerName::from(ip), stream).await
+    /// Protects a connection to the server with that address or name.
+    pub async fn protect(
+        &self,
+        stream: TcpStream,
+        server: impl Into<ServerName<'static>>,
+    ) -> io::Result<TlsStream<TcpStream>> {
+        TlsConnector::from(self.config.clone()).connect(server.into(), stream).await
     }
 }
 

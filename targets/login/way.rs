@@ -52,7 +52,7 @@ impl Drop for Way {
 async fn connect(tls: &Tls, server: SocketAddrV4) -> io::Result<TlsStream<TcpStream>> {
     let stream = TcpStream::connect(server).await?;
     stream.set_nodelay(true)?;
-    tls.protect(stream, (*server.ip()).into()).await
+    tls.protect(stream, *server.ip()).await
 }
 
 /// Until it is aborted, and every connection with it.
