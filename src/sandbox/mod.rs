@@ -21,6 +21,7 @@ mod node;
 mod probe;
 mod refusal;
 mod shell;
+mod sysctl;
 mod topology;
 
 pub use clock::{NodeClock, Reading};

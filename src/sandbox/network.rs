@@ -27,6 +27,7 @@ use super::enter::Inside;
 use super::memory::MemoryGroup;
 use super::node::NodeEntry;
 use super::probe::{Family, Station};
+use super::sysctl;
 use super::topology::{BRIDGE_IP, hosts_file, ipv6_of, links_batch, node_batch, second_ip_of};
 
 /// The /etc/hosts of a node.
@@ -97,7 +98,7 @@ impl Network {
         validate(nodes, sysctl)?;
         let ipv6 = ipv6_works();
         run_ip(&links_batch(nodes, ipv6))?;
-        let_bridge_pass();
+        sysctl::let_bridge_pass();
         let opened: Result<Vec<NetworkNode>, NetworkError> =
             nodes.iter().map(|(name, ip)| open(inside, name, *ip)).collect();
         let network = Network { nodes: opened?, ipv6, second_addresses: AtomicBool::new(false) };
@@ -282,19 +283,7 @@ fn validate(
             return Err(NetworkError::Twice(name.clone(), *ip));
         }
     }
-    let fits = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    match sysctl.keys().find(|key| !key.starts_with("net.") || !key.chars().all(fits)) {
-        Some(key) => Err(NetworkError::NotPerNode(key.clone())),
-        None => Ok(()),
-    }
-}
-
-/// Where `br_netfilter` is loaded, as beside Docker, the bridge would show each packet to the sandbox's own
-/// firewall, which has no rules. The settings are those of its namespace; without them it does not.
-fn let_bridge_pass() {
-    for firewall in ["iptables", "ip6tables"] {
-        let _ = fs::write(format!("/proc/sys/net/bridge/bridge-nf-call-{firewall}"), "0");
-    }
+    sysctl::validate(sysctl)
 }
 
 /// Whether IPv6 exists and can be cut.
@@ -328,27 +317,12 @@ fn set_up_node(
     if has_ipv6 {
         let value = if ipv6 { "0" } else { "1" };
         for scope in ["all", "default"] {
-            write_sysctl(name, &format!("net.ipv6.conf.{scope}.disable_ipv6"), value)?;
+            sysctl::write(name, &format!("net.ipv6.conf.{scope}.disable_ipv6"), value)?;
         }
     }
     let own = nodes.iter().find(|(other, _)| other == name).expect("one of the nodes").1;
     run_ip(&node_batch(own, nodes, ipv6))?;
-    sysctl.iter().try_for_each(|(key, value)| write_sysctl(name, key, value))
-}
-
-fn write_sysctl(node: &Name, name: &str, value: &str) -> Result<(), NetworkError> {
-    let path = format!("/proc/sys/{}", name.replace('.', "/"));
-    fs::write(path, value).map_err(|error| NetworkError::Sysctl {
-        name: name.to_string(),
-        value: value.to_string(),
-        node: node.clone(),
-        hint: match error.kind() {
-            io::ErrorKind::NotFound => "; this kernel does not have it per network namespace",
-            io::ErrorKind::InvalidInput => "; the kernel does not accept that value",
-            _ => "",
-        },
-        error,
-    })
+    sysctl.iter().try_for_each(|(key, value)| sysctl::write(name, key, value))
 }
 
 /// Runs `ip -batch` in the calling thread's network namespace.

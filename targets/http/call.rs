@@ -7,8 +7,9 @@ use hyper::{Method, Request};
 use serde_json::Value as Json;
 
 use super::condition::Answer;
+use super::filter::Place;
 use super::pool::{NoAnswer, Pool};
-use super::template::{Arguments, Place, Scope, Slot, Template};
+use super::template::{Arguments, Scope, Slot, Template};
 use super::token::Token;
 use super::tree::Tree;
 use crate::section::{Mistake, Section};

@@ -4,6 +4,7 @@
 mod call;
 mod client;
 mod condition;
+mod filter;
 mod first;
 mod first_use;
 mod leader;

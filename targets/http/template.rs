@@ -6,12 +6,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
+use super::filter::{FILTERS, Filter, Place, encode, parse_placeholder};
 use crate::driver::Node;
 
 /// What a request fills in.
@@ -63,29 +61,6 @@ impl Slot {
     fn is_data(self) -> bool {
         matches!(self, Slot::Key | Slot::Value | Slot::Expected | Slot::New | Slot::Taken(_))
     }
-}
-
-/// How a placeholder's text is written: `{key|base64}`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Filter {
-    /// None given: the type is kept where the placeholder stands alone in a body, and data are
-    /// percent-encoded in a URL.
-    Plain,
-    /// As it is, always as text.
-    Text,
-    Base64,
-    Url,
-}
-
-/// The filters, for messages.
-const FILTERS: &str = "base64, url, text";
-
-/// Where a template stands, which decides what is encoded unasked.
-#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-pub enum Place {
-    Url,
-    #[default]
-    Text,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -318,35 +293,6 @@ fn side_by_side(names: &str) -> impl Iterator<Item = (bool, &str)> {
         let words = piece.split_whitespace().filter(move |_| !is_text);
         is_text.then_some(piece).into_iter().chain(words).map(move |word| (is_text, word))
     })
-}
-
-fn parse_placeholder(inner: &str) -> Result<(&str, Filter), String> {
-    let (name, filter) = match inner.split_once('|') {
-        None => return Ok((inner, Filter::Plain)),
-        Some((name, "base64")) => (name, Filter::Base64),
-        Some((name, "url")) => (name, Filter::Url),
-        Some((name, "text")) => (name, Filter::Text),
-        Some((_, filter)) => return Err(format!("`{{{inner}}}`: no such filter: `{filter}`")),
-    };
-    Ok((name, filter))
-}
-
-/// Base64 in a URL is percent-encoded as well: its alphabet has `+`, `/` and `=`.
-fn encode(text: &str, filter: Filter, is_data: bool, place: Place) -> Cow<'_, str> {
-    match (filter, place) {
-        (Filter::Base64, Place::Text) => STANDARD.encode(text).into(),
-        (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)).into_owned().into(),
-        (Filter::Url, _) => percent_encode(text),
-        (Filter::Plain, Place::Url) if is_data => percent_encode(text),
-        (Filter::Plain | Filter::Text, _) => text.into(),
-    }
-}
-
-/// RFC 3986, section 2.1: everything but unreserved characters.
-fn percent_encode(text: &str) -> Cow<'_, str> {
-    const ENCODED: &AsciiSet =
-        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-    utf8_percent_encode(text, ENCODED).into()
 }
 
 #[cfg(test)]

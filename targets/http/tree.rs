@@ -2,7 +2,8 @@
 
 use serde_json::Value as Json;
 
-use super::template::{Arguments, Place, Scope, Slot, Template};
+use super::filter::Place;
+use super::template::{Arguments, Scope, Slot, Template};
 use crate::section::Mistake;
 
 /// A compiled tree.

@@ -1,0 +1,60 @@
+//! The filters of placeholders, and what is encoded without one.
+
+use std::borrow::Cow;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+/// How a placeholder's text is written: `{key|base64}`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Filter {
+    /// None given: the type is kept where the placeholder stands alone in a body, and data are
+    /// percent-encoded in a URL.
+    Plain,
+    /// As it is, always as text.
+    Text,
+    Base64,
+    Url,
+}
+
+/// The filters, for messages.
+pub const FILTERS: &str = "base64, url, text";
+
+/// Where a template stands, which decides what is encoded unasked.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub enum Place {
+    Url,
+    #[default]
+    Text,
+}
+
+/// What stands between the braces, as its names and its filter.
+pub fn parse_placeholder(inner: &str) -> Result<(&str, Filter), String> {
+    let (name, filter) = match inner.split_once('|') {
+        None => return Ok((inner, Filter::Plain)),
+        Some((name, "base64")) => (name, Filter::Base64),
+        Some((name, "url")) => (name, Filter::Url),
+        Some((name, "text")) => (name, Filter::Text),
+        Some((_, filter)) => return Err(format!("`{{{inner}}}`: no such filter: `{filter}`")),
+    };
+    Ok((name, filter))
+}
+
+/// Base64 in a URL is percent-encoded as well: its alphabet has `+`, `/` and `=`.
+pub fn encode(text: &str, filter: Filter, is_data: bool, place: Place) -> Cow<'_, str> {
+    match (filter, place) {
+        (Filter::Base64, Place::Text) => STANDARD.encode(text).into(),
+        (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)).into_owned().into(),
+        (Filter::Url, _) => percent_encode(text),
+        (Filter::Plain, Place::Url) if is_data => percent_encode(text),
+        (Filter::Plain | Filter::Text, _) => text.into(),
+    }
+}
+
+/// RFC 3986, section 2.1: everything but unreserved characters.
+fn percent_encode(text: &str) -> Cow<'_, str> {
+    const ENCODED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ENCODED).into()
+}
