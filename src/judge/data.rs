@@ -268,8 +268,11 @@ impl VerdictView {
 
 fn in_words(details: &[String]) -> String {
     let words = details.join("; ");
+    // A node or a key, `n3`, is spelled as everywhere else.
+    let begins_with_name = words.chars().take_while(|letter| *letter != ' ').any(char::is_numeric);
     let mut letters = words.chars();
     match letters.next() {
+        Some(_) if begins_with_name => format!("{words}."),
         Some(first) => format!("{}{}.", first.to_uppercase(), letters.as_str()),
         None => words,
     }
@@ -277,7 +280,14 @@ fn in_words(details: &[String]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::in_words;
     use crate::judge::synthetic;
+
+    #[test]
+    fn a_sentence_begins_with_a_capital_but_a_node_keeps_its_name() {
+        assert_eq!(in_words(&["with n3 cut off".into()]), "With n3 cut off.");
+        assert_eq!(in_words(&["n3 did not answer".into()]), "n3 did not answer.");
+    }
 
     #[test]
     fn linearizability_is_the_first_of_what_was_refuted() {
