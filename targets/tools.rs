@@ -4,7 +4,9 @@
 
 use std::env;
 use std::ffi::OsString;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 /// Names the folder of the tools instead of the usual one.
 const VARIABLE: &str = "SPLITBRAIN_TOOLS";
@@ -45,13 +47,59 @@ pub fn search_path() -> OsString {
     env::join_paths(folders).unwrap_or(own)
 }
 
-/// The file of a needed program: a name on [`search_path`], or a path, which may begin with
-/// `{tools}`. `None` if it is not there.
+/// Finds a needed program. `None` if it is missing or has the wrong version.
+///
+/// `program` is one of:
+/// - a name on [`search_path`]: `etcd`
+/// - a name with a major version or a range of them: `java@17`, `java@11-17`
+/// - a path, which may begin with `{tools}`. A component may contain one `*`, and then the match with
+///   the highest version is returned: `/usr/lib/postgresql/*/bin/postgres`
 pub fn find(program: &str) -> Option<PathBuf> {
+    if let Some((name, versions)) = versioned(program) {
+        let fits = |path: &PathBuf| major_version(path).is_some_and(|it| versions.contains(&it));
+        return find(name).filter(fits);
+    }
     if program.contains('/') {
-        return Some(place(program)).filter(|path| path.exists());
+        return matches(&place(program))
+            .into_iter()
+            .max_by_key(|path| numbers(&path.to_string_lossy()));
     }
     env::split_paths(&search_path()).map(|folder| folder.join(program)).find(|path| path.is_file())
+}
+
+/// Splits `java@11-17` into the name and the accepted major versions. `None` for any other form.
+pub fn versioned(program: &str) -> Option<(&str, RangeInclusive<u64>)> {
+    let (name, versions) = program.rsplit_once('@').filter(|_| !program.contains('/'))?;
+    let (lowest, highest) = versions.split_once('-').unwrap_or((versions, versions));
+    Some((name, lowest.parse().ok()?..=highest.parse().ok()?))
+}
+
+/// The first number that `PROGRAM --version` prints. `None` if the command fails or prints none.
+pub fn major_version(program: &Path) -> Option<u64> {
+    let output = Command::new(program).arg("--version").stdin(Stdio::null()).output().ok()?;
+    let text = if output.stdout.is_empty() { &output.stderr } else { &output.stdout };
+    numbers(&String::from_utf8_lossy(text)).first().copied().filter(|_| output.status.success())
+}
+
+fn numbers(text: &str) -> Vec<u64> {
+    text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).collect()
+}
+
+/// The existing paths that match a pattern.
+fn matches(pattern: &Path) -> Vec<PathBuf> {
+    let mut paths = vec![PathBuf::new()];
+    for component in pattern {
+        let Some((start, end)) = component.to_str().and_then(|text| text.split_once('*')) else {
+            paths.iter_mut().for_each(|path| path.push(component));
+            continue;
+        };
+        let fits = |name: &str| name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end));
+        let entries = paths.iter().flat_map(std::fs::read_dir).flatten().flatten();
+        let entries = entries.filter(|entry| fits(&entry.file_name().to_string_lossy()));
+        paths = entries.map(|entry| entry.path()).collect();
+    }
+    paths.retain(|path| path.exists());
+    paths
 }
 
 /// A path as a recipe writes it, `{tools}` filled in.
@@ -73,6 +121,30 @@ mod tests {
         assert_eq!(find("no-such-program"), None);
         assert_eq!(find("/no/such/file"), None);
         assert_eq!(find("{tools}/no/such/file"), None);
+    }
+
+    #[test]
+    fn a_pattern_finds_the_highest_version_that_has_the_program() {
+        let root = tempfile::tempdir().unwrap();
+        for path in ["v9.6/bin/server", "v17/bin/server", "v15/bin/server", "v18/bin/client"] {
+            std::fs::create_dir_all(root.path().join(path)).unwrap();
+        }
+        let found = |pattern: &str| find(&format!("{}/{pattern}", root.path().display()));
+        assert_eq!(found("*/bin/server"), Some(root.path().join("v17/bin/server")));
+        assert_eq!(found("v9.*"), Some(root.path().join("v9.6")));
+        assert_eq!(found("v3.*"), None);
+    }
+
+    #[test]
+    fn a_program_of_another_major_version_is_not_found() {
+        let bash = find("bash").expect("bash is on PATH");
+        let version = major_version(&bash).expect("bash prints its version");
+        assert_eq!(find(&format!("bash@{version}")).as_ref(), Some(&bash));
+        assert_eq!(find(&format!("bash@1-{version}")), Some(bash));
+        assert_eq!(find(&format!("bash@1-{}", version - 1)), None);
+        assert_eq!(find(&format!("bash@{}-99", version + 1)), None);
+        assert_eq!(versioned("/opt/postgresql@15"), None);
+        assert_eq!(versioned("user@host"), None);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use super::{again, refuse};
 use crate::access::docker;
 use crate::cli::PlanArguments;
 use crate::exit::Exit;
-use crate::install::is_found;
+use crate::install::{for_this_host, is_found};
 use crate::plan::{
     Able, Mistakes, Need, OWN_TARGETS, Origin, Plan, Registry, Request, SectionMistake, Target,
     load, load_needs, load_target, quoted,
@@ -123,7 +123,7 @@ fn section_mistakes(
 /// Refuses a target whose programs are not installed, and says how they are. `written` is how the
 /// user names it.
 pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
-    let missing = missing_programs(target);
+    let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
     if missing.is_empty() {
         return Ok(());
     }

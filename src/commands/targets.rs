@@ -1,4 +1,4 @@
-//! `splitbrain targets install`: everything that targets need on this machine.
+//! `splitbrain targets install`: installs the programs that targets need.
 
 use super::{fault, loading, refuse};
 use crate::cli::InstallArguments;
@@ -16,7 +16,7 @@ pub fn install(arguments: &InstallArguments) -> Exit {
     }
     let installation = Installation::of(&needs, &is_installed);
     if installation.is_empty() {
-        println!("everything is there: {}", arguments.names.join(", "));
+        println!("already installed: {}", arguments.names.join(", "));
         return Exit::Valid;
     }
     print!("{installation}");
@@ -24,16 +24,20 @@ pub fn install(arguments: &InstallArguments) -> Exit {
         return Exit::Valid;
     }
     if !installation.by_hand.is_empty() {
-        return refuse("nothing was installed: do first what is said above to be done by yourself");
+        return refuse(
+            "nothing was installed. Install the programs under \"install manually\" first",
+        );
     }
     let mut exit = Exit::Valid;
     installation.run(|what, error| {
-        say(format!("splitbrain: {what} could not be installed: {error}"));
+        say(format!("splitbrain: cannot install {what}: {error}"));
         exit = Exit::HarnessFault;
     });
     let missing = Installation::of(&needs, &is_installed);
     if exit == Exit::Valid && !missing.is_empty() {
-        return fault(format!("all was installed, and yet this is not to be found:\n{missing}"));
+        return fault(format!(
+            "the installation finished, but programs are still missing:\n{missing}"
+        ));
     }
     exit
 }

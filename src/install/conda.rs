@@ -49,7 +49,9 @@ fn make(work: &Work, program: &str, wanted: &CondaPackage, to: &Path) -> Result<
     let found = format!("sha256:{}", record["sha256"].as_str().unwrap_or("-"));
     check(&format!("{package} {version}"), &found, checksum)?;
     if !to.join("bin").join(program).exists() {
-        return Err(Error::Refused(format!("the package {package} has no program `{program}`")));
+        return Err(Error::Refused(format!(
+            "package {package} does not contain the program `{program}`"
+        )));
     }
     Ok(())
 }

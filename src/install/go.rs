@@ -91,7 +91,7 @@ pub fn build(work: &Work, wanted: &GoModule) -> Result<PathBuf, Error> {
 
 fn json<T: for<'a> Deserialize<'a>>(text: &str) -> Result<T, Error> {
     serde_json::from_str(text).map_err(|error| {
-        Error::Refused(format!("what `go` says cannot be read ({error}): {}", text.trim()))
+        Error::Refused(format!("cannot parse the output of `go` ({error}): {}", text.trim()))
     })
 }
 
@@ -101,8 +101,7 @@ fn refuse_old_toolchain(version: &str) -> Result<(), Error> {
     match (numbers.next(), numbers.next()) {
         (Some(Ok(major)), Some(Ok(minor))) if (major, minor) < OLDEST => {
             Err(Error::Refused(format!(
-                "{} is too old: install Go {}.{} or later (https://go.dev/dl), which fetches what \
-                 newer modules need by itself",
+                "{} is too old: install Go {}.{} or later (https://go.dev/dl)",
                 version.trim(),
                 OLDEST.0,
                 OLDEST.1

@@ -1,11 +1,13 @@
-//! Installs what targets need: Debian's packages, and everything else among the user's own tools.
+//! Installs the programs that targets need: Debian packages system-wide, and everything else in the
+//! user's tools directory.
 //!
-//! An [`Installation`] says what there is to do; it is carried out by [`Installation::run`]. A
-//! tool is made in a folder of its own and moved when it is whole, so a half one never counts.
+//! An [`Installation`] lists the steps and [`Installation::run`] performs them. Each tool is built in
+//! a temporary directory and then renamed, so a partial one never counts as installed.
 
 mod conda;
 mod debian;
 mod go;
+mod host;
 mod maven;
 mod npm;
 mod work;
@@ -25,18 +27,19 @@ use sha2::{Digest, Sha256};
 use splitbrain_targets::tools;
 
 use crate::plan::{Need, Origin};
+use host::Host;
 use work::Work;
 
-/// Why something was not installed. Nothing of it is left.
+/// Why an installation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("{program} cannot be run: {error}")]
+    #[error("cannot run {program}: {error}")]
     NotRun { program: String, error: io::Error },
-    #[error("this failed ({status}): {command}\n{said}")]
+    #[error("command failed ({status}): {command}\n{said}")]
     Failed { command: String, status: ExitStatus, said: String },
     #[error(
-        "{name} has the checksum {found}, and the recipe wants {wanted}: either the recipe is \
-         wrong, or somebody has changed what is fetched"
+        "checksum mismatch for {name}: got {found}, expected {wanted}. The recipe is wrong or \
+         the download has changed"
     )]
     Checksum { name: String, found: String, wanted: String },
     #[error("{path}: {error}", path = path.display())]
@@ -65,30 +68,37 @@ fn sha256(bytes: &[u8]) -> String {
     Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What there is to do.
+/// The steps of an installation.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Installation {
-    /// Packages of Debian, which take root.
+    /// Debian packages, which require root.
     pub packages: BTreeSet<String>,
-    /// What goes into the folder of the tools.
+    /// Programs for the tools directory.
     pub tools: Vec<Need>,
-    /// What the user has to do.
+    /// Programs that the user has to install.
     pub by_hand: Vec<Need>,
 }
 
 impl Installation {
-    /// What is missing of the needs, with the programs that are needed to get it.
+    /// The missing needs, and the programs required to fetch or build them.
     pub fn of(needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Installation {
+        Installation::on(Host::this(), needs, is_there)
+    }
+
+    fn on(host: Host, needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Installation {
         let mut installation = Installation::default();
         for need in needs {
-            installation.add(need, is_there);
+            installation.add(host, need, is_there);
         }
         installation
     }
 
-    fn add(&mut self, need: &Need, is_there: &dyn Fn(&Need) -> bool) {
-        let known = self.tools.contains(need) || self.by_hand.contains(need);
-        if known || is_there(need) {
+    fn add(&mut self, host: Host, need: &Need, is_there: &dyn Fn(&Need) -> bool) {
+        if is_there(need) {
+            return;
+        }
+        let need = &host.adapt(need);
+        if self.tools.contains(need) || self.by_hand.contains(need) {
             return;
         }
         let (maker, from) = match &need.from {
@@ -103,6 +113,7 @@ impl Installation {
             Origin::Conda(_) => (conda::client(), Origin::Install(conda::HOW_TO_GET.into())),
         };
         self.add(
+            host,
             &Need { program: maker.into(), or: None, only_for_members: false, from },
             is_there,
         );
@@ -113,19 +124,21 @@ impl Installation {
         *self == Installation::default()
     }
 
-    /// Installs everything; `failed` hears of what could not be, and the rest goes on.
+    /// Installs everything. `failed` is called for each failure. Other tools are still installed.
     pub fn run(&self, mut failed: impl FnMut(&str, Error)) {
         let folder = tools::folder();
         let bars = MultiProgress::new();
         let _lock = match prepare(&folder) {
             Ok(lock) => lock,
-            Err(error) => return failed("the folder of the tools", error),
+            Err(error) => return failed("the tools", error),
         };
         if !self.packages.is_empty() {
-            let installed = Work::new(&folder, "Debian's packages", &bars)
+            let installed = Work::new(&folder, "Debian packages", &bars)
                 .and_then(|work| debian::install(&work, &self.packages));
-            if let Err(error) = installed {
-                return failed("Debian's packages", error);
+            match installed {
+                Ok(services) if services.is_empty() => {}
+                Ok(services) => eprintln!("new services are disabled: {}", services.join(", ")),
+                Err(error) => return failed("Debian packages", error),
             }
         }
         let (ended, results) = mpsc::channel();
@@ -143,7 +156,7 @@ impl Installation {
             drop(ended);
             for (need, result) in &results {
                 bars.suspend(|| match result {
-                    Ok(()) => eprintln!("{} is installed", need.program),
+                    Ok(()) => eprintln!("installed {}", need.program),
                     Err(error) => failed(&need.program, error),
                 });
             }
@@ -166,7 +179,7 @@ impl fmt::Display for Installation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.packages.is_empty() {
             let packages: Vec<&str> = self.packages.iter().map(String::as_str).collect();
-            writeln!(f, "with the rights of root (sudo):")?;
+            writeln!(f, "as root (sudo), without removing packages or enabling services:")?;
             writeln!(f, "  apt-get install {}", packages.join(" "))?;
         }
         if !self.tools.is_empty() {
@@ -177,7 +190,7 @@ impl fmt::Display for Installation {
             writeln!(f, "  {name}, from {}", need.from)?;
         }
         if !self.by_hand.is_empty() {
-            writeln!(f, "by yourself:")?;
+            writeln!(f, "install manually:")?;
         }
         for need in &self.by_hand {
             writeln!(f, "  {}: {}", need.program, need.from)?;
@@ -195,7 +208,7 @@ fn prepare(folder: &Path) -> Result<File, Error> {
     match lock.try_lock() {
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => {
-            eprintln!("another installation is under way; waiting for its end");
+            eprintln!("waiting for another installation to finish");
             lock.lock().map_err(failed)?;
         }
         Err(TryLockError::Error(error)) => return Err(failed(error)),
@@ -258,7 +271,12 @@ fn link(need: &Need, version: &Path) -> PathBuf {
     }
 }
 
-/// Whether a recipe finds it, in whatever version, or what does in its place.
+/// A missing need with the advice that applies on this host, for messages.
+pub(crate) fn for_this_host(need: &Need) -> Need {
+    Host::this().adapt(need)
+}
+
+/// Whether the program or its `or` alternative is present.
 pub fn is_found(need: &Need) -> bool {
     tools::find(&need.program).is_some() || has_another(need)
 }
@@ -284,6 +302,8 @@ pub fn is_installed(need: &Need) -> bool {
 mod tests {
     use super::*;
     use crate::plan::{CondaPackage, GoModule, MavenArtifacts};
+
+    const DEBIAN: Host = Host { has_apt: true };
 
     fn need(program: &str, from: Origin) -> Need {
         Need { program: program.into(), or: None, only_for_members: false, from }
@@ -329,7 +349,7 @@ mod tests {
     fn what_is_missing_brings_what_makes_it_and_nothing_comes_twice() {
         let debian = |program: &str| need(program, Origin::Debian("columns-server".into()));
         let needs = [debian("columns"), debian("columnsctl"), maven(), go("v1.2.3"), maven()];
-        let installation = Installation::of(&needs, &|need| need.program == "columns");
+        let installation = Installation::on(DEBIAN, &needs, &|need| need.program == "columns");
         assert_eq!(installation.packages, ["columns-server", "maven"].map(String::from).into());
         assert_eq!(installation.tools, [maven(), go("v1.2.3")]);
         assert_eq!(installation.by_hand.len(), 1);
@@ -338,12 +358,23 @@ mod tests {
         for line in [
             "  apt-get install columns-server maven\n",
             "  store, from Go module a.org/store@v1.2.3\n",
-            "  rows-1.0, from Maven's a.org:rows:1.0\n",
+            "  rows-1.0, from Maven",
             "  go: Go 1.21 or later: https://go.dev/dl\n",
         ] {
             assert!(text.contains(line), "{text}");
         }
         assert!(Installation::of(&needs, &|_| true).is_empty());
+    }
+
+    #[test]
+    fn without_apt_missing_programs_are_named_and_no_package_is_installed() {
+        let needs = [need("columns", Origin::Debian("columns-server".into())), maven()];
+        let installation = Installation::on(Host { has_apt: false }, &needs, &|_| false);
+        assert!(installation.packages.is_empty());
+        let programs: Vec<&str> = installation.by_hand.iter().map(|need| &*need.program).collect();
+        assert_eq!(programs, ["columns", "mvn"]);
+        let text = installation.to_string();
+        assert!(text.contains("columns-server") && !text.contains("sudo"), "{text}");
     }
 
     /// Which of the clients that is depends on the machine.
@@ -352,7 +383,10 @@ mod tests {
         let installation = Installation::of(&[conda()], &|_| false);
         assert_eq!(installation.tools, [conda()]);
         let text = installation.to_string();
-        assert!(text.contains("  documents, from conda-forge's store 8.0.23\n"), "{text}");
+        assert!(
+            text.contains("  documents, from conda-forge") && text.contains("store 8.0.23\n"),
+            "{text}"
+        );
         assert!(text.ends_with("mamba or conda\n"), "{text}");
     }
 
@@ -391,9 +425,6 @@ mod tests {
     fn something_else_than_what_the_recipe_wants_is_refused() {
         assert!(check("store", "h1:a", "h1:a").is_ok());
         let error = check("store", "h1:a", "h1:b").expect_err("another checksum").to_string();
-        assert!(
-            error.contains("store has the checksum h1:a, and the recipe wants h1:b"),
-            "{error}"
-        );
+        assert!(error.contains("checksum mismatch for store: got h1:a, expected h1:b"), "{error}");
     }
 }

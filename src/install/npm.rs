@@ -29,7 +29,8 @@ pub fn install(work: &Work, program: &str, wanted: &NpmPackage) -> Result<PathBu
     work.run("npm", &["ci", "--no-audit", "--no-fund", "--omit=dev", "--ignore-scripts"])?;
     let folder = work.folder().join("node_modules");
     if !folder.join(".bin").join(program).exists() {
-        let message = format!("the package {} has no program `{program}`", wanted.package);
+        let message =
+            format!("package {} does not contain the program `{program}`", wanted.package);
         return Err(Error::Refused(message));
     }
     Ok(folder)
