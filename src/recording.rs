@@ -50,6 +50,7 @@ fn try_to_record(
     let plan = folder.plan()?;
     if let Some(inside) = inside {
         Running::of(inside, plan.target.node_names())?.write(folder.path())?;
+        inside.link_paths(plan.target.folder.as_deref())?;
         if plan.workload.needs().clock {
             inside.start_clocks()?;
         }

@@ -6,14 +6,14 @@ use std::process::{Command, Stdio};
 
 use splitbrain_targets::tools;
 
-use crate::sandbox::NodeEntry;
+use crate::sandbox::{HostPath, NodeEntry};
 
-/// Fills in `{self}`, the splitbrain binary, and `{tools}`, the folder of installed tools.
+/// Fills in `{self}`, the splitbrain binary, and `{tools}`, the directory of installed tools. Neither
+/// needs quoting. The result is for use in the sandbox.
 pub fn fill(text: &str) -> io::Result<String> {
-    let program = std::env::current_exe()?;
     Ok(text
-        .replace("{self}", &program.to_string_lossy())
-        .replace("{tools}", &tools::folder().to_string_lossy()))
+        .replace("{self}", &HostPath::program()?.plain())
+        .replace("{tools}", &HostPath::tools().plain()))
 }
 
 /// `sh -c` of a command that has been filled in. It finds the installed tools, reads nothing, and has

@@ -95,6 +95,7 @@ async fn checks(
         subject.delete_keys().await;
         return Ok(checks);
     };
+    inside.link_paths(target.folder.as_deref()).map_err(|error| error.to_string())?;
     let addresses: Vec<(Name, _)> =
         target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
     let network = Network::create(inside, &addresses, &target.sysctl);

@@ -25,6 +25,12 @@ pub use driver::{does_without_settings, inherited};
 use settings::may_name;
 pub use settings::{Condition, condition, texts};
 
+const NEEDS: Field = (
+    "needs",
+    "[{ program: etcd, debian: etcd-server }]",
+    Shape::List(&Shape::Fields(&needs::NEED)),
+);
+
 pub const OTHERS: [Field; 13] = [
     ("driver", "http", Shape::Text),
     ("about", "one line for the list of targets", Shape::Text),
@@ -39,11 +45,7 @@ pub const OTHERS: [Field; 13] = [
         "[{ setting: { mode: single }, nodes: 1 }]",
         Shape::List(&Shape::Joined(&[&CONDITIONS, &LAYER])),
     ),
-    (
-        "needs",
-        "[{ program: etcd, debian: etcd-server }]",
-        Shape::List(&Shape::Fields(&needs::NEED)),
-    ),
+    NEEDS,
     (
         "lists",
         "{ members: { each: \"{node}=http://{ip}:2380\", join: \",\" } }",
@@ -62,9 +64,10 @@ pub const OTHERS: [Field; 13] = [
 ];
 
 /// The fields of an entry of `when`, beside those that it changes.
-const CONDITIONS: [Field; 2] = [
+const CONDITIONS: [Field; 3] = [
     ("setting", "{ mode: single }", Shape::Named(&Shape::List(&Shape::Text))),
     ("requires", "{ n: [5] }", Shape::Named(&Shape::List(&Shape::Text))),
+    NEEDS,
 ];
 
 const LIST: Schema = Schema {
@@ -110,6 +113,8 @@ pub struct When {
     pub settings: Condition,
     /// With these settings, the values that others have to have.
     pub requires: Condition,
+    /// Programs that these settings need in addition to the recipe's.
+    pub needs: Vec<Need>,
     pub layer: Layer,
 }
 
@@ -246,7 +251,8 @@ fn when(
         }
         let layer = layer::read(reader, &fields, &names.all);
         let requires = requires.unwrap_or_default();
-        entries.extend(setting.map(|settings| When { settings, requires, layer }));
+        let needs = fields.get("needs").map(|entry| needs::read(reader, entry)).unwrap_or_default();
+        entries.extend(setting.map(|settings| When { settings, requires, needs, layer }));
     }
     entries
 }

@@ -16,11 +16,12 @@ use super::layer::{Layer, Members, Probe, START};
 use super::login;
 use super::model::{NodePlan, Ready, ReadyProbe, Target};
 use super::names::instead_of;
+use super::needs::Need;
 use super::recipe::{Condition, Recipe};
 use super::site::{Clients, Process, Server, Site};
-use super::template::{SECOND_IP, Template};
+use super::template::{SECOND_IP, TARGET_DIR, Template};
 use crate::faults::Membership;
-use crate::sandbox::second_ip_of;
+use crate::sandbox::{HostPath, second_ip_of};
 
 /// How long clients work unrecorded if the recipe does not say.
 const DEFAULT_WARM_UP: Duration = Duration::from_secs(1);
@@ -163,10 +164,14 @@ impl Recipe {
             return self.resolve_attached(name, settings, &layer, attached);
         }
         let count = layer.nodes?;
-        let mut cluster_values = settings.clone();
+        let mut common = settings.clone();
+        if let Some(folder) = &self.folder {
+            common.entry(TARGET_DIR.into()).or_insert_with(|| HostPath::target_dir(folder).plain());
+        }
+        let mut cluster_values = common.clone();
         for (name, list) in &self.lists {
             let pieces: Vec<String> =
-                (1..=count).map(|index| list.each.fill(&node_values(index, &settings))).collect();
+                (1..=count).map(|index| list.each.fill(&node_values(index, &common))).collect();
             cluster_values.insert(name.clone(), pieces.join(&list.join));
         }
         let start = layer.start.as_ref()?;
@@ -204,7 +209,7 @@ impl Recipe {
             name: name.to_string(),
             folder: self.folder.clone(),
             driver: self.driver.clone(),
-            driver_config: login::without_password(self.section(), self.file.as_ref()),
+            driver_config: self.driver_config(),
             nodes,
             second_ip,
             clients: Clients::Beside,
@@ -217,13 +222,30 @@ impl Recipe {
             failover_allowance: layer.failover_allowance?,
             warm_up: layer.warm_up?,
             sysctl: fill_all(&layer.sysctl, &cluster_values),
-            needs: self.needs.clone(),
+            needs: self.needs_with(&settings),
             settings,
         })
     }
 }
 
 impl Recipe {
+    /// The recipe's `needs`, and those of every entry of `when` that applies.
+    fn needs_with(&self, settings: &BTreeMap<String, String>) -> Vec<Need> {
+        let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
+        self.needs.iter().chain(entries.flat_map(|entry| &entry.needs)).cloned().collect()
+    }
+
+    /// The driver's section as the plan stores it.
+    fn driver_config(&self) -> serde_json::Value {
+        let mut config = login::without_password(self.section(), self.file.as_ref());
+        if let ("external", Some(folder)) = (&*self.driver, &self.folder)
+            && let Some(serde_json::Value::String(command)) = config.get_mut("command")
+        {
+            *command = external_command(command, &HostPath::target_dir(folder));
+        }
+        config
+    }
+
     /// The target of a cluster that runs already; `None` if the recipe is not complete.
     fn resolve_attached(
         &self,
@@ -236,7 +258,7 @@ impl Recipe {
             name: name.to_string(),
             folder: self.folder.clone(),
             driver: self.driver.clone(),
-            driver_config: login::without_password(self.section(), self.file.as_ref()),
+            driver_config: self.driver_config(),
             nodes: attached.nodes.clone(),
             second_ip: false,
             clients: attached.clients,
@@ -252,6 +274,16 @@ impl Recipe {
             needs: Vec::new(),
             settings,
         })
+    }
+}
+
+/// Fills in `{target-dir}`. An external driver also runs without a sandbox, where aliases do not exist.
+/// It starts in the target's directory, so an open descriptor serves as the alias.
+fn external_command(command: &str, directory: &HostPath) -> String {
+    let placeholder = format!("{{{TARGET_DIR}}}");
+    match directory.is_plain() || !command.contains(&placeholder) {
+        true => command.replace(&placeholder, &directory.plain()),
+        false => format!("exec 9<.; {}", command.replace(&placeholder, "/proc/self/fd/9")),
     }
 }
 
@@ -331,5 +363,27 @@ fn ready(probe: &Probe, values: &BTreeMap<String, String>) -> Ready {
         probe: if probe.http { ReadyProbe::Http(target) } else { ReadyProbe::Command(target) },
         contains: probe.contains.as_ref().map_or_else(String::new, |text| text.fill(values)),
         within: probe.within,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn an_external_command_finds_its_directory_with_any_quoting() {
+        for name in ["plain", "Bob's \"new\" projects"] {
+            let root = tempfile::tempdir().unwrap();
+            let directory = root.path().join(name);
+            std::fs::create_dir(&directory).unwrap();
+            std::fs::write(directory.join("a"), "x").unwrap();
+            let command =
+                "cd /; cat {target-dir}/a '{target-dir}/a' \"{target-dir}/a\"; echo '{a}'";
+            let command = external_command(command, &HostPath::target_dir(&directory));
+            let output = Command::new("sh").args(["-c", &command]).current_dir(directory).output();
+            assert_eq!(output.unwrap().stdout, b"xxx{a}\n", "{name}");
+        }
     }
 }

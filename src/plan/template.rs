@@ -17,6 +17,8 @@ const DATA: &str = "data";
 const SELF: &str = "self";
 /// The folder of what splitbrain has installed; the run fills it in.
 const TOOLS: &str = "tools";
+/// The directory of the target file. Not reserved: a setting or list of this name takes precedence.
+pub const TARGET_DIR: &str = "target-dir";
 
 /// The address of the node at which a command about another one is run; the run fills it in.
 const AT: &str = "at";
@@ -35,7 +37,7 @@ pub enum Scope {
     OtherNode,
     /// The piece of a list for one node: no `{data}`, which is a path of that node only.
     Piece,
-    /// What is run once for the whole cluster: `{tools}`, `{self}`, settings and lists.
+    /// What is run once for the whole cluster: `{tools}`, `{self}`, `{target-dir}`, settings and lists.
     Cluster,
 }
 
@@ -43,10 +45,10 @@ impl Scope {
     fn built_in(self) -> Vec<&'static str> {
         let node = OF_A_NODE.to_vec();
         match self {
-            Scope::Node => [node, vec![DATA, TOOLS, SELF]].concat(),
-            Scope::OtherNode => [node, vec![DATA, TOOLS, SELF, AT]].concat(),
-            Scope::Piece => [node, vec![TOOLS, SELF]].concat(),
-            Scope::Cluster => vec![TOOLS, SELF],
+            Scope::Node => [node, vec![DATA, TOOLS, SELF, TARGET_DIR]].concat(),
+            Scope::OtherNode => [node, vec![DATA, TOOLS, SELF, TARGET_DIR, AT]].concat(),
+            Scope::Piece => [node, vec![TOOLS, SELF, TARGET_DIR]].concat(),
+            Scope::Cluster => vec![TOOLS, SELF, TARGET_DIR],
         }
     }
 }

@@ -18,6 +18,7 @@ mod memory;
 mod namespaces;
 mod network;
 mod node;
+mod paths;
 mod probe;
 mod refusal;
 mod shell;
@@ -31,6 +32,7 @@ pub use links::{LinkSeen, QualityError, SandboxLinks, Worse, try_links};
 pub use memory::{LIMIT as MEMORY, MemoryGroup, MemoryGroups, Neighbour, heal_memory_groups};
 pub use network::{Network, NetworkError};
 pub use node::NodeEntry;
+pub(crate) use paths::HostPath;
 pub(crate) use probe::probe_arrives;
 pub use probe::{
     Family, LinkEvent, LinkState, Probe, ProbeError, ProbeLog, Prober, Station, Stream, TICK,

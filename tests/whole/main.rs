@@ -23,6 +23,7 @@ mod members;
 mod names;
 mod nodes;
 mod package;
+mod paths;
 mod plan;
 mod processes;
 mod real;

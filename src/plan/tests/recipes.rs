@@ -70,6 +70,19 @@ fn settings_change_what_when_says_and_later_entries_win() {
 }
 
 #[test]
+fn a_setting_can_need_more_programs() {
+    let when =
+        "  - { setting: { read: serializable }, needs: [{ program: old, install: get it }] }";
+    let needs = format!("{when}\nneeds: [{{ program: store, debian: store }}]\nlists:");
+    let target = with(TARGET, "lists:", &needs);
+    let programs = |set: &[&str]| -> Vec<String> {
+        good(WORKLOAD, &target, set, None).target.needs.into_iter().map(|it| it.program).collect()
+    };
+    assert_eq!(programs(&[]), ["store"]);
+    assert_eq!(programs(&["read=serializable"]), ["store", "old"]);
+}
+
+#[test]
 fn a_claim_and_the_rows_to_measure() {
     let target = with(
         TARGET,

@@ -32,7 +32,7 @@ pub const TARGETS: &[Case] = &[
     ("{node}={ip}", "{data}={ip}", 12, 21, "unknown placeholder `{data}` in each", "node, index"),
     ("{node}={ip}", "{members}", 12, 21, "unknown placeholder `{members}`", "node, index"),
     ("members: {", "mode: {", 12, 3, "`mode` is a setting already", "another name"),
-    ("start:", "version: v {ip}\nstart:", 13, 12, "unknown placeholder `{ip}`", "self, mode, read"),
+    ("start:", "version: v {ip}\nstart:", 13, 12, "unknown placeholder `{ip}`", "target-dir, mode"),
     ("start:", "prepare: p {data}\nstart:", 13, 12, "unknown placeholder `{data}`", "self"),
     ("start:", "files: { ../a: x }\nstart:", 13, 10, "not inside", "a relative path"),
     ("start:", "files: { a: '{x}' }\nstart:", 13, 14, "unknown placeholder `{x}`", "node"),
