@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use splitbrain_checkers::finding::Validity;
 
-use crate::judge::Held;
+use crate::judge::Status;
 
 /// How a command ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,12 +30,12 @@ impl From<&Validity> for Exit {
     }
 }
 
-impl From<Held> for Exit {
-    fn from(held: Held) -> Exit {
-        match held {
-            Held::Valid => Exit::Valid,
-            Held::Invalid => Exit::Invalid,
-            Held::Unknown => Exit::Unknown,
+impl From<Status> for Exit {
+    fn from(status: Status) -> Exit {
+        match status {
+            Status::Pass => Exit::Valid,
+            Status::Fail => Exit::Invalid,
+            Status::Unknown => Exit::Unknown,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `splitbrain cost`: what consistency costs while nothing is cut.
+//! `splitbrain cost`: the latency cost of consistency without partitions (PACELC).
 
 use serde::Serialize;
 
@@ -8,11 +8,11 @@ use crate::cli::{CostArguments, PlanArguments, RunArguments};
 use crate::conclude::Conclusion;
 use crate::exit::Exit;
 use crate::judge::cost::{WORKLOAD, obstacle};
-use crate::judge::{RunData, regions};
+use crate::judge::{Purpose, RunData, Status, regions};
 use crate::report;
 use crate::screen::{Screen, say};
 
-/// The one that puts nodes into regions.
+/// The workload that places nodes in regions.
 const REGIONS: &str = "regions";
 
 pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {
@@ -38,7 +38,7 @@ pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {
     let (results, json) = (arguments.results.clone(), arguments.json);
     let run =
         RunArguments { plan, results, yes: false, cuts_per_year: None, json, progress_json: false };
-    match played(&run, verbose) {
+    match played(&run, Purpose::Measure, verbose) {
         Ok(Conclusion { data, .. }) if workload == REGIONS => say_regions(&data, json),
         Ok(Conclusion { data, .. }) => say_cost(&data, json),
         Err(exit) => exit,
@@ -47,27 +47,27 @@ pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {
 
 fn say_cost(data: &RunData, json: bool) -> Exit {
     let Some(cost) = &data.cost else {
-        let why = data.incomplete.as_deref().unwrap_or("links were not slow in steps");
-        say(format!("splitbrain: what consistency costs is not known: {why}"));
-        return Exit::Unknown;
+        say(format!("splitbrain: {}", data.outcome.headline));
+        return data.outcome.status.into();
     };
-    let is_known = cost.choice.is_some() && data.incomplete.is_none();
-    print(json.then_some(cost), || report::cost::terminal(data, cost, Screen::stdout()), is_known)
+    let text = || report::cost::terminal(data, cost, Screen::stdout());
+    print(json.then_some(cost), text, data.outcome.status)
 }
 
 fn say_regions(data: &RunData, json: bool) -> Exit {
-    let regions = regions(data);
-    let is_known =
-        data.incomplete.is_none() && regions.iter().all(|region| region.p50_ms.is_some());
-    print(json.then_some(&regions), || report::regions::terminal(data, Screen::stdout()), is_known)
+    let text = || report::regions::terminal(data, Screen::stdout());
+    if data.outcome.status != Status::Pass {
+        say(format!("splitbrain: {}", data.outcome.headline));
+    }
+    print(json.then_some(&regions(data)), text, data.outcome.status)
 }
 
-/// Prints what is there as JSON, else the text.
-fn print(json: Option<&impl Serialize>, text: impl Fn() -> String, is_known: bool) -> Exit {
+/// Prints the JSON if there is any, otherwise the text.
+fn print(json: Option<&impl Serialize>, text: impl Fn() -> String, status: Status) -> Exit {
     match json.map(serde_json::to_string_pretty) {
         Some(Ok(json)) => println!("{json}"),
         Some(Err(error)) => return fault(error),
         None => print!("{}", text()),
     }
-    if is_known { Exit::Valid } else { Exit::Unknown }
+    status.into()
 }

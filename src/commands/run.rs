@@ -8,7 +8,7 @@ use super::{again, consent, fault, refuse};
 use crate::cli::RunArguments;
 use crate::conclude::{Conclusion, NoVerdict, conclude};
 use crate::exit::Exit;
-use crate::judge::RunData;
+use crate::judge::{PURPOSE, Purpose, RunData};
 use crate::recording;
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
@@ -17,14 +17,14 @@ use crate::screen::{self, Screen};
 use crate::store::RunFolder;
 
 pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
-    match played(arguments, verbose) {
+    match played(arguments, Purpose::Test, verbose) {
         Ok(conclusion) => say(arguments, &conclusion),
         Err(exit) => exit,
     }
 }
 
-/// Makes the run and judges it. Why there is nothing to conclude has been said on standard error.
-pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit> {
+/// Records the run and judges it. On `Err`, the cause has been printed to standard error.
+pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result<Conclusion, Exit> {
     let Planned { plan, cut_before } = planned(&arguments.plan)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
@@ -34,6 +34,9 @@ pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit>
     consent::ask(&plan, arguments.yes)?;
     let folder = RunFolder::create(&arguments.results, &plan)
         .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
+    if purpose != Purpose::Test {
+        folder.write_json(PURPOSE, &purpose).map_err(fault)?;
+    }
     let exit_code = if plan.target.is_attached() {
         let exit = recording::record(None, &folder, arguments.progress_json, verbose);
         recording::end_by_interrupts_again();
@@ -50,7 +53,7 @@ pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit>
             }
             Ok(Side::Outside { exit_code }) => exit_code,
             Err(refusal) => {
-                let why = format!("{refusal}\n`splitbrain doctor` says more");
+                let why = format!("{refusal}\nrun `splitbrain doctor` for details");
                 fault(&why);
                 return Err(without_verdict(arguments, &folder, Exit::HarnessFault, &why));
             }
@@ -82,14 +85,14 @@ pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit>
 fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, String)> {
     let path = folder.path().display();
     if exit_code == i32::from(recording::ENDED_AT_ONCE) {
-        return Some((Exit::Unknown, format!("ended at once; what was recorded is in {path}")));
+        return Some((Exit::Unknown, format!("aborted; the partial recording is in {path}")));
     }
     if exit_code != Exit::Valid as i32 {
         let why = match Signal::try_from(exit_code - 128) {
-            Ok(signal) => format!(": the part inside the sandbox was ended by {signal}"),
+            Ok(signal) => format!(": the sandbox process was killed by {signal}"),
             Err(_) => String::new(),
         };
-        let why = format!("no verdict{why}; what was recorded is in {path}");
+        let why = format!("no verdict{why}; the recording is in {path}");
         return Some((Exit::HarnessFault, why));
     }
     let interrupted = "interrupted before the first operation; there is nothing to check";

@@ -4,12 +4,14 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 
+use crate::judge::Outcome;
 use crate::report::{badge, junit};
 use crate::store::{Ending, RunFolder};
 
 /// What `run --json` prints then, and `verdict.json` has in the verdict's place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NoVerdict {
+    outcome: Outcome,
     /// No name of a verdict: `none`.
     kind: &'static str,
     /// What happened; what a node said last is in the lines below.
@@ -28,6 +30,7 @@ impl NoVerdict {
             _ => (reason.to_string(), None),
         };
         NoVerdict {
+            outcome: Outcome::without_history(&reason),
             kind: "none",
             reason,
             log: log.unwrap_or_else(|| folder.log()),
@@ -37,7 +40,10 @@ impl NoVerdict {
 
     /// Writes `verdict.json`, `junit.xml` and `badge.svg` into the run's folder.
     pub fn write(&self, folder: &RunFolder) -> anyhow::Result<()> {
-        folder.write_json("verdict.json", &serde_json::json!({ "verdict": self }))?;
+        folder.write_json(
+            "verdict.json",
+            &serde_json::json!({ "outcome": self.outcome, "verdict": self }),
+        )?;
         folder.write("badge.svg", badge::badge(None).as_bytes())?;
         let junit = junit::without_verdict(&folder.plan()?, folder.path(), &self.reason)?;
         Ok(folder.write("junit.xml", junit.as_bytes())?)

@@ -13,7 +13,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::limits::LimitView;
-use super::{Choice, Cost, Isolation};
+use super::{Choice, Cost, Isolation, Outcome, outcome};
 use crate::check::Promises;
 use crate::faults::FaultRecord;
 use crate::plan::Plan;
@@ -21,6 +21,19 @@ use crate::sandbox::LinkEvent;
 
 /// The checks that have a place in every report, asked for or not.
 pub const USUAL_CHECKS: [&str; 3] = ["linearizable", "convergent", "available"];
+
+/// The file that holds a run's [`Purpose`]. Without it the run is a test.
+pub const PURPOSE: &str = "purpose.json";
+
+/// Why a run was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Purpose {
+    /// A violation fails the run.
+    Test,
+    /// `splitbrain cost`: stale reads are a result of the measurement.
+    Measure,
+}
 
 /// Everything that the reports of one run need.
 #[derive(Debug, Clone, PartialEq)]
@@ -50,7 +63,12 @@ pub struct RunData {
     pub cost: Option<Cost>,
     /// Why the recording is not the whole run that was planned, if it is not.
     pub incomplete: Option<String>,
+    /// Requested faults that were not shown to have taken effect, a sentence each.
+    pub unverified: Vec<String>,
+    pub purpose: Purpose,
     pub verdict: VerdictView,
+    /// Decided from all other fields.
+    pub outcome: Outcome,
 }
 
 impl RunData {
@@ -61,21 +79,35 @@ impl RunData {
 
     /// Whether any link was cut.
     pub fn is_cut(&self) -> bool {
-        self.partitions.iter().any(|stretch| stretch.components.len() > 1)
+        self.partitions.iter().any(|stretch| !stretch.cut.is_empty())
     }
 
     fn choice(&self) -> Option<Choice> {
         self.cost.as_ref()?.choice
     }
 
-    /// Whether CAP says what came of it. It speaks of cuts alone.
-    pub fn is_of_cap(&self) -> bool {
-        self.faults.is_empty() && !self.plan.workload.is_of_promise()
+    /// The finding that decides the workload's invariant, if the workload is judged by one: the worst
+    /// of its models.
+    pub fn promise(&self) -> Option<&Finding> {
+        let models = self.findings.iter().filter(|finding| outcome::is_model(finding));
+        let worst = models.min_by_key(|finding| std::cmp::Reverse(finding.validity.rank()));
+        worst.or(self.findings.first()).filter(|_| self.plan.workload.is_of_promise())
     }
 
-    /// What judges the promise that tells of the run, if one does.
-    pub fn promise(&self) -> Option<&Finding> {
-        self.findings.first().filter(|_| self.plan.workload.is_of_promise())
+    /// The target with the settings that matter to this run: `etcd 3.4.23 (read=serializable)`.
+    pub fn subject(&self) -> String {
+        let mut settings = self.plan.request.set.clone();
+        // An anomaly means little without the isolation level that was configured.
+        if let Some(level) =
+            self.scope.settings.get("isolation").filter(|_| self.isolation.is_some())
+            && !settings.iter().any(|setting| setting.starts_with("isolation="))
+        {
+            settings.push(format!("isolation={level}"));
+        }
+        match settings.is_empty() {
+            true => self.scope.target_and_version(),
+            false => format!("{} ({})", self.scope.target_and_version(), settings.join(", ")),
+        }
     }
 
     /// The verdict in a word. CAP speaks of cuts: without one there is none.
@@ -111,15 +143,11 @@ impl RunData {
         }
     }
 
-    /// Findings that are invalid: linearizability before the others, then by number of violations, and
-    /// last the weakest model of the ladder, if it is another.
+    /// Violated checks, the most severe first, and last the weakest violated model of the consistency
+    /// hierarchy if it is not among them.
     pub fn refuted(&self) -> Vec<&Finding> {
-        let mut refuted: Vec<&Finding> =
-            self.findings.iter().filter(|finding| finding.validity.is_invalid()).collect();
-        refuted.sort_by_key(|finding| {
-            let place = USUAL_CHECKS.iter().position(|&check| check == finding.check);
-            (place.unwrap_or(USUAL_CHECKS.len()), std::cmp::Reverse(finding.violations))
-        });
+        let mut refuted = outcome::by_severity(self);
+        refuted.retain(|finding| finding.validity.is_invalid());
         let weakest = self.promises.as_ref().and_then(|promises| promises.ladder.weakest_refuted());
         let is_other =
             |finding: &&Finding| refuted.iter().all(|other| other.check != finding.check);
@@ -131,18 +159,6 @@ impl RunData {
     /// What proves the worst violation of the run.
     pub fn worst_witness(&self) -> Option<&Witness> {
         self.refuted().first()?.validity.witness()
-    }
-
-    /// Whether a finding decides on passing. Availability is measured, not judged: that a CP system
-    /// refuses is no fault. Whoever expects a verdict expects what was refuted for it; that there is
-    /// none does not say what that was.
-    pub fn decides(&self, finding: &Finding) -> bool {
-        let is_expected = match self.verdict.expected {
-            None => false,
-            Some(Kind::Inconclusive) => !finding.validity.is_invalid(),
-            Some(_) => true,
-        };
-        finding.check != "available" && !is_expected
     }
 }
 
@@ -237,6 +253,9 @@ pub struct VerdictView {
     pub kind: Kind,
     /// One sentence in plain words.
     pub sentence: String,
+    /// Why the CAP verdict is `kind`, or why there is none.
+    #[serde(default)]
+    pub reason: String,
     /// What a reader asks next, each a clause.
     pub details: Vec<String>,
     /// Each a sentence; together they carry the verdict.
@@ -251,18 +270,6 @@ impl VerdictView {
     /// The details as a sentence; empty if there are none.
     pub fn details_in_words(&self) -> String {
         in_words(&self.details)
-    }
-
-    /// As many of the details, the first ones before others, as `fits` accepts as a sentence.
-    pub fn fitting_details(&self, fits: impl Fn(&str) -> bool) -> String {
-        let mut chosen: Vec<String> = Vec::new();
-        for detail in &self.details {
-            chosen.push(detail.clone());
-            if !fits(&in_words(&chosen)) {
-                chosen.pop();
-            }
-        }
-        in_words(&chosen)
     }
 }
 
@@ -290,10 +297,13 @@ mod tests {
     }
 
     #[test]
-    fn linearizability_is_the_first_of_what_was_refuted() {
+    fn data_loss_is_the_most_severe_violation() {
         let mut data = synthetic::lost_writes();
-        data.findings.reverse();
-        let order: Vec<&str> = data.refuted().iter().map(|f| f.check.as_str()).collect();
-        assert_eq!(order, ["linearizable", "convergent"]);
+        let order = |data: &super::RunData| -> Vec<String> {
+            data.refuted().iter().map(|finding| finding.check.clone()).collect()
+        };
+        assert_eq!(order(&data), ["convergent", "linearizable"]);
+        data.convergence.as_mut().unwrap().lost.clear();
+        assert_eq!(order(&data), ["linearizable", "convergent"]);
     }
 }

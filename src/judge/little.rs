@@ -1,17 +1,16 @@
-//! Whether a run has met anything that a check could have found: nothing speaks against a system that
-//! hardly answered, or not since a fault that should show what it is worth.
+//! Whether a run exercised the system enough for "no violation" to mean something.
 
 use splitbrain_checkers::history::{Function, Operation};
 
 use crate::faults::FaultRecord;
 use crate::text;
 
-/// So few answers are no evidence, whatever they are.
+/// Fewer responses are no evidence.
 const LEAST: usize = 20;
-/// Of so many requests one has to have an answer: what a cluster shows that collapsed is not what it does.
+/// At least one request in so many must get a response.
 const REQUESTS: usize = 20;
 
-/// Why nothing follows from it that no check refutes it, if so.
+/// Returns a reason if too few operations completed for a pass to be meaningful.
 pub fn too_little(operations: &[Operation], faults: &[FaultRecord]) -> Option<String> {
     let answers = || operations.iter().filter(|operation| operation.answered());
     // What is read of the copies in the end says nothing of the time before.
@@ -19,13 +18,13 @@ pub fn too_little(operations: &[Operation], faults: &[FaultRecord]) -> Option<St
     let (asked, answered) =
         (operations.iter().filter(is_asked).count(), answers().filter(is_asked).count());
     if answered < LEAST || answered * REQUESTS < asked {
-        let answers = text::count(answered, "answer", "answers");
+        let answers = text::count(answered, "response", "responses");
         let requests = text::count(asked, "request", "requests");
-        return Some(format!("clients got {answers} to {requests} in the whole run"));
+        return Some(format!("only {answers} to {requests} in the whole run"));
     }
     let last = faults.iter().max_by_key(|fault| fault.began)?;
     let later = |operation: &Operation| operation.complete.is_some_and(|at| at >= last.began);
-    (!answers().any(later)).then(|| format!("nobody was answered any more after `{}`", last.name))
+    (!answers().any(later)).then(|| format!("no operation succeeded after \"{}\"", last.name))
 }
 
 #[cfg(test)]
@@ -47,7 +46,7 @@ mod tests {
 
     #[test]
     fn two_answers_are_no_evidence() {
-        let little = "clients got 2 answers to 2 requests in the whole run";
+        let little = "only 2 responses to 2 requests in the whole run";
         assert_eq!(told(2, None).unwrap(), little);
         assert_eq!(told(LEAST, None), None);
         let unanswered = |count: usize| {
@@ -63,7 +62,7 @@ mod tests {
     #[test]
     fn a_system_that_a_fault_has_silenced_has_passed_nothing() {
         let why = told(LEAST, Some(LEAST as u64)).unwrap();
-        assert!(why.starts_with("nobody was answered any more after `"), "{why}");
+        assert!(why.starts_with("no operation succeeded after "), "{why}");
         assert_eq!(told(LEAST, Some(LEAST as u64 - 1)), None);
     }
 }

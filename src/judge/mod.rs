@@ -4,6 +4,7 @@
 //! `report` gives what `run` gave, and a history that was cut off by a hard kill is checked as
 //! far as it reaches.
 
+pub mod baseline;
 pub mod cost;
 mod course;
 mod data;
@@ -14,6 +15,7 @@ pub mod isolation;
 pub mod limits;
 mod little;
 mod logs;
+mod outcome;
 mod regions;
 mod spread;
 mod stale;
@@ -21,6 +23,7 @@ mod summary;
 #[cfg(test)]
 pub mod synthetic;
 mod telling;
+mod unverified;
 mod view;
 mod wall_clock;
 
@@ -35,7 +38,7 @@ use splitbrain_checkers::convergence::{self, Convergence};
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::limits::Limits;
-use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::partition::{Partition, Proof};
 use splitbrain_checkers::registry;
 use splitbrain_checkers::verdict::{self, Inputs, Verdict};
 
@@ -46,7 +49,6 @@ use crate::plan::{Check, Phase, Plan};
 use crate::sandbox::LinkEvent;
 use crate::screen::say;
 use crate::store::{Ending, RunFolder, RunRecord};
-use crate::text;
 pub use cost::{Choice, Cost, Step, Wait};
 #[cfg(test)]
 pub use course::Lane;
@@ -56,6 +58,7 @@ pub use downtime::{Downtime, downtime};
 pub use faults::of as faults_of;
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
+pub use outcome::{Outcome, Reason, Source, Status};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};
@@ -73,6 +76,7 @@ pub(crate) struct Recorded {
     pub partitions: Vec<Partition>,
     pub faults: Vec<FaultRecord>,
     pub links: Vec<LinkEvent>,
+    pub purpose: Purpose,
 }
 
 impl Recorded {
@@ -101,9 +105,12 @@ fn join(stretch: &mut Partition, other: Partition) {
     stretch.heal_commanded = stretch.heal_commanded.max(other.heal_commanded);
     // What was not seen to heal did not.
     stretch.healed = stretch.healed.zip(other.healed).map(|(one, other)| one.max(other));
-    if other.components.len() > 1 {
+    // A bridge or a one-way partition blocks links but leaves one component.
+    if !other.cut.is_empty() {
         (stretch.cut, stretch.components) = (other.cut, other.components);
         stretch.dropped_packets = other.dropped_packets;
+    }
+    if other.proof != Proof::Confirmed {
         stretch.proof = other.proof;
     }
 }
@@ -118,6 +125,7 @@ pub(crate) struct Judged {
     pub promises: Option<Promises>,
     pub isolation: Option<Isolation>,
     pub verdict: Verdict,
+    pub unverified: Vec<String>,
 }
 
 /// Checks what the folder holds. The plan is that of the run; more may be expected of it by now.
@@ -149,6 +157,10 @@ fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
         partitions: folder.partitions().context("partitions.jsonl")?,
         faults: folder.faults().context("faults.jsonl")?,
         links: links(&folder.links()).context("links.jsonl")?,
+        purpose: match folder.path().join(PURPOSE).exists() {
+            true => folder.read_json(PURPOSE).context(PURPOSE)?,
+            false => Purpose::Test,
+        },
     })
 }
 
@@ -219,13 +231,18 @@ fn judge(recorded: &Recorded) -> Judged {
     });
     let inputs = Inputs {
         history,
-        // What else was wrong would be a second cause of whatever a cut shows.
-        partitions: if recorded.faults.is_empty() { partitions } else { &[] },
+        partitions,
         availability: &availability,
         linearizable: linearizable.as_ref(),
         convergence: convergence.as_ref().map(|(convergence, finding)| (convergence, finding)),
     };
-    let verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+    let mut verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+    let unverified = unverified::unverified(recorded, &verdict);
+    if !recorded.faults.is_empty() && !partitions.is_empty() {
+        // A node fault is a second possible cause of whatever a partition shows.
+        let inputs = Inputs { partitions: &[], ..inputs };
+        verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+    }
     let promises = linearizable.as_ref().filter(|_| is_register);
     let promises = promises.and_then(|_| check::promises(reading));
     let promises = promises.map(|promises| match unfinished {
@@ -251,7 +268,16 @@ fn judge(recorded: &Recorded) -> Judged {
     let initial = (data_type.beginning)();
     let options = Options { initial, ..options };
     let isolation = isolation::isolation(history, data_type.model, &options, unfinished.as_deref());
-    Judged { incomplete, findings, availability, convergence, promises, isolation, verdict }
+    Judged {
+        incomplete,
+        findings,
+        availability,
+        convergence,
+        promises,
+        isolation,
+        verdict,
+        unverified,
+    }
 }
 
 fn settle_limit(plan: &Plan) -> Option<Duration> {
@@ -273,22 +299,16 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
     }
 }
 
-/// What was valid so far is unknown for the run that was planned, and what was not exercised may be
-/// so as the run ended early. A violation stays one. What is unknown is summed up as such: numbers
-/// that were counted on the way (`0 writes lost`) read like an answer.
+/// A check that found no violation in part of a run is unknown for the whole run; a violation stays.
+/// The summary of an unknown check is its reason, as partial counts (`0 writes lost`) read like a result.
 fn weaken(mut finding: Finding, incomplete: Option<&str>) -> Finding {
-    let so_far = match &finding.validity {
-        Validity::Valid if incomplete.is_none() => return finding,
-        Validity::Valid => "up to there nothing speaks against it",
-        Validity::Unknown { reason } => reason,
-        Validity::Invalid { .. } => return finding,
+    let reason = match (&finding.validity, incomplete) {
+        (Validity::Valid, None) | (Validity::Invalid { .. }, _) => return finding,
+        (Validity::Valid, Some(ending)) => format!("{ending} (no violation until then)"),
+        (Validity::Unknown { reason }, Some(ending)) => format!("{ending} ({reason})"),
+        (Validity::Unknown { reason }, None) => reason.clone(),
     };
-    let reason = match incomplete {
-        Some(ending) => format!("{ending}; {so_far}"),
-        None => so_far.to_string(),
-    };
-    let operations = text::count(finding.operations, "operation", "operations");
-    finding.summary = format!("not known after {operations}: {reason}");
+    finding.summary.clone_from(&reason);
     finding.validity = Validity::Unknown { reason };
     finding
 }
@@ -306,18 +326,18 @@ mod tests {
         let mut weakened = |validity| {
             finding.validity = validity;
             let weakened = weaken(finding.clone(), Some("the run was killed"));
-            let is_open = weakened.summary.starts_with("not known after ");
+            let is_open = weakened.summary.starts_with("the run was killed");
             assert_eq!(is_open, !weakened.validity.is_invalid(), "{}", weakened.summary);
             weakened.validity
         };
         assert_eq!(weakened(violation.clone()), violation);
         let not_exercised = Validity::Unknown { reason: "nothing was read".into() };
         for (validity, end) in
-            [(Validity::Valid, "nothing speaks against it"), (not_exercised, "nothing was read")]
+            [(Validity::Valid, "until then)"), (not_exercised, "nothing was read)")]
         {
             let Validity::Unknown { reason } = weakened(validity) else { panic!("an answer") };
             assert!(
-                reason.starts_with("the run was killed; ") && reason.ends_with(end),
+                reason.starts_with("the run was killed (") && reason.ends_with(end),
                 "{reason}"
             );
         }

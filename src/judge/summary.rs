@@ -11,12 +11,16 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{Isolation, LimitView, RunData, Scope};
+use super::{Isolation, LimitView, Outcome, RunData, Scope};
 use crate::plan::Behaviour;
 
 /// What a run came to.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Summary {
+    /// Pass, fail or unknown. `None` in the summaries that older versions stored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outcome: Option<Outcome>,
+    /// The CAP verdict; `inconclusive` if there is none, also in a run that passes.
     pub kind: Kind,
     pub sentence: String,
     /// The strongest model that was refuted.
@@ -107,6 +111,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
     };
     let steps = data.promises.iter().flat_map(|promises| &promises.ladder.steps);
     Summary {
+        outcome: Some(data.outcome.clone()),
         kind: verdict.kind,
         sentence: data.verdict.sentence.clone(),
         violated: is_refuted("linearizable").then(|| "linearizable".to_string()),
@@ -117,7 +122,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
         scope: data.scope.clone(),
         ladder: steps.map(|step| (step.model, step.standing)).collect(),
         kept: data.promise().and_then(|promise| match promise.validity {
-            Validity::Valid => Some(true),
+            Validity::Valid => data.outcome.doubts().next().is_none().then_some(true),
             Validity::Invalid { .. } => Some(false),
             Validity::Unknown { .. } => None,
         }),

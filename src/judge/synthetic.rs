@@ -15,6 +15,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::*;
+use crate::plan::expect::Expectation;
 pub use scenery::disagreed;
 use scenery::{agreed, availability, links, partition, plan, promises, scope, verdict, window};
 
@@ -51,7 +52,7 @@ pub fn lost_writes() -> RunData {
     convergence.phantoms.push(phantom);
     data.convergence = Some(convergence);
     data.verdict.kind = Kind::AP;
-    data
+    decided(data)
 }
 
 /// A majority store in order: everything valid.
@@ -67,11 +68,19 @@ pub fn consistent() -> RunData {
         sentence: "etcd 3.4.23 behaved CP: it stayed linearizable through both cuts; the majority \
                    side answered everything, the minority side answered nothing"
             .to_string(),
+        reason: "linearizable; the minority side was unavailable".to_string(),
         details: vec!["after the heal all nodes agreed within 0.412 s".to_string()],
         evidence: vec!["12,300 operations on 10 keys are linearizable.".to_string()],
         not_exercised: Vec::new(),
         expected: Some(Kind::CP),
     };
+    data.plan.workload.expect = vec![Expectation::Verdict(Kind::CP)];
+    decided(data)
+}
+
+/// The run with its outcome decided again, after a change.
+pub fn decided(mut data: RunData) -> RunData {
+    data.outcome = super::Outcome::of(&data);
     data
 }
 
@@ -81,7 +90,9 @@ pub fn distant() -> RunData {
     data.partitions.clear();
     data.cost = Some(cost::tests::made_up());
     data.verdict.expected = None;
-    data
+    data.plan.workload.expect.clear();
+    data.purpose = Purpose::Measure;
+    decided(data)
 }
 
 /// Three regions, of which the first has the node that leads.
@@ -140,7 +151,7 @@ pub fn hostile() -> RunData {
             witness.operations[0].input = Value::Text(bad.into());
         }
     }
-    data
+    decided(data)
 }
 
 /// How large an invented run is.
@@ -167,7 +178,10 @@ impl Invented {
         let mut phases: Vec<PhaseSpan> = phases.map(|(n, a, b)| span(n, a, b)).collect();
         phases.push(span("partition", 16, self.seconds - 4));
         phases.push(span("settle", self.seconds - 4, self.seconds));
-        RunData {
+        decided(RunData {
+            unverified: Vec::new(),
+            purpose: Purpose::Test,
+            outcome: Default::default(),
             promises: Some(promises(self.stale)),
             limits: Vec::new(),
             cost: None,
@@ -184,7 +198,7 @@ impl Invented {
             history,
             partitions,
             faults: Vec::new(),
-        }
+        })
     }
 
     fn history(&self, nodes: &[Name], partitions: &[Partition]) -> History {

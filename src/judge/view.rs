@@ -2,16 +2,15 @@
 
 use std::path::Path;
 
-use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Event, History};
 use splitbrain_checkers::verdict::{Exercise, Kind};
 
 use super::{
-    Cost, Judged, Machine, PhaseSpan, Recorded, RunData, Scope, VerdictView, cost, faults, limits,
-    longest_use, stale, wall_clock,
+    Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, RunData, Scope, VerdictView, cost, faults,
+    limits, longest_use, stale, wall_clock,
 };
 use crate::check::Promises;
-use crate::plan::{Clients, Phase, Plan, Workload, expect};
+use crate::plan::{Clients, Phase, Plan, expect};
 use crate::store::RunFolder;
 use crate::text;
 
@@ -39,9 +38,16 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         limits: Vec::new(),
         cost,
         incomplete: judged.incomplete,
+        unverified: judged.unverified,
+        purpose: recorded.purpose,
+        outcome: Outcome::default(),
     };
     let expected = expect::limits(&data.plan.workload.expect);
     data.limits = expected.map(|limit| limits::judge(limit, &data)).collect();
+    data.outcome = Outcome::of(&data);
+    if data.verdict.sentence.is_empty() {
+        data.verdict.sentence = format!("{}: {}", data.subject(), data.outcome.headline);
+    }
     data
 }
 
@@ -132,6 +138,7 @@ fn phases(history: &History) -> Vec<PhaseSpan> {
     spans
 }
 
+/// The sentence is empty unless the run is about a CAP or PACELC verdict: the headline takes its place.
 fn verdict(
     recorded: &Recorded,
     judged: &Judged,
@@ -156,38 +163,23 @@ fn verdict(
     let stale = how_stale(recorded, judged);
     let subject = subject(scope, &recorded.plan);
     let workload = &recorded.plan.workload;
+    let reason = match (&recorded.faults[..], &recorded.partitions[..]) {
+        ([], _) => verdict.sentence.split_once(": ").map_or(&*verdict.sentence, |(_, why)| why),
+        (_, []) => "the run had no partition",
+        _ => "the run had other faults besides partitions",
+    };
     let (sentence, details) = match (cost, &recorded.faults[..]) {
         (Some(cost), _) => {
             (format!("{subject} {}", cost::sentence(cost)), cost::waits_in_words(cost))
         }
-        (None, faults) if workload.is_of_promise() => {
-            let is_refuted = |it: &&Finding| {
-                let is_promised = !["available", "convergent", "durable"].contains(&&*it.check);
-                is_promised && it.validity.is_invalid()
-            };
-            let findings = &judged.findings;
-            let kept = match findings.iter().find(is_refuted).or(findings.first()) {
-                Some(finding) => kept(workload, finding),
-                None => "was not asked what it promises".to_string(),
-            };
-            let cap = workload.data_type.is_one_copy && verdict.kind != Kind::Inconclusive;
-            let cap = cap && faults.is_empty();
-            let cap = cap.then(|| format!("it {}", verdict.sentence));
-            let stretches = recorded.stretches();
-            let told = faults::told(faults, &stretches, &judged.availability, None);
-            (format!("{subject} {kept}"), cap.into_iter().chain(told).collect())
+        (None, []) if !workload.is_of_promise() => {
+            (format!("{subject} {}", verdict.sentence), verdict.details.clone())
         }
-        (None, []) => (format!("{subject} {}", verdict.sentence), verdict.details.clone()),
         (None, faults) => {
             let convergent = judged.findings.iter().find(|finding| finding.check == "convergent");
             let convergence = judged.convergence.as_ref().zip(convergent);
             let stretches = recorded.stretches();
-            let told = faults::told(faults, &stretches, &judged.availability, convergence);
-            let why = match recorded.partitions.is_empty() {
-                true => "was not cut, so CAP says nothing of it",
-                false => "had other faults beside cuts, so CAP says nothing of it",
-            };
-            (format!("{subject} {why}"), told)
+            (String::new(), faults::told(faults, &stretches, &judged.availability, convergence))
         }
     };
     let mut details: Vec<String> = match recorded.faults.is_empty() {
@@ -200,25 +192,11 @@ fn verdict(
     VerdictView {
         kind: verdict.kind,
         sentence,
+        reason: reason.into(),
         details,
         evidence: verdict.evidence.iter().map(|evidence| evidence.text.clone()).collect(),
         not_exercised,
         expected: as_expected.or(expected.first()).copied(),
-    }
-}
-
-/// Whether the promise held.
-fn kept(workload: &Workload, finding: &Finding) -> String {
-    let usual = || workload.data_type.promise.replace("{check}", &finding.check);
-    let promise = workload.promise.clone().unwrap_or_else(usual);
-    match &finding.validity {
-        Validity::Valid => format!("kept its promise that {promise}"),
-        Validity::Invalid { witness } => {
-            format!("broke its promise that {promise}: {}", witness.sentence)
-        }
-        Validity::Unknown { reason } => {
-            format!("was to show that {promise}, and whether so is not known: {reason}")
-        }
     }
 }
 
@@ -239,7 +217,7 @@ fn subject(scope: &Scope, plan: &Plan) -> String {
         chosen => format!("{name} with {}", chosen.join(", ")),
     };
     match plan.target.clients {
-        Clients::Outside => format!("{name}, with clients that reach every node throughout,"),
+        Clients::Outside => format!("{name}, with clients outside the partition,"),
         Clients::Beside => name,
     }
 }

@@ -1,16 +1,39 @@
-//! `badge.svg`: the verdict for a project's own README, as other badges look.
+//! `badge.svg`: the outcome of a run, for a project's README.
 
 use splitbrain_checkers::verdict::Kind;
 
-const LABEL: &str = "partitions";
-/// Columns beside each text.
+use crate::judge::{Outcome, Status};
+use crate::text::escape;
+
+/// Pixels beside each text.
 const PADDING: usize = 6;
 
-/// The badge; `None`: the run came to no verdict.
+/// The badge of a run: `partitions: CP, pass`, `faults: fail, writes lost`.
+pub(crate) fn of_outcome(outcome: &Outcome) -> String {
+    let cap = outcome.cap.map_or("", Kind::as_str);
+    let label = if outcome.label == cap { "" } else { &outcome.label };
+    let mut parts = vec![cap, outcome.status.as_str(), label];
+    parts.retain(|part| !part.is_empty());
+    let subject = if outcome.cap.is_some() { "partitions" } else { "faults" };
+    svg(subject, &parts.join(", "), status_colour(outcome.status))
+}
+
+/// The badge of a CAP verdict alone; `None`: the run ended without a verdict.
 pub fn badge(kind: Option<Kind>) -> String {
-    let verdict = kind.map_or("no verdict", Kind::as_str);
-    let colour = colour(kind);
-    let (label_width, verdict_width) = (width(LABEL), width(verdict));
+    svg("partitions", kind.map_or("no verdict", Kind::as_str), colour(kind))
+}
+
+fn status_colour(status: Status) -> &'static str {
+    match status {
+        Status::Pass => "#1a7f37",
+        Status::Fail => "#cf222e",
+        Status::Unknown => "#9a6700",
+    }
+}
+
+fn svg(label: &str, verdict: &str, colour: &str) -> String {
+    let (label_width, verdict_width) = (width(label), width(verdict));
+    let verdict = &escape(verdict);
     let (left, right) = (label_width + 2 * PADDING, verdict_width + 2 * PADDING);
     let all = left + right;
     // The length of a text is fixed, so that it fits whatever the reader's font is.
@@ -19,8 +42,8 @@ pub fn badge(kind: Option<Kind>) -> String {
     };
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{all}\" height=\"20\" role=\"img\" \
-         aria-label=\"{LABEL}: {verdict}\">\n\
-         <title>{LABEL}: {verdict}</title>\n\
+         aria-label=\"{label}: {verdict}\">\n\
+         <title>{label}: {verdict}</title>\n\
          <clipPath id=\"r\"><rect width=\"{all}\" height=\"20\" rx=\"3\"/></clipPath>\n\
          <g clip-path=\"url(#r)\">\n\
          <rect width=\"{left}\" height=\"20\" fill=\"#484f58\"/>\n\
@@ -30,7 +53,7 @@ pub fn badge(kind: Option<Kind>) -> String {
          {}\n{}\n\
          </g>\n\
          </svg>\n",
-        text(PADDING, label_width, LABEL),
+        text(PADDING, label_width, label),
         text(left + PADDING, verdict_width, verdict),
     )
 }
@@ -74,9 +97,10 @@ mod tests {
 
     #[test]
     fn white_text_can_be_read_on_every_colour() {
-        for kind in Kind::ALL.map(Some).into_iter().chain([None]) {
-            let contrast = 1.05 / (luminance(colour(kind)) + 0.05);
-            assert!(contrast >= 4.5, "{kind:?}: {contrast}");
+        let statuses = [Status::Pass, Status::Fail, Status::Unknown].map(status_colour);
+        for colour in Kind::ALL.map(Some).into_iter().chain([None]).map(colour).chain(statuses) {
+            let contrast = 1.05 / (luminance(colour) + 0.05);
+            assert!(contrast >= 4.5, "{colour}: {contrast}");
         }
     }
 

@@ -2,9 +2,10 @@
 
 use splitbrain_checkers::history::Function;
 
-use super::terminal::{headline, where_and_again};
+use super::overview::Overview;
+use super::terminal::{header, where_and_again};
 use crate::judge::{Cost, RunData, Step, Wait};
-use crate::screen::Screen;
+use crate::screen::{Screen, wrap};
 use crate::text;
 
 /// Columns of a row's name, and of each round trip.
@@ -64,7 +65,9 @@ pub fn milliseconds(time: f64) -> String {
 /// break.
 pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
     let line = |name: &str, cells: &[String]| text::row((name, NAME), cells, STEP, screen.columns);
-    let mut lines = headline(data, screen);
+    let mut lines = header(&Overview::of(data), screen);
+    lines.push(String::new());
+    lines.extend(wrap(&text::plain(&data.verdict.details_in_words()), screen.columns));
     lines.push(String::new());
     lines.push(screen.soft(&line("round trip", &distances(cost))));
     let mut kinds: Vec<&Function> = cost.waits.iter().map(|wait| &wait.operation).collect();
@@ -99,7 +102,10 @@ mod tests {
         let data = synthetic::distant();
         let screen = Screen { colours: false, columns: 80 };
         let told = terminal(&data, data.cost.as_ref().unwrap(), screen);
-        assert!(told.starts_with("EC for writes, EL for reads: "), "{told}");
+        assert!(
+            told.starts_with("PASS    etcd 3.4.23: EC for writes, EL for reads\nPACELC  "),
+            "{told}"
+        );
         assert!(told.lines().all(|line| text::columns(line) <= 80), "{told}");
         assert!(told.lines().count() <= 16, "{told}");
         let row = |name: &str| -> String {

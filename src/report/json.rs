@@ -7,11 +7,12 @@ use splitbrain_checkers::ladder::Ladder;
 use splitbrain_checkers::staleness::Staleness;
 
 use crate::check::Promises;
-use crate::judge::{LimitView, RunData, Scope, VerdictView};
+use crate::judge::{LimitView, Outcome, RunData, Scope, VerdictView};
 
 /// The content of `verdict.json`: the verdict with all that it rests on but the findings.
 #[derive(Serialize)]
 struct VerdictFile<'a> {
+    outcome: &'a Outcome,
     scope: &'a Scope,
     verdict: &'a VerdictView,
     availability: &'a Availability,
@@ -31,10 +32,11 @@ pub fn findings(data: &RunData) -> Result<String, serde_json::Error> {
     serde_json::to_string_pretty(&data.findings)
 }
 
-/// `verdict.json`: scope, verdict, availability, convergence, ladder, staleness, limits and partitions.
+/// `verdict.json`: outcome, scope, verdict, availability, convergence, ladder, staleness, limits and partitions.
 pub fn verdict(data: &RunData) -> Result<String, serde_json::Error> {
     let promises = data.promises.as_ref();
     serde_json::to_string_pretty(&VerdictFile {
+        outcome: &data.outcome,
         scope: &data.scope,
         verdict: &data.verdict,
         availability: &data.availability,

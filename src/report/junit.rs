@@ -1,15 +1,14 @@
-//! `junit.xml`, for build servers: a suite per run, a case per check and one for the verdict.
+//! `junit.xml`, for CI servers: a suite per run, with a case for each check, the verdict and each limit.
 //!
-//! Invalid is a failure, unknown is an error: only what a complete check found valid passes. What does
-//! not decide on passing is skipped, so that the file says the same as the exit code.
+//! It renders the run's outcome: each reason for a failure is a JUnit failure, each reason for unknown
+//! an error, and an excused check is skipped.
 
 use std::path::Path;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-use splitbrain_checkers::finding::{Finding, Validity};
-use splitbrain_checkers::verdict::Kind;
+use splitbrain_checkers::finding::Finding;
 
-use crate::judge::{Held, LimitView, RunData};
+use crate::judge::{LimitView, Reason, RunData, Source, Status};
 use crate::plan::Plan;
 
 /// The file.
@@ -18,12 +17,16 @@ pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
     let name = format!("{} on {}", scope.workload, scope.target_and_version());
     let mut suite = TestSuite::new(name.as_str());
     suite.set_time(std::time::Duration::from_nanos(data.history.end.0));
+    suite.add_property(("outcome", data.outcome.status.as_str()));
+    suite.add_property(("headline", data.outcome.headline.as_str()));
     suite.add_property(("seed", scope.seed.to_string().as_str()));
     suite.add_property(("settings", scope.settings_in_words().as_str()));
     suite.add_property(("faults", scope.faults.join("; ").as_str()));
     suite.add_property(("command", scope.command.as_str()));
     let findings = data.findings.iter().map(|finding| check(data, finding)).chain([verdict(data)]);
-    write(suite, findings.chain(data.limits.iter().map(limit)))
+    let limits = data.limits.iter().map(|view| limit(data, view));
+    let doubts = data.outcome.doubts().map(|it| TestCase::new(&*it.name, status(Some(it), "")));
+    write(suite, findings.chain(limits).chain(doubts))
 }
 
 /// The file of a run that came to no verdict.
@@ -55,77 +58,58 @@ fn write(
 }
 
 fn check(data: &RunData, finding: &Finding) -> TestCase {
-    let status = match &finding.validity {
-        validity if !validity.is_valid() && !data.decides(finding) => {
-            let mut status = TestCaseStatus::skipped();
-            let why = match finding.check.as_str() {
-                "available" => "measured, not judged",
-                _ => "part of the verdict that was expected",
-            };
-            status.set_message(format!("{why}: {}", finding.summary));
-            status
-        }
-        Validity::Valid => TestCaseStatus::success(),
-        Validity::Unknown { reason } => error("unknown", reason),
-        Validity::Invalid { witness } => {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_type("invalid");
-            status.set_message(witness.sentence.as_str());
-            let operations: Vec<String> = witness
-                .operations
-                .iter()
-                .map(|operation| {
-                    let node = operation.node.as_deref().unwrap_or("-");
-                    let end = operation.complete.map_or("never".into(), |end| end.to_string());
-                    format!("{node} {operation} {} to {end}", operation.invoke)
-                })
-                .collect();
-            status.set_description(operations.join("\n"));
-            status
-        }
-    };
+    let reason = data.outcome.reason(Source::Check, &finding.check);
+    let mut status = status(reason, "invalid");
+    if let Some(why) = data.outcome.excuse(&finding.check) {
+        status = TestCaseStatus::skipped();
+        status.set_message(format!("{why}: {}", finding.summary));
+    } else if let Some(witness) = finding.validity.witness() {
+        let operations = witness.operations.iter().map(|operation| {
+            let node = operation.node.as_deref().unwrap_or("-");
+            let end = operation.complete.map_or("never".into(), |end| end.to_string());
+            format!("{node} {operation} {} to {end}", operation.invoke)
+        });
+        let lines: Vec<String> = [witness.sentence.clone()].into_iter().chain(operations).collect();
+        status.set_description(lines.join("\n"));
+    }
     let mut case = TestCase::new(finding.check.as_str(), status);
     case.set_system_out(finding.summary.as_str());
     case
 }
 
-/// Passes if it is the expected one; where none was expected, if it is conclusive.
 fn verdict(data: &RunData) -> TestCase {
-    let view = &data.verdict;
-    let status = match view.expected {
-        expected if expected == Some(view.kind) => match &data.incomplete {
-            Some(reason) => error("unknown", reason),
-            None => TestCaseStatus::success(),
-        },
-        _ if view.kind == Kind::Inconclusive => error("inconclusive", &view.sentence),
-        Some(expected) => {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_type("not as expected");
-            let (kind, expected) = (view.kind.as_str(), expected.as_str());
-            status.set_message(format!("{kind}, expected was {expected}: {}", view.sentence));
-            status
-        }
-        None => TestCaseStatus::success(),
+    let reason = data.outcome.reason(Source::Verdict, "verdict");
+    let status = match reason {
+        Some(reason) if reason.status == Status::Unknown => error("inconclusive", &reason.message),
+        reason => status(reason, "not as expected"),
     };
     let mut case = TestCase::new("verdict", status);
-    case.set_system_out(format!("{}: {}", view.kind.as_str(), view.sentence));
+    case.set_system_out(match data.outcome.cap {
+        Some(cap) => format!("{cap}: {}", data.verdict.reason),
+        None => format!("no CAP verdict: {}", data.verdict.reason),
+    });
     case
 }
 
-fn limit(view: &LimitView) -> TestCase {
-    let status = match view.result {
-        Held::Valid => TestCaseStatus::success(),
-        Held::Unknown => error("unknown", &view.measured),
-        Held::Invalid => {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_type("limit");
-            status.set_message(view.measured.as_str());
-            status
-        }
-    };
+fn limit(data: &RunData, view: &LimitView) -> TestCase {
+    let status = status(data.outcome.reason(Source::Limit, &view.limit), "limit");
     let mut case = TestCase::new(view.limit.as_str(), status);
     case.set_system_out(view.measured.as_str());
     case
+}
+
+/// A success without a reason; `failure` is the JUnit type of a failure.
+fn status(reason: Option<&Reason>, failure: &str) -> TestCaseStatus {
+    match reason {
+        None => TestCaseStatus::success(),
+        Some(reason) if reason.status == Status::Fail => {
+            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+            status.set_type(failure);
+            status.set_message(reason.message.as_str());
+            status
+        }
+        Some(reason) => error("unknown", &reason.message),
+    }
 }
 
 fn error(kind: &str, message: &str) -> TestCaseStatus {
@@ -153,9 +137,10 @@ mod tests {
     #[test]
     fn what_was_expected_is_no_failure_and_a_limit_is_a_case() {
         let mut data = synthetic::stale_reads();
-        data.verdict.expected = Some(data.verdict.kind);
+        data.plan.workload.expect = vec!["neither".parse().unwrap()];
         let limit = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
         data.limits = ["lost=0", "stale<1%"].map(limit).to_vec();
+        let data = synthetic::decided(data);
         let report = Report::deserialize_from_str(&junit(&data).unwrap()).unwrap();
         let failed = |case: &&TestCase| matches!(case.status, TestCaseStatus::NonSuccess { .. });
         let failed: Vec<&TestCase> =
@@ -170,26 +155,5 @@ mod tests {
         assert!(!written.contains("<script>"));
         let report = Report::deserialize_from_str(&written).unwrap();
         assert_eq!(report.test_suites[0].failures, 2);
-    }
-
-    #[test]
-    fn an_inconclusive_or_unexpected_verdict_never_passes() {
-        let mut data = synthetic::consistent();
-        let mut status = |kind, expected, incomplete: Option<&str>| {
-            (data.verdict.kind, data.verdict.expected) = (kind, expected);
-            data.incomplete = incomplete.map(str::to_string);
-            match verdict(&data).status {
-                TestCaseStatus::Success { .. } => None,
-                TestCaseStatus::NonSuccess { kind, .. } => Some(kind),
-                TestCaseStatus::Skipped { .. } => panic!("nothing is skipped"),
-            }
-        };
-        assert_eq!(status(Kind::CP, None, None), None);
-        assert_eq!(status(Kind::CP, Some(Kind::AP), None), Some(NonSuccessKind::Failure));
-        assert_eq!(status(Kind::Inconclusive, None, None), Some(NonSuccessKind::Error));
-        let expected = Some(Kind::Inconclusive);
-        assert_eq!(status(Kind::Inconclusive, expected, None), None);
-        let killed = Some("the run was killed");
-        assert_eq!(status(Kind::Inconclusive, expected, killed), Some(NonSuccessKind::Error));
     }
 }

@@ -1,7 +1,7 @@
 //! The outputs of a run: pure functions from data to text. Nothing here opens a file.
 //!
 //! - [`html`]: the page `report.html`, one file without network
-//! - [`terminal`]: the summary, 24 lines of 80 columns
+//! - [`terminal`]: the summary, in 80 columns
 //! - [`junit`]: the file `junit.xml`
 //! - [`badge`]: the picture `badge.svg`
 //! - [`compare`]: two runs beside each other
@@ -30,6 +30,7 @@ pub mod json;
 pub mod junit;
 pub(crate) mod labels;
 mod links;
+mod overview;
 mod promises;
 pub mod regions;
 mod sample;

@@ -281,6 +281,7 @@ pub fn verdict() -> VerdictView {
                    readable on both sides of the cut, but 41 reads returned values that had been \
                    overwritten up to 8.2 s before"
             .to_string(),
+        reason: "not linearizable, and n1 did not accept writes".to_string(),
         details: vec!["with n1 cut off from n2 and n3, n1 answered no writes".to_string()],
         evidence: vec![
             "Linearizability is refuted by 41 violations, each with a witness of its own."

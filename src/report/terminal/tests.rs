@@ -18,77 +18,88 @@ fn all() -> Vec<RunData> {
 }
 
 #[test]
-fn every_summary_fits_the_terminal() {
+fn every_summary_fits_the_width_of_the_terminal() {
     for (data, columns) in all().iter().flat_map(|data| [50, 80].map(|columns| (data, columns))) {
         let summary = terminal(data, Screen { columns, ..Screen::PLAIN });
-        assert!(summary.lines().count() <= LINES, "{summary}");
-        for line in summary.lines() {
-            // A path is there to be copied, and stays whole.
-            let path = line.strip_prefix("report  ").is_some_and(|path| !path.contains(' '));
-            assert!(path || text::columns(line) <= columns, "{line}");
-            assert!(!line.chars().any(char::is_control), "{line:?}");
+        assert!(summary.lines().count() <= 2 * LINES, "{summary}");
+        // The path and the command are there to be copied, and stay whole.
+        for line in summary.lines().take_while(|line| !line.starts_with("report  ")) {
+            assert!(text::columns(line) <= columns, "{line}");
         }
+        assert!(!summary.replace('\n', "").chars().any(char::is_control), "{summary:?}");
     }
+    assert!(terminal(&synthetic::consistent(), Screen::PLAIN).lines().count() <= LINES);
 }
 
 #[test]
-fn a_limit_has_a_line_of_its_own_and_takes_none_from_the_rest() {
-    let mut data = synthetic::stale_reads();
-    let before = terminal(&data, Screen::PLAIN);
-    let judged = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
-    data.limits = ["lost=0", "writes-back<200ms"].map(judged).to_vec();
-    let summary = terminal(&data, Screen::PLAIN);
-    let broken =
-        summary.find("✗ writes-back<200ms: 231 ms (n1, writes, after the heal of cut 1)\n");
-    let held = summary.find("✓ lost=0: 0 (of 812 acknowledged writes)\n");
-    assert!(broken.is_some() && broken < held, "{summary}");
-    assert_eq!(summary.lines().count(), before.lines().count() + 2, "{summary}");
-}
-
-#[test]
-fn it_says_verdict_checks_table_witness_and_command() {
+fn it_gives_outcome_verdict_checks_faults_counterexample_and_command_in_that_order() {
     let summary = terminal(&synthetic::stale_reads(), Screen::PLAIN);
+    let mut rest = summary.as_str();
     for text in [
-        "neither: etcd 3.4.23 with serializable reads behaved neither CP nor AP",
-        "✗ linearizable refuted   ✓ convergent valid   ? available unknown",
-        "% answered",
-        "healthy      cut 1    after 1      cut 2    after 2",
-        "n1          write          100          0        100        100        100",
-        "Not linearizable: 41 violations, worst on key k3",
-        "w(7) on key k3 was acknowledged at n2",
+        "FAIL  etcd 3.4.23: not linearizable",
+        "\nCAP   neither CP nor AP",
+        "\n  ✗ linearizable  ",
+        "\n  ✓ convergent    10 keys agreed",
+        "reads down  writes down\n",
+        "partition n1 | n2 n3           5.0 s   7.99 s",
+        "partition n3 (leader) | n1 n2  16.0 s  7.99 s",
+        "\nCounterexample, key k3\n",
+        "  9.100–9.102 s    n2  write 7  ok\n",
+        "  10.502–10.503 s  n1  read     5\n",
         "results/register-etcd/2026-07-01T14-03-11Z/report.html",
-        "splitbrain run register --target etcd --set read=serializable --seed 42",
+        "reproduce  splitbrain run register --target etcd --set read=serializable",
     ] {
-        assert!(summary.contains(text), "{text}\n{summary}");
+        rest = &rest[rest.find(text).unwrap_or_else(|| panic!("{text}\n{summary}"))..];
     }
 }
 
 #[test]
-fn rows_with_trouble_stay_when_there_is_no_room_for_all() {
-    let data = synthetic::stale_reads();
-    let lines = availability(&data, 3, Screen::PLAIN);
-    assert_eq!(lines.len(), 3, "{lines:#?}");
-    let all = availability(&data, 20, Screen::PLAIN);
-    assert_eq!(all.len(), 7);
-    assert!(lines[1].contains("2 more rows with trouble, in the report"), "{lines:#?}");
-    assert!(lines[2].contains("4 other rows without trouble"), "{lines:#?}");
+fn a_pass_says_so_and_has_no_counterexample() {
+    let summary = terminal(&synthetic::consistent(), Screen::PLAIN);
+    assert!(summary.starts_with("PASS  etcd 3.4.23: CP, no violations in "), "{summary}");
+    assert!(summary.contains("\nCAP   CP (as expected): "), "{summary}");
+    assert!(!summary.contains("Counterexample") && !summary.contains('✗'), "{summary}");
 }
 
 #[test]
-fn cuts_that_do_not_fit_are_counted() {
+fn every_limit_has_a_row() {
+    let mut data = synthetic::stale_reads();
+    let judged = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
+    data.limits = ["stale<99%", "writes-back<200ms"].map(judged).to_vec();
+    let summary = terminal(&data, Screen::PLAIN);
+    assert!(summary.contains("✗ writes-back<200ms  231 ms"), "{summary}");
+    assert!(summary.contains("✓ stale<99%  "), "{summary}");
+}
+
+#[test]
+fn faults_that_do_not_fit_are_counted() {
     let summary = terminal(&synthetic::wordy(), Screen::PLAIN);
-    assert!(summary.contains("3 periods are in the report only"), "{summary}");
+    assert!(summary.contains("2 more faults in the report"), "{summary}");
 }
 
 #[test]
-fn without_colours_there_are_no_escapes_and_with_them_the_same_words() {
+fn a_long_counterexample_keeps_its_last_operation() {
+    let mut example = Overview::of(&synthetic::stale_reads()).counterexample.unwrap();
+    let row = |number: usize| OperationRow {
+        time: "1 s".into(),
+        node: "n1".into(),
+        request: format!("write {number}"),
+        response: "x".repeat(1_000),
+    };
+    example.operations = (1..=10).map(row).collect();
+    let lines = counterexample(&example, Screen::PLAIN);
+    assert_eq!(lines[6].trim(), "(4 more in the report)");
+    assert!(lines[5].contains("write 5 ") && lines[7].contains("write 10"), "{lines:#?}");
+    assert!(lines.iter().all(|line| text::columns(line) <= 80), "{lines:#?}");
+}
+
+#[test]
+fn colours_differ_by_status_and_change_no_word() {
+    let coloured = |data: &RunData| terminal(data, Screen { colours: true, ..Screen::PLAIN });
+    assert!(coloured(&synthetic::consistent()).starts_with("\u{1b}[1;32mPASS"));
     let data = synthetic::stale_reads();
-    let coloured = terminal(&data, Screen { colours: true, ..Screen::PLAIN });
-    assert!(coloured.contains("\u{1b}[31m"));
-    let mut plain = String::new();
-    for part in coloured.split("\u{1b}[") {
-        plain.push_str(part.split_once('m').filter(|(c, _)| c.len() < 3).map_or(part, |p| p.1));
-    }
-    let plain: Vec<&str> = plain.lines().map(str::trim_end).collect();
-    assert_eq!(plain, terminal(&data, Screen::PLAIN).lines().collect::<Vec<_>>());
+    assert!(coloured(&data).starts_with("\u{1b}[1;31mFAIL"));
+    let coloured = coloured(&data);
+    let plain = coloured.split("\u{1b}[").skip(1).map(|part| part.split_once('m').unwrap().1);
+    assert_eq!(plain.collect::<String>(), terminal(&data, Screen::PLAIN));
 }

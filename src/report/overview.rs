@@ -1,0 +1,249 @@
+//! The top of every report, as plain text: outcome, CAP verdict, checks, faults and the worst
+//! counterexample. The terminal and the page render the same [`Overview`].
+
+use splitbrain_checkers::finding::{Finding, Witness};
+use splitbrain_checkers::history::{Function, Operation, Outcome};
+use splitbrain_checkers::ladder::Standing;
+use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::verdict::Kind;
+
+use super::labels::{self, State};
+use crate::judge::{Level, RunData, Source, Status, baseline, faults_of};
+use crate::text;
+
+/// No text in it is escaped or fitted to a width.
+pub struct Overview {
+    pub status: Status,
+    /// `etcd 3.4.23 (read=serializable)`.
+    pub subject: String,
+    /// `368 acknowledged writes lost`.
+    pub headline: String,
+    /// `("CAP", "neither CP nor AP: ...")`, or the same for PACELC. `None` if the run is about neither.
+    pub verdict: Option<(&'static str, String)>,
+    /// The checks, then the limits.
+    pub checks: Vec<CheckRow>,
+    /// Sentences on what the rows do not show: further reasons for the status, warnings, weaker models.
+    pub notes: Vec<String>,
+    pub faults: Vec<FaultRow>,
+    pub counterexample: Option<Counterexample>,
+}
+
+pub struct CheckRow {
+    /// `NotExercised` for `available` where it does not hold and does not affect the status.
+    pub state: State,
+    pub name: String,
+    pub detail: String,
+}
+
+/// One fault window. Faults that overlap share a row.
+pub struct FaultRow {
+    /// `partition n1 (leader) | n2 n3`.
+    pub name: String,
+    pub from: String,
+    pub length: String,
+    /// How long no node served reads, and writes.
+    pub down: [String; 2],
+    /// Such as the files that lost data.
+    pub notes: Vec<String>,
+}
+
+pub struct Counterexample {
+    /// `Counterexample, key k17`.
+    pub title: String,
+    pub operations: Vec<OperationRow>,
+    pub explanation: String,
+}
+
+pub struct OperationRow {
+    /// From invocation to response: `14.990–14.996 s`.
+    pub time: String,
+    pub node: String,
+    /// `write 1`.
+    pub request: String,
+    /// `ok`, `nil`, `failed`.
+    pub response: String,
+}
+
+impl Overview {
+    pub fn of(data: &RunData) -> Overview {
+        Overview {
+            status: data.outcome.status,
+            subject: data.subject(),
+            headline: data.outcome.headline.clone(),
+            verdict: verdict(data),
+            checks: checks(data),
+            notes: notes(data),
+            faults: faults(data),
+            counterexample: counterexample(data),
+        }
+    }
+}
+
+fn verdict(data: &RunData) -> Option<(&'static str, String)> {
+    if let Some(choice) = data.cost.as_ref().and_then(|cost| cost.choice) {
+        return Some(("PACELC", choice.meaning().into()));
+    }
+    let reason = &data.verdict.reason;
+    let Some(cap) = data.outcome.cap else {
+        // The headline of a run that lacks the verdict already gives the reason.
+        let is_headline = data.outcome.headline.contains(reason.as_str());
+        let is_of_interest = data.is_cut() && !data.plan.workload.is_of_promise();
+        let text =
+            if is_headline { "not determined".into() } else { format!("not determined: {reason}") };
+        return is_of_interest.then_some(("CAP", text));
+    };
+    let name = if cap == Kind::Neither { "neither CP nor AP" } else { cap.as_str() };
+    let expected = match data.verdict.expected {
+        None => String::new(),
+        Some(expected) if expected == cap => " (as expected)".into(),
+        Some(expected) => format!(" (expected {expected})"),
+    };
+    Some(("CAP", format!("{name}{expected}: {reason}")))
+}
+
+fn checks(data: &RunData) -> Vec<CheckRow> {
+    let check = |finding: &Finding| {
+        let excuse = data.outcome.excuse(&finding.check);
+        let is_informational = excuse.is_some() && finding.check == "available";
+        CheckRow {
+            state: if is_informational { State::NotExercised } else { State::of(finding) },
+            name: finding.check.clone(),
+            detail: match excuse {
+                Some(why) => format!("{} ({why})", finding.summary),
+                None => finding.summary.clone(),
+            },
+        }
+    };
+    let limits = data.limits.iter().map(|limit| CheckRow {
+        state: State::of_limit(limit),
+        name: limit.limit.clone(),
+        detail: limit.measured.clone(),
+    });
+    data.findings.iter().map(check).chain(limits).collect()
+}
+
+fn notes(data: &RunData) -> Vec<String> {
+    // The first reason is the headline; checks, limits and the verdict have lines of their own.
+    let others = data.outcome.reasons.iter().skip(1);
+    let doubts =
+        others.filter(|it| ![Source::Check, Source::Limit, Source::Verdict].contains(&it.source));
+    let warnings = doubts.map(|reason| reason.message.clone()).chain(baseline::of(data).warning());
+    let warnings = warnings.map(|warning| format!("Warning: {warning}"));
+    warnings.chain(weaker_model(data)).chain(isolation(data)).collect()
+}
+
+/// What is left of consistency where linearizability is violated.
+fn weaker_model(data: &RunData) -> Option<String> {
+    let ladder = &data.promises.as_ref()?.ladder;
+    let weakest = ladder.standing(Standing::Refuted).last()?.name();
+    Some(match ladder.standing(Standing::NotRefuted).next() {
+        Some(held) => {
+            format!("Weakest model violated: {weakest}. Strongest that holds: {}.", held.name())
+        }
+        None => format!("Weakest model violated: {weakest}."),
+    })
+}
+
+fn isolation(data: &RunData) -> Option<String> {
+    let isolation = data.isolation.as_ref()?;
+    let list = |title: &str, levels: Vec<&Level>| {
+        let name = |level: &&Level| match level.because.as_str() {
+            "" => level.level.name().to_string(),
+            anomaly => format!("{} ({anomaly})", level.level.name()),
+        };
+        let names: Vec<String> = levels.iter().map(name).collect();
+        (!names.is_empty()).then(|| format!("{title}: {}.", names.join(", ")))
+    };
+    let held = list("Strongest isolation level that holds", isolation.strongest());
+    let violated = list("Weakest level violated", isolation.weakest_refuted());
+    held.into_iter().chain(violated).reduce(|held, violated| format!("{held} {violated}"))
+}
+
+fn faults(data: &RunData) -> Vec<FaultRow> {
+    let row = |(window, down): (&Partition, [String; 2])| FaultRow {
+        name: fault_name(data, window),
+        from: format!("{:.1} s", window.began.as_secs_f64()),
+        length: text::duration(window.heal_commanded.since(window.began)),
+        down,
+        notes: Vec::new(),
+    };
+    data.partitions
+        .iter()
+        .zip(data.partitions.iter().map(|_| Default::default()))
+        .map(row)
+        .collect()
+}
+
+/// A partition into sides is named by its sides, the smallest first.
+fn fault_name(data: &RunData, window: &Partition) -> String {
+    let is_alone = faults_of(&data.faults, window).next().is_none();
+    match window.components.len() {
+        _ if window.cut.is_empty() => window.name.clone(),
+        _ if !is_alone => format!("partition: {}", window.name),
+        ..=1 => format!("partition {}", window.name),
+        _ if window.cut.iter().any(|link| !is_blocked(window, &link.to, &link.from)) => {
+            format!("partition {}", window.name)
+        }
+        _ => {
+            let side = |nodes: &Vec<_>| match labels::component(nodes) {
+                node if window.name.contains(&format!(" {node} (primary)")) => {
+                    format!("{node} (leader)")
+                }
+                nodes => nodes,
+            };
+            let sides: Vec<String> = window.components.iter().rev().map(side).collect();
+            format!("partition {}", sides.join(" | "))
+        }
+    }
+}
+
+fn is_blocked(window: &Partition, from: &str, to: &str) -> bool {
+    window.cut.iter().any(|link| *link.from == *from && *link.to == *to)
+}
+
+/// That of the most severe violation. Unavailability has none: it is no safety violation.
+fn counterexample(data: &RunData) -> Option<Counterexample> {
+    let finding = data.refuted().into_iter().find(|finding| finding.check != "available")?;
+    let Witness { sentence, operations, .. } = finding.validity.witness()?;
+    let first = operations.first().and_then(|operation| operation.key.as_ref());
+    let key = first.filter(|&key| operations.iter().all(|it| it.key.as_ref() == Some(key)));
+    let is_transaction = operations.iter().any(|operation| operation.f.as_str() == "txn");
+    let title = match key {
+        _ if operations.is_empty() => format!("Evidence for {}", finding.check),
+        Some(key) if !is_transaction => format!("Counterexample, key {}", text::fit(key, 40)),
+        _ => "Counterexample".into(),
+    };
+    let operations = operations.iter().map(|it| operation_row(it, key.is_none())).collect();
+    Some(Counterexample { title, operations, explanation: sentence.clone() })
+}
+
+fn operation_row(operation: &Operation, with_key: bool) -> OperationRow {
+    let Operation { f, input, output, .. } = operation;
+    let key = operation.key.as_ref().filter(|_| with_key);
+    let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
+    let is_transaction = f.as_str() == "txn";
+    let request = match (f, input.as_pair()) {
+        _ if is_transaction => operation.to_string(),
+        (Function::ReplicaRead, _) => format!("final read{key}"),
+        (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
+        _ if *input == Default::default() => format!("{f}{key}"),
+        _ => format!("{f}{key} {input:#}"),
+    };
+    let is_read = matches!(f, Function::Read | Function::ReplicaRead);
+    let returns_value = matches!(f, Function::Other(_)) && !is_transaction && output != input;
+    let response = match operation.outcome {
+        Outcome::Ok if is_read || returns_value => format!("{output:#}"),
+        Outcome::Ok => "ok".into(),
+        Outcome::Fail if operation.answered() => "mismatch".into(),
+        Outcome::Fail => "failed".into(),
+        Outcome::Info => "no response".into(),
+    };
+    let end = operation.complete.filter(|_| operation.outcome != Outcome::Info);
+    let end = end.map(|end| format!("–{:.3}", end.as_secs_f64())).unwrap_or_default();
+    OperationRow {
+        time: format!("{:.3}{end} s", operation.invoke.as_secs_f64()),
+        node: operation.node.as_deref().unwrap_or("-").into(),
+        request,
+        response,
+    }
+}
