@@ -1,4 +1,4 @@
-//! Every checker that can be asked for by name. A new one is a module and a line here.
+//! The checkers that can be selected by name. To add one, write its module and list it here.
 
 use crate::checker::Checker;
 use crate::queue::{self, total};
@@ -14,6 +14,7 @@ pub static CHECKERS: &[Checker] = &[
     register::CAS_REGISTER,
     queue::FIFO_QUEUE,
     total::TOTAL_QUEUE,
+    total::AT_LEAST_ONCE,
     stack::STACK,
     priority_queue::PRIORITY_QUEUE,
     set::SET,

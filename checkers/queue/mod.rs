@@ -105,6 +105,7 @@
 //! forgotten is impossible with them, and a witness is smallest: with any one of its operations
 //! forgotten too, the rest is possible.
 
+mod account;
 pub(crate) mod assign;
 pub(crate) mod cover;
 pub(crate) mod items;

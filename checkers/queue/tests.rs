@@ -159,25 +159,20 @@ fn a_total_queue_may_reorder_but_not_lose() {
          1 drain@y -> [5] 9..10",
     );
     assert!(finding.validity.is_valid(), "{finding:?}");
-    assert_eq!(
-        finding.summary,
-        "6 operations on 2 keys: total-queue; 2 acknowledged, 3 dequeued (1 recovered), 0 lost, \
-         0 duplicated, 0 unexpected, 0 remaining"
-    );
+    assert_eq!(finding.summary, "2 values");
     let lost = "0 enqueue 1 0..1\n 0 enqueue 2 2..3\n 1 dequeue -> nil 4..9\n";
     assert_eq!(
         total_sentence(lost),
-        "enqueue(1) by process 0 was acknowledged by event 1 and never dequeued, yet dequeue -> \
-         nil by process 1 found the queue empty and had begun only at event 4"
+        "enqueue(1) by process 0 was acknowledged by event 1 and never dequeued, but dequeue -> \
+         nil by process 1 began at event 4 and found the queue empty"
     );
     assert_eq!(total(lost).violations, 2);
     let excused = format!("{lost} 2 dequeue 8..");
     assert_eq!(
         total_sentence(&excused),
         "enqueue(1) by process 0 and enqueue(2) by process 0 were acknowledged by event 3 and \
-         never dequeued, yet dequeue -> nil by process 1 found the queue empty and had begun only \
-         at event 4; a dequeue without an answer takes one value at most, and only 1 had begun by \
-         its end"
+         never dequeued, but dequeue -> nil by process 1 began at event 4 and found the queue \
+         empty (indeterminate dequeues explain only 1 of them)"
     );
     assert_eq!(total(&excused).validity.rank(), 2);
     assert_eq!(total(&format!("{lost} 2 drain 8..")).validity.rank(), 1);
@@ -190,7 +185,7 @@ fn a_total_queue_may_not_double_or_invent() {
     assert!(total(twice).validity.is_valid());
     let sentence = total_sentence(&format!("{twice} 0 dequeue -> 1 4..5"));
     assert!(
-        sentence.starts_with("one value was enqueued 2 times at most, but dequeued 3 times: by"),
+        sentence.starts_with("one value was enqueued at most 2 times but dequeued 3 times: "),
         "{sentence}"
     );
     assert_eq!(
@@ -205,4 +200,20 @@ fn a_total_queue_may_not_double_or_invent() {
     );
     assert_eq!(total("0 drain -> 7 0..1").validity.rank(), 1);
     assert_eq!(total("0 pop -> 7 0..1").validity.rank(), 1);
+}
+
+#[test]
+fn at_least_once_allows_duplicates_and_nothing_else() {
+    let run =
+        |lines: &str| total::AT_LEAST_ONCE.run(&notation::history(lines), &Default::default());
+    let twice = "0 enqueue 1 0..1\n 1 dequeue -> 1 2..3\n 2 dequeue -> 1 4..5\n";
+    assert!(total(twice).validity.is_invalid());
+    let allowed = run(twice);
+    assert!(allowed.validity.is_valid(), "{allowed:?}");
+    assert_eq!((&*allowed.summary, allowed.violations), ("1 value, 1 duplicated", 0));
+    let lost = run(&format!("{twice} 0 enqueue 2 6..7\n 1 dequeue -> nil 8..9"));
+    assert!(lost.validity.witness().unwrap().sentence.contains("enqueue(2)"), "{lost:?}");
+    assert_eq!((&*lost.summary, lost.violations), ("2 values, 1 lost, 1 duplicated", 1));
+    assert!(run(&format!("{twice} 1 dequeue -> 7 6..7")).validity.is_invalid());
+    assert_eq!(run(&format!("{twice} 0 enqueue 2 6..7")).validity.rank(), 1);
 }

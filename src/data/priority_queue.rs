@@ -24,7 +24,7 @@ pub static PRIORITY_QUEUE: DataType = DataType {
     promise: "the most urgent job is taken first, and each once",
     model: "priority-queue",
     is_one_copy: true,
-    weaker: &["total-queue"],
+    weaker: &["total-queue", "at-least-once"],
     last: Some(Last { f: "dequeue", request: dequeue, until_nothing: true }),
     on_cas: Some(OnCas { empty: || Value::list([]), apply, or_write: false }),
     request,

@@ -16,7 +16,7 @@ pub static QUEUE: DataType = DataType {
     promise: "items come out in their order, each once",
     model: "fifo-queue",
     is_one_copy: true,
-    weaker: &["total-queue"],
+    weaker: &["total-queue", "at-least-once"],
     last: Some(Last { f: "dequeue", request: dequeue, until_nothing: true }),
     on_cas: Some(OnCas { empty: || Value::list([]), apply, or_write: false }),
     request,
