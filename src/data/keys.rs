@@ -5,6 +5,8 @@ use std::fmt;
 use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Name, Value};
 
+/// The `writes-per-key` that stands for `auto`: keys retire when a fault begins or ends.
+pub const AUTO_WRITES_PER_KEY: u32 = u32::MAX;
 /// One key in so many lives as long as the run.
 const ONE_LASTING_IN: usize = 5;
 

@@ -40,7 +40,7 @@ use splitbrain_checkers::registry;
 use splitbrain_targets::driver::{Driver, Request};
 
 pub use create::Create;
-pub use keys::{Heard, Keys};
+pub use keys::{AUTO_WRITES_PER_KEY, Heard, Keys};
 pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
@@ -65,6 +65,10 @@ pub static TYPES: &[&DataType] = &[
     &rw_registers::RW_REGISTER,
     &causal::CAUSAL,
 ];
+
+/// Prefixes of the entries in a target's `types` that restrict a native type, as in `grow-only-set`.
+const GROW_ONLY: &str = "grow-only-";
+const KEYLESS: &str = "keyless-";
 
 /// What most types have, so that each says only what is its own. An operation takes no value.
 const PLAIN: DataType = DataType {
@@ -201,6 +205,24 @@ impl DataType {
         self.functions().all(|f| matches!(f, Function::Read | Function::Write | Function::Cas))
     }
 
+    /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased.
+    pub fn stores_data(&self) -> bool {
+        !self.is_held()
+    }
+
+    /// Whether a write replaces the value before it.
+    pub fn overwrites(&self) -> bool {
+        self.is_of_registers() || *self == rw_registers::RW_REGISTER
+    }
+
+    /// Whether later operations on a key can hide that it lost data: a write overwrites the evidence,
+    /// and an indeterminate add, transfer or dequeue can explain the difference.
+    pub fn can_hide_loss(&self) -> bool {
+        let masked =
+            [&counter::COUNTER, &bank::BANK, &queue::QUEUE, &priority_queue::PRIORITY_QUEUE];
+        self.overwrites() || masked.contains(&self)
+    }
+
     /// Whether clients keep its objects for some time.
     pub fn is_held(&self) -> bool {
         *self == lock::LOCK
@@ -209,6 +231,20 @@ impl DataType {
     /// Whether a database has it by its own means, among those that its driver names.
     pub fn is_native(&self, native: &[String]) -> bool {
         self.is_of_registers() || native.iter().any(|name| name == self.name)
+    }
+
+    /// Whether the database's own sets, among the `native` types, do not support `remove`.
+    pub fn is_grow_only(&self, native: &[String]) -> bool {
+        self.has_restriction(GROW_ONLY, native)
+    }
+
+    /// Whether the database stores a single object of this type, so that all keys name the same one.
+    pub fn is_keyless(&self, native: &[String]) -> bool {
+        self.has_restriction(KEYLESS, native)
+    }
+
+    fn has_restriction(&self, restriction: &str, native: &[String]) -> bool {
+        native.iter().any(|name| name.strip_prefix(restriction) == Some(self.name))
     }
 
     /// Whether it can be built on what a database does with registers.

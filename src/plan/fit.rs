@@ -10,12 +10,11 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Name};
 
-use super::model::{Check, NodeFault, Partition, Phase, Workload};
+use super::model::{Check, Partition, Phase, Workload};
 use super::names::instead_of;
 use super::{enough, expect};
 use crate::data::{HOLD, REGISTER};
 use crate::duration;
-use crate::faults::Leaves;
 
 /// A part of a workload that a rule can point at.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -192,7 +191,7 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
     if !data_type.is_of_registers() {
         let (who, kind) = (&cluster.description, data_type.name);
         match data_type.on_cas {
-            _ if data_type.is_native(&cluster.types) => {}
+            _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
             None => {
                 let message =
                     format!("splitbrain drives no transactions of {who}, which `{kind}` takes");
@@ -225,6 +224,27 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
                 format!("{} has no operation `{function}`", cluster.description),
                 format!("{} (or weight 0)", able.join(", ")),
             );
+        }
+    }
+}
+
+/// Rejects what the target's own implementation of the data type does not support.
+fn restrictions(workload: &Workload, cluster: &Cluster, problems: &mut Problems) {
+    let (target, data_type) = (&cluster.description, workload.data_type);
+    let remove = Function::from_name("remove");
+    let removes = workload.operations.get(&remove).is_some_and(|weight| *weight > 0);
+    if removes && data_type.is_grow_only(&cluster.types) {
+        let message = format!("{target} has grow-only sets, which do not support `remove`");
+        problems.add(Subject::Operation(remove), message, "add, read");
+    }
+    if data_type.is_keyless(&cluster.types) {
+        let name = data_type.name;
+        let message = format!("{target} stores a single {name}: its requests have no `{{key}}`");
+        if workload.keys > 1 {
+            problems.add(Subject::Keys, &*message, "`keys: 1`");
+        }
+        if workload.writes_per_key.is_some() {
+            problems.add(Subject::WritesPerKey, message, "a workload without `writes-per-key`");
         }
     }
 }
@@ -306,7 +326,7 @@ fn checks(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &m
                     "`- settle: 10s` as the last phase",
                 );
                 needs(
-                    workload.phases.iter().flat_map(Phase::node_faults).any(ends_nodes),
+                    workload.ends_nodes(),
                     "is about nodes that end and come back, and no phase has one",
                     "`- kill: all` with `for: 5s`, or the check left out",
                 );
@@ -327,10 +347,6 @@ fn checks(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &m
             }
         }
     }
-}
-
-fn ends_nodes(fault: &NodeFault) -> bool {
-    crate::faults::fault(&fault.fault).is_some_and(|known| known.leaves == Leaves::Ended)
 }
 
 /// A cut that cannot be judged says nothing about availability, whatever the answers are.

@@ -47,8 +47,9 @@ pub struct Workload {
     pub operations: BTreeMap<Function, u32>,
     /// How many keys are in use at a time.
     pub keys: usize,
-    /// A key that has taken this many writes retires and a fresh one takes its place, so that
-    /// the last write of some keys falls inside a partition.
+    /// A key retires after this many writes and a fresh one replaces it, so that its last write is
+    /// still there for the final reads. `None`: keys never retire.
+    /// [`AUTO_WRITES_PER_KEY`](crate::data::AUTO_WRITES_PER_KEY): keys retire around each fault.
     pub writes_per_key: Option<u32>,
     /// What a transaction does, for types that have some.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -99,6 +100,21 @@ impl Workload {
                 *partition = Partition::IsolateOne;
             }
         }
+    }
+
+    /// Whether `durable` is a default check: the type stores data, a fault kills or stops nodes, and
+    /// a `settle` phase reads what is left.
+    pub fn is_durable_by_default(&self) -> bool {
+        self.data_type.stores_data()
+            && self.ends_nodes()
+            && self.phases.iter().any(Phase::is_settle)
+    }
+
+    /// Whether a fault kills or stops a node or cuts its power.
+    pub fn ends_nodes(&self) -> bool {
+        let all = self.phases.iter().flat_map(Phase::node_faults);
+        let mut known = all.filter_map(|fault| faults::fault(&fault.fault));
+        known.any(|fault| fault.leaves == faults::Leaves::Ended)
     }
 
     /// What its faults need before the nodes start.
@@ -170,7 +186,8 @@ impl Check {
         let models = own.into_iter().chain(data_type.weaker.iter().copied());
         let applies = |check: &Check| match check {
             Check::Linearizable => data_type.is_one_copy,
-            Check::Convergent | Check::Durable => data_type.copies.is_some(),
+            Check::Convergent => data_type.copies.is_some(),
+            Check::Durable => data_type.stores_data(),
             _ => true,
         };
         let common = Check::COMMON.into_iter().filter(|(_, check)| applies(check));

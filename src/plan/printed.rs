@@ -9,7 +9,7 @@ use super::expect::Expectation;
 use super::model::{NodePlan, Partition, Phase, Plan, ReadyProbe, Target, Workload};
 use super::site::{Clients, Server, Site, SshHost};
 use super::workload::running_time;
-use crate::data::HOLD;
+use crate::data::{AUTO_WRITES_PER_KEY, HOLD};
 use crate::duration::format as time;
 use crate::screen::wrap_beside;
 
@@ -145,6 +145,7 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
         .collect();
     line(page, "operations", &shares.join(", "));
     let retire = match workload.writes_per_key {
+        Some(AUTO_WRITES_PER_KEY) => "; keys retire around each fault".to_string(),
         Some(writes) => format!("; after {writes} writes a key retires for a fresh one"),
         None => String::new(),
     };

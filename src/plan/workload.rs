@@ -18,7 +18,7 @@ use super::names::instead_of;
 use super::own_target::{self, CONTROL, OwnTargets};
 use super::shape::{Shape, names};
 use super::{expect, phases};
-use crate::data::{DataType, HOLD, REGISTER, TYPES, Transaction};
+use crate::data::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
 use crate::duration;
 
 /// Operations per second of a client: less is none in a day, more is none that could be kept.
@@ -33,13 +33,15 @@ pub const MOST_WEIGHT: u32 = 1_000_000;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 const DEFAULT_KEYS: usize = 10;
 const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
+/// The value of `writes-per-key` that retires keys around each fault.
+pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
 pub const FIELDS: [Field; 16] = [
     ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
-    ("writes-per-key", "50", Shape::Count),
+    ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
     ("transaction", "{ length: 1..4, reads: 50% }", Shape::Fields(&TRANSACTION)),
     ("hold", "3s", Shape::Text),
     ("clients", "5", Shape::Count),
@@ -172,6 +174,9 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     if let Some(entry) = fields.require("phases") {
         phases::read(reader, entry, &mut draft);
     }
+    if fields.get("keys").is_none() && fields.get("writes-per-key").is_none() {
+        default_retirement(&mut draft.workload);
+    }
     match fields.get("check") {
         Some(entry) => checks(reader, entry, &mut draft),
         None => usual_checks(&mut draft),
@@ -223,8 +228,11 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     }
     if let Some(entry) = fields.get("writes-per-key") {
         draft.put(Subject::WritesPerKey, &entry.value.bytes);
-        let count = reader.count(&entry.value, "writes-per-key", 1_000_000_000, "50");
-        draft.workload.writes_per_key = count.map(|count| count as u32);
+        let count = || reader.count(&entry.value, "writes-per-key", 1_000_000_000, "50");
+        draft.workload.writes_per_key = match is_word(&entry.value, AUTO) {
+            true => Some(AUTO_WRITES_PER_KEY),
+            false => count().map(|count| count as u32),
+        };
     }
     match fields.get("clients") {
         Some(entry) => {
@@ -315,8 +323,16 @@ fn transaction(reader: &Reader, entry: &Entry, draft: &mut Draft) {
     }
 }
 
+/// Retires keys where later operations could hide data loss from the final reads.
+fn default_retirement(workload: &mut Workload) {
+    if workload.data_type.can_hide_loss() && workload.phases.iter().any(Phase::is_settle) {
+        workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
+    }
+}
+
 /// Everything that can be judged with these phases.
 fn usual_checks(draft: &mut Draft) {
+    let is_durable = draft.workload.is_durable_by_default();
     let data_type = draft.workload.data_type;
     let phases = &draft.workload.phases;
     let settles = phases.iter().any(Phase::is_settle);
@@ -327,7 +343,8 @@ fn usual_checks(draft: &mut Draft) {
         Check::Convergent => settles,
         Check::Available => cuts && !is_else,
         Check::Model(name) => *name == data_type.model,
-        Check::Durable | Check::Isolation(_) => false,
+        Check::Durable => is_durable,
+        Check::Isolation(_) => false,
     };
     let checks = Check::of(data_type).into_iter().map(|(_, check)| check);
     draft.workload.checks = checks.filter(is_usual).collect();

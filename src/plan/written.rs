@@ -5,7 +5,8 @@ use splitbrain_checkers::history::Name;
 use super::draw::dealt;
 use super::model::{Check, NodeFault, Partition, Phase, Workload};
 use super::partition::CUT;
-use crate::data::{HOLD, Transaction};
+use super::workload::AUTO;
+use crate::data::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 use crate::duration::format as time;
 use crate::faults::Choice;
 
@@ -65,8 +66,10 @@ pub fn written(workload: &Workload, target: &str, set: &[String], about: &str) -
         );
     }
     text += &format!("keys: {}\n", workload.keys);
-    if let Some(writes) = workload.writes_per_key {
-        text += &format!("writes-per-key: {writes}\n");
+    match workload.writes_per_key {
+        Some(AUTO_WRITES_PER_KEY) => text += &format!("writes-per-key: {AUTO}\n"),
+        Some(writes) => text += &format!("writes-per-key: {writes}\n"),
+        None => {}
     }
     if workload.hold != HOLD {
         text += &format!("hold: {}\n", time(workload.hold));

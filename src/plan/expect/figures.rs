@@ -61,7 +61,7 @@ pub enum Needs {
     Heal,
     /// The check `linearizable`.
     Linearizable,
-    /// The check `convergent`.
+    /// The final reads: the check `convergent`, or for `lost` only a `settle` phase.
     Convergent,
 }
 

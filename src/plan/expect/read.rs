@@ -6,7 +6,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::verdict::Kind;
 
-use super::{Expectation, Needs, NotExpected, Takes};
+use super::{Expectation, Needs, NotExpected, Quantity, Takes};
 use crate::plan::document::Entry;
 use crate::plan::fields::Reader;
 use crate::plan::fit::{Cluster, Subject, Unclear};
@@ -127,6 +127,7 @@ pub fn unfit(
     }
     let is_cut = |phase: &Phase| !phase.partitions().is_empty();
     let goes_on = |pair: &[Phase]| pair[0].is_fault() && matches!(pair[1], Phase::Healthy { .. });
+    let is_loss = limit.figure.quantity == Quantity::Lost;
     let (is_met, why, accepted) = match limit.figure.needs {
         Needs::Nothing => return problems,
         Needs::Cut => (
@@ -143,6 +144,14 @@ pub fn unfit(
             unclear.checks || workload.checks.contains(&Check::Linearizable),
             "the workload does not check `linearizable`",
             "`linearizable` among the checks",
+        ),
+        Needs::Convergent if is_loss && !workload.data_type.stores_data() => {
+            (false, "this type stores no data", "another `type`, or another limit")
+        }
+        Needs::Convergent if is_loss => (
+            unclear.phases || workload.phases.iter().any(Phase::is_settle),
+            "there are no final reads without a `settle` phase",
+            "`- settle: 10s` as the last phase",
         ),
         Needs::Convergent => (
             unclear.checks || workload.checks.contains(&Check::Convergent),
