@@ -9,6 +9,7 @@ use super::{
 use crate::finding::{Finding, Validity, Witness};
 use crate::history::{History, Name, Operation, Time};
 use crate::partition::{Partition, Proof};
+use crate::words::list;
 
 const CHECK: &str = "available";
 
@@ -39,20 +40,35 @@ pub(super) fn finding(
     } else {
         Validity::Valid
     };
+    let summary = match &validity {
+        Validity::Valid => "every node served requests in every partition".to_string(),
+        Validity::Unknown { reason } => reason.clone(),
+        Validity::Invalid { .. } => affected(refuted.iter().map(|(_, row)| *row), availability),
+    };
     Finding {
         check: CHECK.into(),
         validity,
-        summary: format!(
-            "{} of {} combinations of node, class and partition were available (answers within \
-             {:.3} s)",
-            cells.iter().filter(|(_, row)| row.level == Level::Available).count(),
-            cells.len(),
-            availability.latency_bound.as_secs_f64()
-        ),
+        summary,
         operations: cells.iter().map(|(_, row)| row.answered.attempted).sum(),
         violations: refuted.len(),
         keys: Vec::new(),
     }
+}
+
+/// `writes failed on n1 and n3`.
+fn affected<'a>(
+    rows: impl Iterator<Item = &'a Row> + Clone,
+    availability: &Availability,
+) -> String {
+    let nodes = availability.nodes.iter().filter(|node| rows.clone().any(|row| row.node == **node));
+    let nodes: Vec<&Name> = nodes.collect();
+    let classes = availability.classes.iter().filter(|c| rows.clone().any(|row| row.class == **c));
+    let classes: Vec<String> = classes.map(Class::to_string).collect();
+    let nodes = match nodes.len() {
+        ..=3 => list(&nodes),
+        many => format!("{many} of {} nodes", availability.nodes.len()),
+    };
+    format!("{} failed on {nodes}", list(&classes))
 }
 
 /// Worst first: the smallest share, by the most operations.
@@ -75,7 +91,7 @@ fn unknown(
     }
     for partition in partitions {
         if let Proof::Missing { reason } = &partition.proof {
-            return Some(format!("partition {} is not proven: {reason}", partition.name));
+            return Some(format!("partition {} could not be verified: {reason}", partition.name));
         }
     }
     let (partition, row) = cells.iter().find(|(_, row)| row.level == Level::TooFew)?;
@@ -83,8 +99,7 @@ fn unknown(
     Some(format!("in partition {}, {}", partition.name, too_few(row, availability, busy)))
 }
 
-/// Why a cell with too few operations decides nothing, and how many would. `busy` says what the
-/// machine was short of, if it was.
+/// Why a row has too few operations to be rated. `busy` describes host overload, if there was any.
 pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<String>) -> String {
     let window = availability.window(row.period);
     // However fast the answers are.
@@ -99,15 +114,15 @@ pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<Strin
     }
     if window.is_some_and(|window| window.judged_from == window.judged_to) {
         return format!(
-            "the cut was too short to be judged: it has to outlast what failing over may take \
-             ({:.3} s) and then an answer ({:.3} s, by what was usual before the cut)",
+            "the partition was too short to be judged: it must last longer than the failover \
+             allowance ({:.3} s) plus the latency bound ({:.3} s)",
             availability.failover_allowance.as_secs_f64(),
             availability.latency_bound.as_secs_f64()
         );
     }
     format!(
-        "{} answered {} {}: too few to tell (it takes {ENOUGH_FOR_AVAILABLE}, all answered, to \
-         call it available, and {ENOUGH_FOR_UNAVAILABLE}, none answered, to call it unavailable)",
+        "{} answered {} {}: too few to tell (available requires at least {ENOUGH_FOR_AVAILABLE} \
+         operations, unavailable at least {ENOUGH_FOR_UNAVAILABLE})",
         row.node, row.answered, row.class
     )
 }
@@ -133,7 +148,7 @@ fn witness(
     });
     Witness {
         sentence: format!(
-            "{} answered {} {} within {:.3} s {}",
+            "{} served {} {} within {:.3} s {}",
             row.node,
             row.answered,
             row.class,
@@ -146,7 +161,7 @@ fn witness(
     }
 }
 
-/// `while it was cut off from n1 and n2`.
+/// `while it was partitioned from n1 and n2`.
 pub(crate) fn while_cut(partition: &Partition, node: &Name) -> String {
     let mut others: Vec<&str> = partition
         .cut
@@ -160,7 +175,7 @@ pub(crate) fn while_cut(partition: &Partition, node: &Name) -> String {
     others.sort_unstable();
     others.dedup();
     match others.is_empty() {
-        true => format!("while links between others were cut ({})", partition.name),
-        false => format!("while it was cut off from {}", crate::words::list(&others)),
+        true => format!("while other nodes were partitioned ({})", partition.name),
+        false => format!("while it was partitioned from {}", list(&others)),
     }
 }

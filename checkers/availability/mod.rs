@@ -1,33 +1,33 @@
-//! Availability: who answered, per node, class and period.
+//! Availability per node, class of operations and period.
 //!
-//! A system is available if every request that a live node receives gets an answer that is no
-//! error (Gilbert and Lynch, "Brewer's conjecture and the feasibility of consistent, available,
-//! partition-tolerant web services", ACM SIGACT News 33(2), 2002). They let the answer take any
-//! time, which no measurement can wait for. Measured, it needs a bound on waiting and a moment to
-//! fail over, so:
+//! A system is available if every request to a live node gets a response that is not an error
+//! (Gilbert and Lynch, "Brewer's conjecture and the feasibility of consistent, available,
+//! partition-tolerant web services", ACM SIGACT News 33(2), 2002). That definition allows unbounded
+//! latency. A measurement needs a latency bound and time for failover:
 //!
-//! - the latency bound L is max(1 s, 5 x p99.9 of the operations before the first cut), unless
-//!   it is set ([`bound`] has what fits clients that give up);
-//! - the failover allowance g is declared by the target;
-//! - a partition's steady window is W = [began + g, heal commanded - L]: what happens while the
-//!   system may still fail over, or could be rescued by the heal, does not count;
-//! - an operation is answered if its answer is definite ([`Operation::answered`]) and came
-//!   within L of the instant when the operation was due;
-//! - A(node, class) = answered / attempted over the operations that were due in W, judged by
-//!   Wilson's 95 % interval ([`wilson`]).
+//! - The latency bound L is max(1 s, 5 x p99.9 latency before the first partition), unless it is
+//!   set. [`bound`] also takes a client timeout into account.
+//! - The target declares the failover allowance g.
+//! - A partition is measured over W = [began + g, heal commanded - L]. This excludes failover and
+//!   operations that the heal could complete.
+//! - An operation is answered if it got a definite response ([`Operation::answered`]) within L of
+//!   its scheduled time.
+//! - A(node, class) = answered / attempted over the operations scheduled in W, rated by its 95 %
+//!   Wilson interval ([`wilson`]).
 //!
-//! Replica reads of the settle phase are no client operations and do not count.
+//! Replica reads in the settle phase are not client operations and do not count.
 //!
-//! The finding `available` is a statement of fact, not of fault: CP systems are meant to refuse.
-//! It is valid if every live node was available for every class in every partition; invalid if
-//! some node was not, by enough operations, in a proven partition; else unknown.
+//! The check `available` holds if every live node was available for every class in every partition.
+//! It is violated if a node was not, with enough operations in a verified partition, and unknown
+//! otherwise. A violation is not a defect in itself: a CP system is designed to reject requests.
 //!
-//! The cost is that of sorting each node's operations by the instant when they were due, and for
-//! each period one pass over them.
+//! [`Outages`] gives the downtime per fault, and [`Availability::outages`] lists the outages.
+//!
+//! Cost: one sort of each node's operations and one pass over them per period.
 //!
 //! # Example
 //!
-//! A cut from 0 to 500 us between two nodes, a read at each every microsecond; n2 answers none.
+//! Two nodes are partitioned from 0 to 500 us. Each gets one read per microsecond; n2 never responds.
 //!
 //! ```
 //! # use std::time::Duration;
@@ -64,10 +64,13 @@
 pub mod baseline;
 pub mod bins;
 pub mod bound;
+mod downtime;
 mod finding;
 mod machine;
+mod outages;
 pub mod periods;
 mod recovery;
+mod spans;
 #[cfg(test)]
 mod tests;
 pub mod wilson;
@@ -78,10 +81,12 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::finding::Finding;
-use crate::history::{Function, History, Name, Operation};
+use crate::history::{Function, History, Name, Operation, Time};
 use crate::partition::Partition;
+pub use downtime::{Downtime, Outages};
 pub(crate) use finding::too_few;
 pub(crate) use machine::was_busy;
+pub use outages::Outage;
 pub use periods::{Period, Window};
 pub use recovery::{FirstSuccess, Recovery};
 pub use wilson::{Answered, Level};
@@ -139,8 +144,9 @@ pub struct Row {
     /// Latency from the due instant, of the answered operations.
     pub p50: Option<Duration>,
     pub p99: Option<Duration>,
-    /// Sum of the outages in the whole period: each from the due instant of its first unanswered
-    /// operation to that of the next answered one, or to the end of the period.
+    /// Total time without a timely response in the whole period, and the number of interruptions.
+    /// Unlike in [`Outages`], a single failed operation counts: from its scheduled time to that of
+    /// the next answered one, or to the end of the period.
     pub downtime: Duration,
     pub outages: usize,
 }
@@ -169,6 +175,11 @@ impl Availability {
     /// The times of a period.
     pub fn window(&self, period: Period) -> Option<&Window> {
         self.windows.iter().find(|window| window.period == period)
+    }
+
+    /// The end of the last period.
+    fn clients_stopped(&self) -> Time {
+        self.windows.iter().map(|window| window.to).max().unwrap_or_default()
     }
 
     /// One row.

@@ -22,12 +22,12 @@ pub enum Period {
     After { partition: usize },
 }
 
-/// `healthy`, `cut 1`, `after 1`: people count from 1.
+/// `healthy`, `partition 1`, `after 1`, counting from 1.
 impl fmt::Display for Period {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Period::Healthy => f.write_str("healthy"),
-            Period::Cut { partition } => write!(f, "cut {}", partition + 1),
+            Period::Cut { partition } => write!(f, "partition {}", partition + 1),
             Period::After { partition } => write!(f, "after {}", partition + 1),
         }
     }

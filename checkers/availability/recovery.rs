@@ -1,28 +1,25 @@
-//! Time until answers last: after a cut (failing over), and after a heal (coming back).
+//! Recovery time: after the start of a fault (failover) and after its end.
 //!
-//! A node is back in a class of operations at the first answer after its last outage
-//! ([`outages`]) of the period, which ends with the heal, or with the next cut. So a node that
-//! answers for a moment after the heal and then falls silent is not back at that moment. The time
-//! is that of the answer's arrival.
-
-pub mod outages;
+//! A node has recovered, for a class of operations, at the first response after its last outage in
+//! the period. The period ends with the heal or with the next fault. A node that responds briefly
+//! and then fails again has therefore not recovered. The time is that of the response's arrival.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::spans::{self, Request};
 use super::{Availability, Class};
 use crate::history::{History, Name, Time};
 use crate::partition::Partition;
-use outages::Asked;
 
-/// When answers came that lasted.
+/// When a node recovered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "success", rename_all = "kebab-case")]
 pub enum FirstSuccess {
-    /// This long after.
+    /// It recovered after this time.
     After { time: Duration },
-    /// Of so many attempts none brought an answer that lasted.
+    /// It had not recovered after this many operations.
     Never { attempted: usize },
     /// Nothing was attempted.
     NotExercised,
@@ -58,7 +55,7 @@ pub(super) fn recoveries(
     partitions: &[Partition],
     availability: &Availability,
 ) -> Vec<Recovery> {
-    let asked = Asked::by_cell(history, availability);
+    let requests = Request::by_cell(history, availability);
     let mut recoveries = Vec::new();
     for (index, cut) in partitions.iter().enumerate() {
         let healed = cut.heal_commanded;
@@ -66,13 +63,13 @@ pub(super) fn recoveries(
         let next = later.min().unwrap_or(Time::MAX);
         for node in &availability.nodes {
             for &class in &availability.classes {
-                let asked = asked.get(&(node, class)).map_or(&[][..], Vec::as_slice);
+                let requests = requests.get(&(node, class)).map_or(&[][..], Vec::as_slice);
                 recoveries.push(Recovery {
                     partition: index,
                     node: node.clone(),
                     class,
-                    after_cut: back(asked, cut.began, healed),
-                    after_heal: back(asked, healed, next),
+                    after_cut: back(requests, cut.began, healed),
+                    after_heal: back(requests, healed, next),
                 });
             }
         }
@@ -80,16 +77,16 @@ pub(super) fn recoveries(
     recoveries
 }
 
-/// From when on what was asked in [from, to) was answered for good.
-fn back(asked: &[Asked], from: Time, to: Time) -> FirstSuccess {
-    let asked = outages::within(asked, from, to);
-    if asked.is_empty() {
+/// The recovery time within [from, to).
+fn back(requests: &[Request], from: Time, to: Time) -> FirstSuccess {
+    let requests = spans::within(requests, from, to);
+    if requests.is_empty() {
         return FirstSuccess::NotExercised;
     }
     let lasting =
-        outages::stretches(&asked, outages::UNSTEADY).last().map_or(0, |outage| outage.next);
-    let first = asked[lasting..].iter().filter_map(|asked| asked.answer).min();
-    first.map_or(FirstSuccess::Never { attempted: asked.len() }, |at| FirstSuccess::After {
+        spans::spans(&requests, spans::UNSTEADY, None).last().map_or(0, |outage| outage.next);
+    let first = requests[lasting..].iter().filter_map(|request| request.response).min();
+    first.map_or(FirstSuccess::Never { attempted: requests.len() }, |at| FirstSuccess::After {
         time: at.since(from),
     })
 }

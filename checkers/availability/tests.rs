@@ -73,8 +73,9 @@ fn an_unavailable_node_makes_the_finding_invalid() {
     let witness = finding.validity.witness().expect("a witness");
     assert_eq!(
         witness.sentence,
-        "n2 answered 0 of 600 reads within 1.000 s while it was cut off from n1"
+        "n2 served 0 of 600 reads within 1.000 s while it was partitioned from n1"
     );
+    assert_eq!(finding.summary, "reads and writes failed on n2");
     assert_eq!(witness.operations.len(), 1);
     assert!(!witness.operations[0].answered());
     assert_eq!((finding.violations, finding.operations), (2, 2400));
@@ -108,14 +109,14 @@ fn what_was_not_exercised_or_not_proven_is_unknown() {
     assert!(unknown(Synthetic::new(), std::slice::from_ref(&cut)).contains("no client"));
     let few = unknown(load(100, Ends::Ok), std::slice::from_ref(&cut));
     assert!(few.contains("n1 answered 60 of 60 reads: too few to tell"), "{few}");
-    assert!(few.contains("takes 381, all answered"), "{few}");
+    assert!(few.contains("requires at least 381"), "{few}");
     let short = unknown(load(10, Ends::Ok), &[partition(&[&["n1"], &["n2"]], 4000, 6000)]);
-    assert!(short.contains("too short to be judged: it has to outlast"), "{short}");
-    assert!(short.contains("(1.000 s) and then an answer (1.000 s"), "{short}");
+    assert!(short.contains("too short to be judged: it must last longer"), "{short}");
+    assert!(short.contains("(1.000 s) plus the latency bound (1.000 s"), "{short}");
     let reason = "n1 to n2 went on".to_owned();
     let unproven = Partition { proof: Proof::Missing { reason }, ..cut };
     let text = unknown(load(10, Ends::Fail), &[unproven]);
-    assert!(text.contains("not proven: n1 to n2 went on"), "{text}");
+    assert!(text.contains("not be verified: n1 to n2 went on"), "{text}");
 }
 
 #[test]

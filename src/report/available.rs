@@ -337,7 +337,7 @@ mod tests {
         let cell = table[0].cells[1].as_ref().unwrap();
         assert!(cell.of.starts_with(&text::thousands((before - were) as u64)), "{}", cell.of);
         assert_eq!(cell.style, "partial");
-        assert!(cell.level.contains("cut 4: unavailable"), "{}", cell.level);
+        assert!(cell.level.contains("partition 4: unavailable"), "{}", cell.level);
         data.partitions.truncate(2);
         data.availability.windows.truncate(5);
         assert_eq!(labels(&data), ["healthy", "cut 1", "after 1", "cut 2", "after 2"]);

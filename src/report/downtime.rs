@@ -1,23 +1,21 @@
-//! Outages as people who run a database count them, and what they would come to in a year.
+//! Downtime per fault, of the cluster and of each node, and its projection to a year. All figures
+//! come from [`Outages`].
 
 use std::time::Duration;
 
-use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::availability::{Class, Downtime, Outages};
 
 use super::labels;
-use crate::judge::{Downtime, RunData, downtime};
+use crate::judge::RunData;
 use crate::text;
 
-/// What is over sooner is no outage.
-const SHORTEST: Duration = Duration::from_millis(100);
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
-/// What is often promised of a year.
-const PROMISED: f64 = 0.9999;
-const WEEKS: u32 = 52;
+/// A common availability objective.
+const OBJECTIVE: f64 = 0.9999;
 
-/// A node and class in a fault.
+/// The downtime of one node and class during and after a fault.
 pub struct DowntimeRow {
-    pub stretch: String,
+    pub fault: String,
     pub node: String,
     pub class: &'static str,
     pub outages: usize,
@@ -26,116 +24,163 @@ pub struct DowntimeRow {
     pub up: String,
 }
 
-/// Every fault in which something was down, and nothing else.
+/// For each fault window, how long no node served reads and how long none served writes.
+pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
+    let outages = Outages::of(&data.history, &data.availability);
+    let classes = [Class::Read, Class::Write].map(|class| outages.cluster(class));
+    let row = |fault: usize| classes.each_ref().map(|all| all.get(fault).map_or("-".into(), total));
+    (0..data.partitions.len()).map(row).collect()
+}
+
+/// `2.90 s`, or `≥ 2.90 s` for a lower bound.
+pub fn length(length: Duration, is_lower_bound: bool) -> String {
+    format!("{}{}", if is_lower_bound { "≥ " } else { "" }, text::duration(length))
+}
+
+fn total(downtime: &Downtime) -> String {
+    length(downtime.total, downtime.ongoing)
+}
+
+/// One row for each fault, node and class that had an outage.
 pub fn rows(data: &RunData) -> Vec<DowntimeRow> {
-    let row = |all: Downtime| DowntimeRow {
-        stretch: all
-            .stretch
-            .map_or_else(String::new, |at| format!("{} {}", data.stretch(), at + 1)),
-        node: all.node.to_string(),
-        class: labels::class_name(all.class),
-        outages: all.outages,
-        down: text::duration(all.down),
-        mean: all.mean().map_or("–".into(), text::duration),
-        up: format!("{:.2} %", all.up() * 100.0),
-    };
-    let stretches = 0..data.partitions.len();
-    let all = stretches.flat_map(|stretch| downtime(&data.availability, Some(stretch)));
-    all.filter(|all| all.down >= SHORTEST).map(row).collect()
-}
-
-/// What a fault means for a year to those who may ask any node: the longest time that reads or writes were
-/// away where they were away least. Empty if some node went on.
-pub fn a_year(data: &RunData) -> String {
-    match away_everywhere(data).filter(|(away, _)| *away >= SHORTEST) {
-        Some((away, class)) => in_a_year(class, away),
-        None => String::new(),
-    }
-}
-
-/// For how long no node at all answered a class, in the fault in which that was longest.
-fn away_everywhere(data: &RunData) -> Option<(Duration, Class)> {
-    let least = |stretch: usize, class: Class| {
-        let all = downtime(&data.availability, Some(stretch)).into_iter();
-        let away = all.filter(|all| all.class == class).map(|all| all.down).min()?;
-        Some((away, class))
-    };
-    let classes = &data.availability.classes;
-    let stretches = 0..data.partitions.len();
-    stretches.flat_map(|stretch| classes.iter().filter_map(move |c| least(stretch, *c))).max()
-}
-
-/// How much of a year so many cuts like those of the run take: `12 such cuts a year: 1.6 minutes (0.00030 %)
-/// without writes at the node that was away longest, no down time if any node may be asked`.
-pub fn of_cuts_a_year(data: &RunData, cuts: u32) -> String {
-    let such = format!("{} such {}s a year", text::thousands(cuts.into()), data.stretch());
-    let stretches = 0..data.partitions.len();
-    let all = stretches.flat_map(|stretch| downtime(&data.availability, Some(stretch)));
-    let Some(one) = all.map(|all| (all.down, all.class)).max() else {
-        return format!(
-            "{such}: what they come to is not known, since this run counted no down time"
-        );
-    };
-    let told = |away: Option<(Duration, Class)>| match away.filter(|(away, _)| *away >= SHORTEST) {
-        Some((away, class)) => {
-            let away = away.as_secs_f64() * f64::from(cuts);
-            let [minutes, share] = [away / 60.0, away / YEAR.as_secs_f64() * 100.0];
-            let [minutes, share] = [minutes, share].map(text::two_digits);
-            format!("{minutes} minutes ({share} %) without {class}")
+    let outages = Outages::of(&data.history, &data.availability);
+    let mut rows = Vec::new();
+    for node in &data.availability.nodes {
+        for &class in &data.availability.classes {
+            let faults = outages.node(node, class).into_iter().enumerate();
+            let down = faults.filter(|(_, downtime)| downtime.outages > 0);
+            rows.extend(down.map(|(fault, downtime)| (fault, node, class, downtime)));
         }
-        None => "no down time".to_string(),
-    };
-    let [one, all] = [Some(one), away_everywhere(data)].map(told);
-    format!("{such}: {one} at the node that was away longest, {all} if any node may be asked")
+    }
+    rows.sort_by_key(|(fault, ..)| *fault);
+    rows.into_iter()
+        .map(|(fault, node, class, downtime)| {
+            let share = downtime.total.as_secs_f64() / downtime.period.as_secs_f64();
+            DowntimeRow {
+                fault: format!("{} {}", data.stretch(), fault + 1),
+                node: node.to_string(),
+                class: labels::class_name(class),
+                outages: downtime.outages,
+                down: total(&downtime),
+                mean: length(downtime.total / downtime.outages as u32, downtime.ongoing),
+                up: format!("{} %", text::percent(1.0 - share)),
+            }
+        })
+        .collect()
 }
 
-fn in_a_year(class: Class, away: Duration) -> String {
-    let allowed = YEAR.as_secs_f64() * (1.0 - PROMISED) / away.as_secs_f64();
+/// The longest downtime of any fault and class.
+fn longest(data: &RunData, of: impl Fn(Class) -> Vec<Downtime>) -> Option<(Downtime, Class)> {
+    let classes = data.availability.classes.iter();
+    let all = classes.flat_map(|&class| of(class).into_iter().map(move |down| (down, class)));
+    all.max_by_key(|(downtime, _)| downtime.total)
+}
+
+/// How many of the run's longest cluster downtime fit into a year's error budget. Empty if the
+/// cluster was never down.
+pub fn a_year(data: &RunData) -> String {
+    let outages = Outages::of(&data.history, &data.availability);
+    let longest = longest(data, |class| outages.cluster(class));
+    let Some((downtime, class)) = longest.filter(|(downtime, _)| downtime.outages > 0) else {
+        return String::new();
+    };
+    let allowed = YEAR.as_secs_f64() * (1.0 - OBJECTIVE) / downtime.total.as_secs_f64();
     format!(
-        "No node answered {class} for {}: 99.99 % of a year allows {} of these; one a week is {} a year",
-        text::duration(away),
+        "The longest cluster-wide downtime was {} ({class}). An availability objective of 99.99 % \
+         allows at most {} such faults per year",
+        total(&downtime),
         text::thousands(allowed as u64),
-        text::duration(away * WEEKS),
     )
 }
 
+/// The yearly downtime from `faults` faults like the worst one of the run.
+pub fn of_cuts_a_year(data: &RunData, faults: u32) -> String {
+    let kind = data.stretch();
+    let such = text::count(faults as usize, &format!("such {kind}"), &format!("such {kind}s"));
+    let outages = Outages::of(&data.history, &data.availability);
+    let nodes = &data.availability.nodes;
+    let of_nodes = |class| nodes.iter().flat_map(|node| outages.node(node, class)).collect();
+    let cluster = longest(data, |class| outages.cluster(class));
+    let (Some(node), Some(cluster)) = (longest(data, of_nodes), cluster) else {
+        return format!("{such} per year: unknown, because the run had no fault under load");
+    };
+    let [node, cluster] = [node, cluster].map(|(downtime, class)| {
+        if downtime.outages == 0 {
+            return "no downtime".to_string();
+        }
+        let seconds = downtime.total.as_secs_f64() * f64::from(faults);
+        let [minutes, share] =
+            [seconds / 60.0, seconds / YEAR.as_secs_f64() * 100.0].map(text::two_digits);
+        let bound = if downtime.ongoing { "at least " } else { "" };
+        format!("{bound}{minutes} minutes ({share} %) without {class}")
+    });
+    format!("{such} per year: {node} on the worst node, {cluster} cluster-wide")
+}
+
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
+    use splitbrain_checkers::availability::{self, Period, Settings};
+    use splitbrain_checkers::history::{Outcome, Time};
+
     use super::*;
     use crate::judge::synthetic;
 
-    #[test]
-    fn a_year_has_room_for_so_many() {
-        let told = in_a_year(Class::Write, Duration::from_millis(1_300));
-        let expected = "No node answered writes for 1.30 s: 99.99 % of a year allows 2,425 of these; one a week \
-                        is 67.6 s a year";
-        assert_eq!(told, expected);
+    /// All nodes are stopped for the first fault (5 to 13 s) and need another second to recover.
+    pub fn all_stopped() -> RunData {
+        let mut data = synthetic::consistent();
+        data.partitions.truncate(1);
+        data.history.operations.retain(|operation| operation.invoke < Time(16_000_000_000));
+        data.history.end = Time(17_000_000_000);
+        let down = Time(5_000_000_000)..Time(14_000_000_000);
+        for operation in data.history.operations.iter_mut().filter(|o| down.contains(&o.invoke)) {
+            (operation.outcome, operation.error) = (Outcome::Fail, Some("refused".into()));
+        }
+        let nodes = data.availability.nodes.clone();
+        data.availability =
+            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
+        data.availability.rows.retain(|row| !matches!(row.period, Period::Cut { .. }));
+        data
+    }
+
+    fn seconds(text: &str) -> f64 {
+        text.trim_end_matches(" s").parse().unwrap()
     }
 
     #[test]
-    fn so_many_cuts_come_to_so_much_of_a_year() {
-        let mut data = synthetic::stale_reads();
-        let told = of_cuts_a_year(&data, 1_000);
-        let expected = "1,000 such cuts a year: 134 minutes (0.025 %) without writes at the node that was away \
-                        longest, no down time if any node may be asked";
-        assert_eq!(told, expected);
-        data.availability.rows.iter_mut().for_each(|row| row.downtime = Duration::from_secs(3));
-        assert!(of_cuts_a_year(&data, 10).contains("if any node"), "{}", of_cuts_a_year(&data, 10));
-        data.partitions.clear();
-        assert!(of_cuts_a_year(&data, 1).contains("is not known"));
-    }
-
-    #[test]
-    fn only_what_was_down_has_a_row() {
-        let mut data = synthetic::stale_reads();
+    fn downtime_includes_the_time_in_which_the_fault_stopped_the_nodes() {
+        let data = all_stopped();
+        let [reads, writes] = cluster(&data).remove(0);
+        assert!([&reads, &writes].iter().all(|down| (8.5..9.1).contains(&seconds(down))));
+        let longest = if seconds(&reads) > seconds(&writes) { &reads } else { &writes };
+        assert!(a_year(&data).contains(&format!("downtime was {longest} (")), "{}", a_year(&data));
         let rows = rows(&data);
-        assert!(!rows.is_empty() && rows.iter().all(|row| row.outages > 0));
-        assert_eq!(a_year(&data), "", "others went on");
-        data.availability.rows.iter_mut().for_each(|row| row.downtime += SHORTEST);
-        assert!(
-            a_year(&data).starts_with("No node answered writes for 200 ms"),
-            "{}",
-            a_year(&data)
-        );
+        assert_eq!(rows.len(), 6);
+        for row in rows {
+            let cluster = if row.class == "read" { &reads } else { &writes };
+            assert!(seconds(&row.down) >= seconds(cluster), "{} < {cluster}", row.down);
+        }
+    }
+
+    #[test]
+    fn one_isolated_node_is_no_downtime_of_the_cluster() {
+        let mut data = synthetic::stale_reads();
+        data.partitions.truncate(1);
+        data.history.operations.retain(|operation| operation.invoke < Time(16_000_000_000));
+        let nodes = data.availability.nodes.clone();
+        let check = |data: &RunData| {
+            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0
+        };
+        data.availability = check(&data);
+        assert_eq!(cluster(&data), [["0 s", "0 s"]]);
+        assert_eq!(a_year(&data), "");
+        let rows = rows(&data);
+        assert_eq!((rows.len(), &*rows[0].node, rows[0].class), (1, "n1", "write"));
+        let year = of_cuts_a_year(&data, 100);
+        let expected = "per year: 13 minutes (0.0025 %) without writes on the worst node, \
+                        no downtime cluster-wide";
+        assert!(year.ends_with(expected), "{year}");
+        data.partitions.clear();
+        data.availability = check(&data);
+        assert!(of_cuts_a_year(&data, 1).contains("unknown"));
     }
 }

@@ -193,10 +193,10 @@ fn outage(run: &RunData, part: &Part) -> Answer {
 }
 
 fn uptime(run: &RunData, part: &Part) -> Answer {
-    let all = downtime(&run.availability, None).into_iter().filter(|all| {
+    let all = downtime(&run.availability).into_iter().filter(|all| {
         has_class(part, all.class) && (part.nodes.is_empty() || part.nodes.contains(&all.node))
     });
-    let measured = all.map(|Downtime { node, class, down, of, .. }| {
+    let measured = all.map(|Downtime { node, class, down, of }| {
         let milliseconds = |time: Duration| time.as_millis() as usize;
         let amount = Amount::share(milliseconds(of - down.min(of)), milliseconds(of).max(1));
         let place = format!("{node} was without {class} for {}", text::duration(down));
