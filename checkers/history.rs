@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::abbreviate;
 pub use builder::{Completion, HistoryBuilder};
 
 /// A name of a node or a key; cheap to clone, and one word in size.
@@ -122,17 +123,17 @@ impl From<i64> for Value {
     }
 }
 
-/// As it was written; with `{:#}` a text that looks like something else has quotes, so that `"7"`
-/// is told from `7`.
+/// `{}` prints the complete value. `{:#}` is for messages: it [abbreviates](crate::abbreviate) long
+/// values and quotes a string that looks like another type, such as `"7"`.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if f.alternate() {
+            return f.write_str(&abbreviate::value(self));
+        }
         match self {
             Value::Nil => f.write_str("nil"),
             Value::Bool(value) => write!(f, "{value}"),
             Value::Int(value) => write!(f, "{value}"),
-            Value::Text(value) if f.alternate() && looks_like_no_text(value) => {
-                write!(f, "{:?}", &**value)
-            }
             Value::Text(value) => f.write_str(value),
             Value::List(items) => {
                 f.write_str("[")?;
@@ -140,20 +141,12 @@ impl fmt::Display for Value {
                     if i > 0 {
                         f.write_str(" ")?;
                     }
-                    match f.alternate() {
-                        true => write!(f, "{item:#}")?,
-                        false => write!(f, "{item}")?,
-                    }
+                    write!(f, "{item}")?;
                 }
                 f.write_str("]")
             }
         }
     }
-}
-
-/// Whether a text reads like a number, a truth value or nil.
-fn looks_like_no_text(text: &str) -> bool {
-    matches!(text, "" | "nil" | "true" | "false") || text.parse::<i64>().is_ok()
 }
 
 /// What an operation does; `f` in the recorded history.
@@ -197,7 +190,7 @@ impl Function {
 
 impl fmt::Display for Function {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+        f.write_str(&abbreviate::name(self.as_str()))
     }
 }
 

@@ -33,6 +33,7 @@
 //! - [`partition`], [`availability`]: what was cut, and who answered meanwhile
 //! - [`verdict`]: CP, AP and the others, from all findings
 
+pub mod abbreviate;
 pub mod availability;
 pub mod bank;
 pub mod beginning;
