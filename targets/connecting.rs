@@ -11,6 +11,25 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
+/// A limit on the connections to each server, and the concurrency that keeps within it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ConnectionLimit {
+    pub per_server: usize,
+    /// The most operations in flight for the clients of each node.
+    pub operations_per_node: usize,
+}
+
+impl ConnectionLimit {
+    /// In the worst case the clients of all nodes connect to the leader, and the leader's own clients hold a
+    /// second connection for local reads. A few connections are reserved for leader discovery.
+    pub fn new(per_server: usize, nodes: usize) -> ConnectionLimit {
+        let (users, reserved) = (nodes + 1, 2 * (nodes + 1));
+        let per_server = per_server.max(users + reserved);
+        ConnectionLimit { per_server, operations_per_node: (per_server - reserved) / users }
+    }
+}
+
 /// What an operation has left for connecting: to one server after the other, if need be. It begins
 /// with the operation.
 #[derive(Debug, Clone, Copy)]
@@ -38,7 +57,7 @@ impl TimeToConnect {
             Ok(Err(error)) => Err(format!("{place}: cannot connect: {error}")),
             Err(_) => {
                 let limit = self.limit.as_millis();
-                Err(format!("{place}: cannot connect: no answer within {limit} ms"))
+                Err(format!("{place}: cannot connect: no response within {limit} ms"))
             }
         }
     }
@@ -122,6 +141,16 @@ mod tests {
 
     const WAITED: Duration = Duration::from_secs(1);
 
+    #[test]
+    fn the_clients_of_all_nodes_fit_into_the_limit() {
+        assert_eq!(ConnectionLimit::new(64, 3).operations_per_node, 14);
+        for (wanted, nodes) in [(64, 1), (64, 5), (1000, 6), (1, 3), (64, 40)] {
+            let limit = ConnectionLimit::new(wanted, nodes);
+            assert!(limit.operations_per_node >= 1, "{limit:?}");
+            assert!(limit.operations_per_node * (nodes + 1) < limit.per_server, "{limit:?}");
+        }
+    }
+
     #[tokio::test]
     async fn whoever_cannot_connect_says_so_before_the_caller_gives_up() {
         let surroundings = Surroundings { timeout: WAITED, ..Surroundings::default() };
@@ -133,7 +162,7 @@ mod tests {
             (first, time.connect("n2", pending::<Result<(), String>>()).await)
         };
         let (first, second) = timeout(WAITED, operation).await.expect("within the time-out");
-        assert_eq!(first.unwrap_err(), "n1: cannot connect: no answer within 800 ms");
+        assert_eq!(first.unwrap_err(), "n1: cannot connect: no response within 800 ms");
         assert!(second.is_err());
     }
 
@@ -152,7 +181,7 @@ mod tests {
         let long = TimeToConnect::new(Duration::from_secs(60));
         let ended = TimeToConnect { until: Instant::now(), ..long };
         let late = shared.get(ended, "n1", |_| true, opening()).await.unwrap_err();
-        assert!(late.contains("no answer"), "{late}");
+        assert!(late.contains("no response"), "{late}");
         gate.notify_one();
         assert_eq!(shared.get(long, "n1", |_| true, opening()).await, Ok(0));
         gate.notify_one();

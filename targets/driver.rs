@@ -1,7 +1,7 @@
-//! What every database adapter implements: [`Driver`] and [`Client`].
+//! The interface of a database driver: [`Driver`] and [`Client`].
 //!
-//! A driver turns operations into requests of one database and every answer or error into one
-//! of four outcomes. It knows nothing of workloads, faults or checkers.
+//! A driver translates operations into requests for one database, and each response or error into a
+//! [`Reply`]. It knows nothing about workloads, faults or checkers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -12,22 +12,33 @@ use std::time::Duration;
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 
-use crate::connecting::TimeToConnect;
+use crate::connecting::{ConnectionLimit, TimeToConnect};
+
+/// Prefix of the error of an operation that was rolled back in favour of a concurrent one.
+pub const CONFLICT: &str = "conflict: ";
+/// Prefix of the error of an operation that a follower rejected without applying it.
+pub const NOT_LEADER: &str = "not leader: ";
+
+/// Prefix of the entries of [`Cluster::settings`] that come from the run instead of the target file.
+pub(crate) const RUN_SETTING: &str = "splitbrain.";
+const CONNECTION_LIMIT: &str = "splitbrain.max-connections";
+const LOCK_LEASE_MS: &str = "splitbrain.lock-lease-ms";
+const SHORTEST_LEASE: Duration = Duration::from_secs(10);
 
 /// One server of the cluster under test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
     /// `n1`, `n2`, ...
     pub name: Name,
-    /// From 1.
+    /// Starts at 1.
     pub index: usize,
     pub ip: Ipv4Addr,
-    /// Where clients connect; `None`: the database's usual port.
+    /// The client port. `None` means the database's default port.
     pub port: Option<u16>,
 }
 
 impl Node {
-    /// Where clients connect; `usual` is the database's usual port.
+    /// The client address. `usual` is the database's default port.
     pub fn address(&self, usual: u16) -> SocketAddrV4 {
         SocketAddrV4::new(self.ip, self.port.unwrap_or(usual))
     }
@@ -43,26 +54,26 @@ pub struct Cluster {
     pub surroundings: Surroundings,
 }
 
-/// What a driver has to know that runs a program of the user's.
+/// The environment in which a driver runs.
 #[derive(Debug, Clone)]
 pub struct Surroundings {
-    /// Where relative paths begin: the folder of the target's file.
+    /// The directory of the target file. Relative paths start here.
     pub folder: PathBuf,
-    /// The folder, made when it is needed, that gets what such a program says on its standard
-    /// error; `None`: it is said on our own.
+    /// The directory for the standard error of external drivers, created on demand. With `None` they
+    /// inherit ours.
     pub logs: Option<PathBuf>,
-    /// How long a caller waits for an answer.
+    /// The operation timeout.
     pub timeout: Duration,
 }
 
 impl Surroundings {
-    /// How long an operation may be connecting: four fifths of what its caller waits, so that one that
-    /// was never sent is known to have failed.
+    /// The connect timeout: 80% of the operation timeout, so that an operation that was never sent is
+    /// recorded as failed rather than indeterminate.
     pub fn connect_limit(&self) -> Duration {
         self.timeout * 4 / 5
     }
 
-    /// For an operation that begins now.
+    /// The connect deadline of an operation that starts now.
     pub fn time_to_connect(&self) -> TimeToConnect {
         TimeToConnect::new(self.connect_limit())
     }
@@ -74,19 +85,19 @@ impl Default for Surroundings {
     }
 }
 
-/// The pairs of nodes that are cut off from each other at this moment, for clients that reach all
-/// of them: one that followed a redirection across would carry data over the cut. Copies share it.
+/// The pairs of nodes that are currently partitioned from each other. Clients that can reach every node
+/// consult it so that they do not carry data across a partition. Clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct Barrier(Arc<RwLock<BTreeSet<(Name, Name)>>>);
 
 impl Barrier {
-    /// From now on exactly these pairs are cut off, each in both directions.
+    /// Replaces the partitioned pairs. Each applies in both directions.
     pub fn set(&self, pairs: impl IntoIterator<Item = (Name, Name)>) {
         let pairs = pairs.into_iter().flat_map(|(a, b)| [(a.clone(), b.clone()), (b, a)]);
         *self.0.write().unwrap_or_else(PoisonError::into_inner) = pairs.collect();
     }
 
-    /// Whether these two are cut off from each other.
+    /// Whether these two nodes are partitioned from each other.
     pub fn is_between(&self, a: &Name, b: &Name) -> bool {
         let pairs = self.0.read().unwrap_or_else(PoisonError::into_inner);
         pairs.iter().any(|(from, to)| from == a && to == b)
@@ -94,25 +105,49 @@ impl Barrier {
 }
 
 impl Cluster {
-    /// A cluster of which nobody is cut off.
+    /// A cluster without a partition.
     pub fn new(nodes: Vec<Node>, settings: BTreeMap<String, String>) -> Cluster {
         let (barrier, surroundings) = Default::default();
         Cluster { nodes, settings, barrier, surroundings }
     }
 
-    /// The nodes that a cut separates from this one at this moment.
+    /// The nodes that are currently partitioned from this one.
     pub fn cut_off_from(&self, own: &Name) -> Vec<Name> {
         let names = self.nodes.iter().map(|node| &node.name);
         names.filter(|name| self.barrier.is_between(own, name)).cloned().collect()
     }
 
-    /// The chosen value of a setting; empty if the target does not have it.
+    /// Limits the connections that all clients together open to each server.
+    pub fn limit_connections(&mut self, per_server: usize) {
+        self.settings.insert(CONNECTION_LIMIT.to_string(), per_server.to_string());
+    }
+
+    /// The limit set by [`Cluster::limit_connections`].
+    pub fn connection_limit(&self) -> Option<ConnectionLimit> {
+        let per_server = self.setting(CONNECTION_LIMIT).parse().ok()?;
+        Some(ConnectionLimit::new(per_server, self.nodes.len()))
+    }
+
+    /// How long a lock that the harness leases itself stays taken if its holder is silent. At least 10 s.
+    pub fn lock_lease(&self) -> Duration {
+        let lease = self.setting(LOCK_LEASE_MS).parse().map(Duration::from_millis);
+        lease.unwrap_or_default().max(SHORTEST_LEASE)
+    }
+
+    /// Makes the [lease](Cluster::lock_lease) outlast a holder that keeps the lock for `hold`, with a timeout
+    /// each for acquiring and releasing it. Call it after setting the timeout.
+    pub fn hold_locks_for(&mut self, hold: Duration) {
+        let lease = hold + 2 * self.surroundings.timeout + Duration::from_secs(5);
+        self.settings.insert(LOCK_LEASE_MS.to_string(), lease.as_millis().to_string());
+    }
+
+    /// The value of a setting, or an empty string if the target does not have it.
     pub fn setting(&self, name: &str) -> &str {
         self.settings.get(name).map_or("", String::as_str)
     }
 }
 
-/// One operation to carry out.
+/// One operation to execute.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
     pub f: Function,
@@ -121,61 +156,115 @@ pub struct Request {
     pub value: Value,
 }
 
-/// How an operation ended, as far as the client can know.
+/// The outcome of an operation, as far as the client can know it.
 ///
-/// Connection refused before anything was sent is `Fail`; anything after the request left
-/// without a definite answer is `Info`. A read that fails is always `Fail`: it changed nothing.
+/// An error before anything was sent is `Fail`. An error after that is `Info`, unless the database
+/// guarantees that nothing was applied. A failed read is always `Fail`, because it changes nothing.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Reply {
-    /// It took effect; for a read, the value (nil: no such key).
+    /// The operation took effect. A read carries its value, nil for a missing key.
     Ok(Value),
-    /// A compare-and-set that was answered definitely: the value differs, nothing changed.
+    /// A precondition did not hold, such as the expected value of a compare-and-set. Nothing changed.
     Mismatch,
-    /// It surely did not take effect; the database's words.
+    /// The operation definitely did not take effect. Carries the error.
     Fail(String),
-    /// It may take effect, now, later or never; the database's words.
+    /// Indeterminate: the operation may take effect now, later or never. Carries the error.
     Info(String),
-    /// The driver itself is wrong, so nothing that it says can be believed, and nobody knows what
-    /// became of the operation; what it did. A run ends with that and has no verdict.
+    /// The driver itself is faulty, so none of its replies can be trusted. The run ends without a verdict.
     Broken(String),
 }
 
-/// A database that can be driven.
+/// The state of one of a driver's [tables](Driver::tables).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TableState {
+    Missing,
+    Empty,
+    HasRows,
+}
+
+/// A driver for one database.
 #[async_trait]
 pub trait Driver: Send + Sync {
-    /// Opens one logical client at `node`. Called inside that node's network namespace, on the
-    /// runtime on which the client will be used. Clients of one node may share connections.
+    /// Opens a register client for `node`. Called in that node's network namespace, on the runtime that
+    /// will use the client. Clients of one node may share connections.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String>;
 
-    /// The node that leads now, for `isolate: primary`; `None` while there is none. Called from
-    /// outside the nodes, with every node in reach. An error says that the target has no such
-    /// notion or that nobody could be asked.
+    /// The current leader, or `None` while there is none. Called from outside the nodes, where every node
+    /// is reachable.
+    ///
+    /// # Errors
+    /// The database has no leader by design, or the nodes could not be queried.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String>;
 
-    /// Whether it can be asked who leads. A workload that isolates the primary does not fit else.
+    /// Whether [`Driver::primary`] is supported.
     fn knows_primary(&self) -> bool {
         true
     }
 
-    /// What a node says of its version; `None` if it does not answer, or cannot be asked. Called as
-    /// [`Driver::primary`] is.
+    /// The version that a node reports, if any. Called from outside the nodes.
     async fn version(&self, _cluster: &Cluster, _node: &Node) -> Option<String> {
         None
     }
 
-    /// Whether its clients can delete keys.
+    /// Checks an existing cluster before a run, without changing it. Called from outside the nodes. An
+    /// unreachable node is not an error here.
+    ///
+    /// # Errors
+    /// The cluster is configured in a way that the driver does not support.
+    async fn check(&self, _cluster: &Cluster) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// The most connections that a run may open to each server of an existing cluster.
+    fn max_connections(&self) -> usize {
+        // Below the common limit of 1,024 file descriptors.
+        1000
+    }
+
+    /// Whether its clients implement [`Client::delete`], for every data type.
     fn deletes(&self) -> bool {
         true
     }
 
-    /// The data types that it has by its own means, beside registers: `set`, `queue`, ... Others are built
-    /// on compare-and-set.
+    /// The tables that its clients create on first use. With an existing cluster, those that were missing
+    /// before a run and are empty after it are dropped.
+    fn tables(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    /// The state of one of the [tables](Driver::tables). Creates nothing.
+    ///
+    /// # Errors
+    /// The state could not be determined.
+    async fn table_state(
+        &self,
+        _cluster: &Cluster,
+        _node: &Node,
+        table: &str,
+    ) -> Result<TableState, String> {
+        Err(format!("this driver has no table `{table}`"))
+    }
+
+    /// Drops one of the [tables](Driver::tables).
+    ///
+    /// # Errors
+    /// The table may still exist.
+    async fn drop_table(
+        &self,
+        _cluster: &Cluster,
+        _node: &Node,
+        table: &str,
+    ) -> Result<(), String> {
+        Err(format!("this driver has no table `{table}`"))
+    }
+
+    /// The data types that it supports natively besides registers: `set`, `queue`, ... Other types are
+    /// built on compare-and-set.
     fn types(&self) -> Vec<&str> {
         Vec::new()
     }
 
-    /// As [`Driver::connect`], for one of its [`types`](Driver::types): its operations are what the client
-    /// will be asked for.
+    /// Like [`Driver::connect`], for one of its [types](Driver::types).
     async fn connect_for(
         &self,
         _data_type: &str,
@@ -185,44 +274,61 @@ pub trait Driver: Send + Sync {
         self.connect(cluster, node).await
     }
 
-    /// What it can be asked for. A target whose `operations` name anything else does not fit.
+    /// The register operations that it supports.
     fn operations(&self) -> Vec<Function> {
         vec![Function::Read, Function::Write, Function::Cas, Function::ReplicaRead]
     }
+
+    /// The operations that it supports for one of its [types](Driver::types). `None` means all of them. A
+    /// grow-only set lacks `remove`.
+    fn operations_of(&self, _data_type: &str) -> Option<Vec<Function>> {
+        None
+    }
+
+    /// Whether each key of one of its [types](Driver::types) is a separate object. If not, the store has a
+    /// single object and ignores the key.
+    fn has_keys(&self, _data_type: &str) -> bool {
+        true
+    }
 }
 
-/// One logical client: at most one request in flight.
+/// One logical client, with at most one request in flight.
 #[async_trait]
 pub trait Client: Send {
-    /// Carries out one request. The caller drops the future when its time is up (and records
-    /// that as indeterminate), so this must be safe to cancel; the client is not used again
-    /// after that, nor after an `Info`.
+    /// Executes one request. It must never resend anything that may have been applied.
+    ///
+    /// The caller drops the future on a timeout, so it must be cancel-safe. The client is not used again
+    /// after a timeout or an `Info`.
     async fn request(&mut self, request: &Request) -> Reply;
 
-    /// Whether the request that was dropped, or answered with an `Info`, surely changed nothing: what
-    /// changes something had not been sent by then. It is asked at once.
+    /// Whether the request that just timed out or returned `Info` definitely changed nothing, because no
+    /// write had been sent yet.
     fn changed_nothing(&self) -> bool {
         false
     }
 
-    /// Takes a key out again, when a run at a cluster that others use is over; nothing is wrong if it
-    /// is not there. It must be safe to cancel, and the client is not used again after an error. Only
-    /// for a driver that [deletes](Driver::deletes).
+    /// Deletes a key of this client's data type after a run on an existing cluster. A missing key is not an
+    /// error. It must be cancel-safe, and the client is not used again after an error.
     ///
     /// # Errors
-    /// Why the key may still be there.
+    /// The key may still exist.
     async fn delete(&mut self, _key: &Name) -> Result<(), String> {
-        Err("this driver deletes nothing".to_string())
+        Err("this driver cannot delete keys".to_string())
     }
 }
 
 impl Reply {
-    /// What the answer to a deletion says, for [`Client::delete`].
+    /// Converts the reply to a deletion into the result of [`Client::delete`].
     pub fn of_a_deletion(self) -> Result<(), String> {
         match self {
             Reply::Ok(_) => Ok(()),
-            Reply::Mismatch => Err("answered with a mismatch".to_string()),
+            Reply::Mismatch => Err("the deletion returned a mismatch".to_string()),
             Reply::Fail(why) | Reply::Info(why) | Reply::Broken(why) => Err(why),
         }
+    }
+
+    /// The failure of an operation that lost to concurrent ones in each of its attempts.
+    pub(crate) fn contended(attempts: usize) -> Reply {
+        Reply::Fail(format!("{CONFLICT}another client changed the key in all {attempts} attempts"))
     }
 }

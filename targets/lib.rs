@@ -271,6 +271,15 @@ mod tests {
         assert!(matches!(error, DriverError::Mistakes(_)));
     }
 
+    #[test]
+    fn a_missing_section_is_named() {
+        for name in ["http", "external", "mysql"].into_iter().filter(|name| !is_left_out(name)) {
+            let error = make_driver(name, &Json::Null, &BTreeMap::new()).err().unwrap().to_string();
+            let cause = format!("`driver: {name}` requires the section `{name}:`");
+            assert!(error.contains(&cause), "{error}");
+        }
+    }
+
     /// Every recipe with its first settings gives a driver that can do what the recipe says.
     #[test]
     fn every_recipe_fits_its_driver() {

@@ -42,6 +42,24 @@ impl<'a> Section<'a> {
         }
     }
 
+    /// The whole section of a driver that cannot do without one. `example` shows its fields.
+    pub fn of_driver(
+        driver: &str,
+        json: &'a Json,
+        example: &str,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Option<Self> {
+        if json.is_null() {
+            mistakes.push(Mistake {
+                path: Vec::new(),
+                message: format!("`driver: {driver}` requires the section `{driver}:`"),
+                accepted: format!("{driver}: {example}"),
+            });
+            return None;
+        }
+        Section::new(json, Vec::new(), mistakes)
+    }
+
     fn of_map(map: &'a Map<String, Json>, path: Vec<String>) -> Self {
         let fields = map.iter().map(|(name, value)| (name.as_str(), value)).collect();
         Section { fields, path, known: Vec::new() }
@@ -106,6 +124,21 @@ impl<'a> Section<'a> {
         text
     }
 
+    /// An optional field that is a positive integer.
+    pub fn take_count(
+        &mut self,
+        field: &'static str,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Option<usize> {
+        let found = self.take(field)?;
+        let count = found.as_u64().and_then(|count| usize::try_from(count).ok());
+        let count = count.filter(|count| *count > 0);
+        if count.is_none() {
+            mistakes.push(self.not_accepted(field, found, "a positive integer"));
+        }
+        count
+    }
+
     /// An optional field that is a short time, in whole seconds or milliseconds.
     pub fn take_duration(
         &mut self,
@@ -157,11 +190,6 @@ fn kind_of(json: &Json) -> &'static str {
         Json::Array(_) => "a list",
         Json::Object(_) => "a map",
     }
-}
-
-/// A JSON pointer (RFC 6901): empty, or starting with a slash.
-pub fn is_pointer(text: &str) -> bool {
-    text.is_empty() || text.starts_with('/')
 }
 
 #[cfg(test)]

@@ -103,34 +103,34 @@ pub const TYPES: &[Type] = &[
     Type {
         name: "lock",
         operations: &[
-            operation("acquire", Takes::Nothing, Answer::PerhapsValue).refused("another has it"),
+            operation("acquire", Takes::Nothing, Answer::PerhapsValue)
+                .refused("another client holds the lock"),
             operation("release", Takes::Nothing, Answer::Nothing),
         ],
     },
     Type { name: "ids", operations: &[operation("generate", Takes::Nothing, Answer::Value)] },
     Type {
         name: "names",
-        operations: &[
-            operation("claim", Takes::Name, Answer::Nothing).refused("another has the name")
-        ],
+        operations: &[operation("claim", Takes::Name, Answer::Nothing).refused("the name is taken")],
     },
     Type {
         name: "stock",
         operations: &[
-            operation("take", Takes::Value, Answer::Nothing).refused("nothing is left of it")
+            operation("take", Takes::Value, Answer::Nothing).refused("the item is out of stock")
         ],
     },
 ];
 
-const TXN: &[Operation] =
-    &[operation("txn", Takes::Value, Answer::Steps).refused("it gave way to another")];
+const TXN: &[Operation] = &[operation("txn", Takes::Value, Answer::Steps)
+    .refused("the transaction is aborted by a conflict")];
 
 /// Types that take transactions.
 pub const TRANSACTIONS: &[Type] = &[
     Type {
         name: "bank",
         operations: &[
-            operation("transfer", Takes::Value, Answer::Nothing).refused("too little is left"),
+            operation("transfer", Takes::Value, Answer::Nothing)
+                .refused("the balance is insufficient"),
             operation("read", Takes::Nothing, Answer::Accounts),
         ],
     },

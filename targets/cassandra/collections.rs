@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use scylla::statement::Consistency;
 use scylla::value::{Counter, CqlValue, Row};
-use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::history::{Function, Name, Value};
 
 use super::session::{Levels, Open, Session};
 use super::{outcome, transact};
@@ -16,7 +16,7 @@ use crate::text::{text_value, unsendable, value_text};
 /// The data types that are driven so.
 pub const TYPES: &[&str] = &["set", "counter", "names"];
 
-/// Where they are. Made when somebody first needs them.
+/// Their tables, in the order of [`TYPES`]. Made when somebody first needs them.
 pub const TABLES: [(&str, &str); 3] = [
     ("sets", "key text PRIMARY KEY, elements set<text>"),
     ("counters", "key text PRIMARY KEY, sum counter"),
@@ -91,6 +91,12 @@ impl Client for Collections {
             Ok(_) => Reply::Ok(Value::Nil),
             Err(error) => outcome::of_a_write(&error),
         }
+    }
+
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        let table = TYPES.iter().zip(TABLES).find(|(name, _)| **name == self.data_type);
+        let Some((_, (table, _))) = table else { return Ok(()) };
+        self.session.open().await?.delete_from(table, key).await
     }
 
     fn changed_nothing(&self) -> bool {

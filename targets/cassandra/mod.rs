@@ -23,7 +23,7 @@ use tokio::sync::OnceCell;
 use self::collections::{Collections, TABLES, TYPES};
 use self::session::{Levels, Open, Session, Times};
 use self::twins::Twins;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -137,6 +137,25 @@ impl Driver for CassandraDriver {
         Ok(Box::new(Collections { session, levels, data_type, has_sent: false }))
     }
 
+    /// The table `registers` is the user's.
+    fn tables(&self) -> Vec<&'static str> {
+        TABLES.into_iter().chain([twins::TABLE]).map(|(name, _)| name).collect()
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableState, String> {
+        self.session(cluster, node).open().await?.table_state(table).await
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
+        let open = self.session(cluster, node).open().await?;
+        open.define(&format!("DROP TABLE IF EXISTS splitbrain.{table}")).await
+    }
+
     async fn primary(&self, _cluster: &Cluster) -> Result<Option<Name>, String> {
         Err("no node of Cassandra leads".to_string())
     }
@@ -187,12 +206,7 @@ impl Client for CassandraClient {
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        let open = self.session.open().await?;
-        open.delete(key, self.levels).await?;
-        for (name, _) in TABLES {
-            open.delete_from(name, key).await?;
-        }
-        Ok(())
+        self.session.open().await?.delete(key, self.levels).await
     }
 }
 

@@ -19,6 +19,7 @@ use scylla::statement::unprepared::Statement;
 use scylla::statement::{Consistency, SerialConsistency};
 
 use crate::connecting::{Shared, TimeToConnect};
+use crate::driver::TableState;
 use crate::login::{Login, Way};
 
 const READ: &str = "SELECT value FROM splitbrain.registers WHERE key = ?";
@@ -164,17 +165,27 @@ impl Open {
         deleted.map(|_| ()).map_err(|error| error.to_string())
     }
 
-    /// Takes the row of a data type out again, where there is such a table.
+    /// Deletes the rows of a key from the table of a data type.
     pub async fn delete_from(&self, table: &str, key: &str) -> Result<(), String> {
         let text = format!("DELETE FROM splitbrain.{table} WHERE key = ?");
-        let Err(error) = self.session.query_unpaged(text, (key,)).await else { return Ok(()) };
-        let error = error.to_string();
-        // As versions before 5 and those from then on say that there is none.
-        let is_missing = |sign: &&str| error.contains(*sign);
-        match ["unconfigured table", "does not exist"].iter().any(is_missing) {
-            true => Ok(()),
-            false => Err(error),
+        self.session.query_unpaged(text, (key,)).await.map(drop).map_err(|error| error.to_string())
+    }
+
+    pub async fn table_state(&self, table: &str) -> Result<TableState, String> {
+        let has_rows = async |text: String| {
+            let result = self.session.query_unpaged(text, ()).await;
+            let rows = result.map_err(|error| error.to_string())?.into_rows_result();
+            Ok::<_, String>(rows.map_err(|error| error.to_string())?.rows_num() > 0)
+        };
+        let listed = format!(
+            "SELECT table_name FROM system_schema.tables \
+             WHERE keyspace_name = 'splitbrain' AND table_name = '{table}'"
+        );
+        if !has_rows(listed).await? {
+            return Ok(TableState::Missing);
         }
+        let any = has_rows(format!("SELECT key FROM splitbrain.{table} LIMIT 1")).await?;
+        Ok(if any { TableState::HasRows } else { TableState::Empty })
     }
 
     /// Sends a statement that defines something.

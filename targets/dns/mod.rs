@@ -62,6 +62,11 @@ impl Driver for DnsDriver {
         }))
     }
 
+    /// BIND accepts 150 TCP clients by default.
+    fn max_connections(&self) -> usize {
+        128
+    }
+
     /// It never changes.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         Ok(cluster.nodes.first().map(|node| node.name.clone()))

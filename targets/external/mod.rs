@@ -56,7 +56,12 @@ impl ExternalDriver {
     ) -> Result<ExternalDriver, Vec<Mistake>> {
         const ACCEPTED: &str = "a shell command: python3 my-driver.py";
         let mut mistakes = Vec::new();
-        let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes) else {
+        let Some(mut section) = Section::of_driver(
+            "external",
+            config,
+            "{ command: python3 my-driver.py }",
+            &mut mistakes,
+        ) else {
             return Err(mistakes);
         };
         let command = section.require("command", ACCEPTED, &mut mistakes);

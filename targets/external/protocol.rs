@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Value};
 
-use crate::driver::{Cluster, Node, Reply};
+use crate::driver::{Cluster, Node, RUN_SETTING, Reply};
 use crate::login;
 use crate::text::text_value;
 use crate::types::{self, Operation};
@@ -174,10 +174,12 @@ impl Start {
             ip: node.ip.to_string(),
             port: node.port,
         };
+        let mut settings = cluster.settings.clone();
+        settings.retain(|name, _| !name.starts_with(RUN_SETTING));
         Start {
             node: node.map(server),
             nodes: cluster.nodes.iter().map(server).collect(),
-            settings: cluster.settings.clone(),
+            settings,
             timeout: cluster.surroundings.timeout.as_secs_f64(),
             login: Login::of(login),
         }

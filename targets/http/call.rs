@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::condition::Answer;
 use super::filter::Place;
 use super::pool::{NoAnswer, Pool};
-use super::template::{Arguments, Scope, Slot, Template};
+use super::template::{Arguments, Scope, Sent, Slot, Template};
 use super::token::Token;
 use super::tree::Tree;
 use crate::section::{Mistake, Section};
@@ -99,7 +99,8 @@ impl Call {
         own.extend(headers);
         *request.method_mut() = self.method.clone();
         *request.headers_mut() = own;
-        pool.send(&self.url.render(arguments), request).await
+        let answer = pool.send(&self.url.render(arguments), request).await?;
+        Ok(Answer { request: Box::new(Sent::new(arguments)), ..answer })
     }
 }
 
@@ -137,7 +138,7 @@ pub fn read_headers(
 ) -> Vec<(HeaderName, Template)> {
     let Some(json) = section.take(field) else { return Vec::new() };
     let Some(map) = json.as_object() else {
-        mistakes.push(section.not_accepted(field, json, "a map of header names to text"));
+        mistakes.push(section.not_accepted(field, json, "a map of header names to strings"));
         return Vec::new();
     };
     let mut headers = Vec::new();
@@ -151,8 +152,8 @@ pub fn read_headers(
             }
             _ => mistakes.push(Mistake {
                 path,
-                message: format!("`{name}: {value}` is no header"),
-                accepted: "a header name with text".to_string(),
+                message: format!("`{name}: {value}` is not a valid header"),
+                accepted: "a header name with a string value".to_string(),
             }),
         }
     }

@@ -15,7 +15,7 @@ use super::operation::{DELETE, Operation, is_sendable, key_alone};
 use super::session::Opened;
 use super::template::{Arguments, address_of};
 use super::typed::OfType;
-use crate::driver::{Client, Cluster, Node, Reply, Request};
+use crate::driver::{Client, Cluster, NOT_LEADER, Node, Reply, Request};
 use crate::text::value_text;
 use crate::types::told;
 use tokio::time::timeout;
@@ -51,7 +51,7 @@ impl Client for HttpClient {
     async fn request(&mut self, request: &Request) -> Reply {
         let of_type = self.of_type.clone();
         let Some(operation) = of_type.operations.get(&request.f) else {
-            return Reply::Fail(format!("the target's http section has no `{}`", request.f));
+            return Reply::Fail(format!("the `http` section has no `{}`", request.f));
         };
         let sent = match request.f {
             Function::Write => vec![&request.value],
@@ -59,10 +59,10 @@ impl Client for HttpClient {
             _ => Vec::new(),
         };
         if let Some(value) = sent.iter().find(|value| !is_sendable(value)) {
-            return Reply::Fail(format!("the http driver cannot send {value}: nothing was sent"));
+            return Reply::Fail(format!("the http driver cannot send the value {value}"));
         }
         if let Err(why) = self.open_session().await {
-            return Reply::Fail(format!("no session: {why}"));
+            return Reply::Fail(format!("cannot open a session: {why}"));
         }
         let reply = match operation.patience {
             None => self.carry_out(operation, request).await,
@@ -77,7 +77,7 @@ impl Client for HttpClient {
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
         let described = self.described.clone();
         let Some(operation) = &described.delete else {
-            return Err("the target's http section has no `delete`".to_string());
+            return Err("the `http` section has no `delete`".to_string());
         };
         let request = Request { f: key_alone(DELETE), key: key.clone(), value: Value::Nil };
         self.carry_out(operation, &request).await.of_a_deletion()
@@ -127,12 +127,13 @@ impl HttpClient {
             refused.push(node.name.clone());
             let next = match leader {
                 Some(leader) => self.next(&leader.way, &answer, &refused).await,
-                None => Err("nobody else is asked".to_string()),
+                None => Err("no other node is tried".to_string()),
             };
             node = match next {
                 Ok(node) => node,
                 Err(why) => {
-                    return Reply::Fail(format!("{}: {}; {why}", node.name, answer.summary()));
+                    let summary = answer.summary();
+                    return Reply::Fail(format!("{NOT_LEADER}{}: {summary}; {why}", node.name));
                 }
             };
         }
@@ -165,7 +166,7 @@ impl HttpClient {
         if let Some(first_use) = self.described.first_use.as_ref().filter(|_| has_registers) {
             self.changed_nothing = true;
             if let Err(unknown) = first_use.prepare(&self.pool, &arguments, leader).await {
-                return failed("the request before the key's first use", unknown);
+                return failed("the `first-use` request failed", unknown);
             }
         }
         for _ in 0..ATTEMPTS {
@@ -174,7 +175,7 @@ impl HttpClient {
                 self.changed_nothing = true;
                 let found = match first.ask(&self.pool, &arguments, leader).await {
                     Ok(found) => found,
-                    Err(unknown) => return failed("the request before it", unknown),
+                    Err(unknown) => return failed("the `first` request failed", unknown),
                 };
                 if request.f == Function::Cas && !is_same(&found.value, expected) {
                     return Came::Reply(Reply::Mismatch);
@@ -197,9 +198,7 @@ impl HttpClient {
                 Err(silence) => return Came::Reply(operation.judge_silence(silence)),
             }
         }
-        Came::Reply(Reply::Fail(format!(
-            "nothing changed: {ATTEMPTS} times another client was faster"
-        )))
+        Came::Reply(Reply::contended(ATTEMPTS))
     }
 
     /// Sees to it that there is a session, if the operations need one.
@@ -217,10 +216,14 @@ impl HttpClient {
 
     /// Ends the session, and with it what an operation still waits for: it surely does not get it.
     async fn give_up(&mut self) -> Reply {
-        let Some(session) = self.session.take() else { return Reply::Info("given up".into()) };
+        let Some(session) = self.session.take() else {
+            return Reply::Info("the request was abandoned".into());
+        };
         match session.close().await {
             Ok(()) => Reply::Mismatch,
-            Err(why) => Reply::Info(format!("given up, but its session may go on: {why}")),
+            Err(why) => Reply::Info(format!(
+                "the request was abandoned, but its session could not be closed: {why}"
+            )),
         }
     }
 
@@ -258,19 +261,19 @@ impl HttpClient {
         let known = self.leader.take().filter(|name| !refused.contains(name));
         let known = in_reach(&self.cluster, own).find(|node| known.as_ref() == Some(&node.name));
         if refused.len() >= NODES_MAX.max(self.cluster.nodes.len()) {
-            return Err(format!("so said {} others", refused.len() - 1));
+            return Err(format!("{} other nodes responded likewise", refused.len() - 1));
         }
         let next = match way {
             Way::Named(place) => {
                 let text = place.find(answer)?;
-                let text = text.as_str().ok_or_else(|| format!("{text} is no address"))?;
+                let text = text.as_str().ok_or_else(|| format!("{text} is not an address"))?;
                 named(text, &self.cluster.nodes, self.described.port).await?
             }
             Way::All => {
                 let mut others =
                     in_reach(&self.cluster, own).filter(|node| !refused.contains(&node.name));
                 let next = known.or_else(|| others.next()).cloned();
-                return next.ok_or_else(|| "no other node in reach takes it".to_string());
+                return next.ok_or_else(|| "no other reachable node accepts it".to_string());
             }
             Way::Primary => match known {
                 Some(known) => return Ok(known.clone()),
@@ -278,7 +281,7 @@ impl HttpClient {
             },
         };
         if self.cluster.barrier.is_between(own, &next.name) {
-            return Err(format!("{} leads, which is cut off from {own}", next.name));
+            return Err(format!("the leader {} is partitioned from {own}", next.name));
         }
         if refused.contains(&next.name) {
             // Leadership moves.
@@ -292,10 +295,12 @@ impl HttpClient {
         let mut reached = self.cluster.clone();
         reached.nodes = in_reach(&self.cluster, &self.node.name).cloned().collect();
         reached.nodes.push(self.node.clone());
-        let Some(primary) = &self.described.primary else { return Err("nobody can tell".into()) };
+        let Some(primary) = &self.described.primary else {
+            return Err("the `http` section has no `primary`".into());
+        };
         let found = primary.find(&self.pool, &reached, self.described.port).await?;
         let found = found.and_then(|name| self.cluster.nodes.iter().find(|node| node.name == name));
-        found.cloned().ok_or_else(|| "nobody leads".to_string())
+        found.cloned().ok_or_else(|| "there is no leader".to_string())
     }
 }
 

@@ -2,10 +2,13 @@
 
 use std::ops::RangeInclusive;
 
+use hyper::StatusCode;
 use hyper::header::HeaderMap;
 use serde_json::Value as Json;
 
-use crate::section::{Mistake, Section, is_pointer};
+use super::pointer::Pointer;
+use super::template::{Scope, Sent};
+use crate::section::{Mistake, Section};
 
 /// An HTTP answer as it came.
 #[derive(Debug, Clone)]
@@ -15,23 +18,23 @@ pub struct Answer {
     pub body: String,
     /// The body, if it is JSON.
     pub json: Option<Json>,
+    /// Fills in the placeholders of pointers.
+    pub request: Box<Sent>,
 }
 
 impl Answer {
     pub fn new(status: u16, headers: HeaderMap, body: String) -> Answer {
         let json = serde_json::from_str(&body).ok();
-        Answer { status, headers, body, json }
+        Answer { status, headers, body, json, request: Box::default() }
     }
 
-    fn pointer(&self, pointer: &str) -> Option<&Json> {
-        self.json.as_ref()?.pointer(pointer)
-    }
-
-    /// For error texts: status and the beginning of the body.
+    /// For error texts: the status with the start of the body, or with its reason phrase.
     pub fn summary(&self) -> String {
         const LENGTH_MAX: usize = 200;
         let body: String = self.body.trim().chars().take(LENGTH_MAX).collect();
-        format!("{} {body}", self.status).trim_end().to_string()
+        let reason = StatusCode::from_u16(self.status).ok().and_then(|it| it.canonical_reason());
+        let detail = if body.is_empty() { reason.unwrap_or_default() } else { &body };
+        format!("{} {detail}", self.status).trim_end().to_string()
     }
 }
 
@@ -40,14 +43,14 @@ impl Answer {
 pub struct Condition {
     status: Vec<RangeInclusive<u16>>,
     contains: Vec<String>,
-    absent: Vec<String>,
-    present: Vec<String>,
-    equals: Option<(String, Json)>,
+    absent: Vec<Pointer>,
+    present: Vec<Pointer>,
+    equals: Option<(Pointer, Json)>,
 }
 
 /// What a condition looks like, for messages.
 const ACCEPTED: &str = "a status (404), a range (500-599), a map of status, contains, absent, \
-                        present, pointer and equals, or a list of these of which one has to hold";
+                        present, pointer and equals, or a list of alternatives";
 
 impl Condition {
     /// 2xx.
@@ -62,12 +65,12 @@ impl Condition {
         (self.status.is_empty() || self.status.iter().any(|range| range.contains(&answer.status)))
             && (!asks_json || answer.json.is_some())
             && self.contains.iter().all(|text| answer.body.contains(text))
-            && self.absent.iter().all(|pointer| answer.pointer(pointer).is_none())
-            && self.present.iter().all(|pointer| answer.pointer(pointer).is_some())
+            && self.absent.iter().all(|pointer| pointer.find(answer).is_none())
+            && self.present.iter().all(|pointer| pointer.find(answer).is_some())
             && self
                 .equals
                 .as_ref()
-                .is_none_or(|(pointer, value)| answer.pointer(pointer) == Some(value))
+                .is_none_or(|(pointer, value)| pointer.find(answer) == Some(value))
     }
 }
 
@@ -84,6 +87,7 @@ pub fn read(
     json: &Json,
     path: &[String],
     unsaid: Unsaid,
+    scope: &Scope,
     mistakes: &mut Vec<Mistake>,
 ) -> Vec<Condition> {
     let sources = match json {
@@ -91,12 +95,12 @@ pub fn read(
         one => vec![(None, one)],
     };
     if sources.is_empty() {
-        mistakes.push(mistake(path, "an empty list never holds".to_string()));
+        mistakes.push(mistake(path, "an empty list never matches".to_string()));
     }
     let mut conditions = Vec::new();
     for (index, source) in sources {
         let place = path.iter().cloned().chain(index.map(|i| i.to_string())).collect::<Vec<_>>();
-        let Some(mut condition) = read_one(source, place, mistakes) else { continue };
+        let Some(mut condition) = read_one(source, place, scope, mistakes) else { continue };
         if condition.status.is_empty() && unsaid == Unsaid::SuccessOnly {
             condition.status = vec![200..=299];
         }
@@ -109,7 +113,12 @@ fn mistake(path: &[String], message: String) -> Mistake {
     Mistake { path: path.to_vec(), message, accepted: ACCEPTED.to_string() }
 }
 
-fn read_one(json: &Json, path: Vec<String>, mistakes: &mut Vec<Mistake>) -> Option<Condition> {
+fn read_one(
+    json: &Json,
+    path: Vec<String>,
+    scope: &Scope,
+    mistakes: &mut Vec<Mistake>,
+) -> Option<Condition> {
     if !json.is_object() {
         let status = read_status(json, &path, mistakes)?;
         return Some(Condition { status, ..Condition::default() });
@@ -120,21 +129,23 @@ fn read_one(json: &Json, path: Vec<String>, mistakes: &mut Vec<Mistake>) -> Opti
         condition.status =
             read_status(status, &section.path("status"), mistakes).unwrap_or_default();
     }
-    condition.contains = read_texts(&mut section, "contains", "text of the body", mistakes);
-    condition.absent = read_pointers(&mut section, "absent", mistakes);
-    condition.present = read_pointers(&mut section, "present", mistakes);
-    let pointer = read_pointer(&mut section, "pointer", mistakes);
+    condition.contains =
+        read_texts(&mut section, "contains", "a string that occurs in the body", mistakes);
+    condition.absent = Pointer::take_all(&mut section, "absent", scope, mistakes);
+    condition.present = Pointer::take_all(&mut section, "present", scope, mistakes);
+    let pointer = Pointer::take(&mut section, "pointer", scope, mistakes);
     condition.equals = match (pointer, section.take("equals")) {
         (Some(pointer), Some(value)) => Some((pointer, value.clone())),
         (None, None) => None,
         _ => {
-            mistakes.push(mistake(&path, "`pointer` and `equals` need each other".to_string()));
+            mistakes
+                .push(mistake(&path, "`pointer` and `equals` must be given together".to_string()));
             None
         }
     };
     section.finish(mistakes);
     if json.as_object().is_some_and(serde_json::Map::is_empty) {
-        mistakes.push(mistake(&path, "an empty condition would hold for every answer".to_string()));
+        mistakes.push(mistake(&path, "an empty condition would match every response".to_string()));
     }
     Some(condition)
 }
@@ -150,7 +161,7 @@ fn read_status(
         one => status_range(one).map(|range| vec![range]),
     };
     if ranges.is_none() {
-        mistakes.push(mistake(path, format!("`{json}` is no status")));
+        mistakes.push(mistake(path, format!("`{json}` is not an HTTP status")));
     }
     ranges
 }
@@ -191,43 +202,15 @@ fn read_texts(
     })
 }
 
-/// What a JSON pointer looks like, for messages.
-const POINTER: &str = "a JSON pointer (RFC 6901), such as /kvs/0/value";
-
-/// One JSON pointer.
-pub fn read_pointer(
-    section: &mut Section,
-    field: &'static str,
-    mistakes: &mut Vec<Mistake>,
-) -> Option<String> {
-    let pointer = section.take_text(field, POINTER, mistakes)?;
-    if !is_pointer(pointer) {
-        mistakes.push(section.not_accepted(field, &Json::from(pointer), POINTER));
-    }
-    Some(pointer.to_string())
-}
-
-/// A JSON pointer or a list of them.
-pub fn read_pointers(
-    section: &mut Section,
-    field: &'static str,
-    mistakes: &mut Vec<Mistake>,
-) -> Vec<String> {
-    let pointers = read_texts(section, field, POINTER, mistakes);
-    for pointer in pointers.iter().filter(|pointer| !is_pointer(pointer)) {
-        mistakes.push(section.not_accepted(field, &Json::from(pointer.as_str()), POINTER));
-    }
-    pointers
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::http::template::NO_PLACEHOLDERS;
     use serde_json::json;
 
     fn conditions(json: Json, unsaid: Unsaid) -> Vec<Condition> {
         let mut mistakes = Vec::new();
-        let conditions = read(&json, &[], unsaid, &mut mistakes);
+        let conditions = read(&json, &[], unsaid, &NO_PLACEHOLDERS, &mut mistakes);
         assert_eq!(mistakes, []);
         conditions
     }
@@ -278,7 +261,7 @@ mod tests {
             json!({"contains": 1}),
         ] {
             let mut mistakes = Vec::new();
-            read(&wrong, &[], Unsaid::AnyStatus, &mut mistakes);
+            read(&wrong, &[], Unsaid::AnyStatus, &NO_PLACEHOLDERS, &mut mistakes);
             assert!(!mistakes.is_empty(), "{wrong}");
         }
     }

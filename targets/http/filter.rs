@@ -25,6 +25,8 @@ pub const FILTERS: &str = "base64, url, text";
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub enum Place {
     Url,
+    /// A JSON pointer, in which `~` and `/` of data are escaped.
+    Pointer,
     #[default]
     Text,
 }
@@ -36,7 +38,7 @@ pub fn parse_placeholder(inner: &str) -> Result<(&str, Filter), String> {
         Some((name, "base64")) => (name, Filter::Base64),
         Some((name, "url")) => (name, Filter::Url),
         Some((name, "text")) => (name, Filter::Text),
-        Some((_, filter)) => return Err(format!("`{{{inner}}}`: no such filter: `{filter}`")),
+        Some((_, filter)) => return Err(format!("`{{{inner}}}`: unknown filter `{filter}`")),
     };
     Ok((name, filter))
 }
@@ -46,10 +48,17 @@ pub fn encode(text: &str, filter: Filter, is_data: bool, place: Place) -> Cow<'_
     match (filter, place) {
         (Filter::Base64, Place::Text) => STANDARD.encode(text).into(),
         (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)).into_owned().into(),
+        (Filter::Base64, Place::Pointer) => escape(&STANDARD.encode(text)).into(),
+        (Filter::Plain | Filter::Text, Place::Pointer) if is_data => escape(text).into(),
         (Filter::Url, _) => percent_encode(text),
         (Filter::Plain, Place::Url) if is_data => percent_encode(text),
         (Filter::Plain | Filter::Text, _) => text.into(),
     }
+}
+
+/// RFC 6901, section 3.
+fn escape(text: &str) -> String {
+    text.replace('~', "~0").replace('/', "~1")
 }
 
 /// RFC 3986, section 2.1: everything but unreserved characters.

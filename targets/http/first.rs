@@ -9,9 +9,10 @@ use super::call::Link;
 use super::condition::Answer;
 use super::leader::Leader;
 use super::operation::Operation;
+use super::pointer::Pointer;
 use super::template::{ALL_SLOTS, Arguments, Scope};
 use crate::driver::Reply;
-use crate::section::{Mistake, Section, is_pointer};
+use crate::section::{Mistake, Section};
 
 /// A compiled `first` section.
 #[derive(Debug, Clone)]
@@ -24,7 +25,7 @@ pub struct First {
 /// Where in the answer something is.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Place {
-    Pointer(String),
+    Pointer(Pointer),
     Header(HeaderName),
 }
 
@@ -79,7 +80,7 @@ impl First {
         let value = match self.read.judge(answer) {
             Reply::Ok(value) => value,
             Reply::Fail(text) | Reply::Info(text) | Reply::Broken(text) => return Err(text),
-            Reply::Mismatch => return Err("a read was answered with a mismatch".to_string()),
+            Reply::Mismatch => return Err("a read returned a mismatch".to_string()),
         };
         let taken = match value {
             Value::Nil => vec![Json::Null; self.take.len()],
@@ -108,7 +109,7 @@ pub fn read_take(
                 let path = [section.path("take"), vec![name.clone()]].concat();
                 refuse_taken_name(name, &path, scope, mistakes);
                 names.push(name.clone());
-                take.extend(Place::read(json, path, mistakes));
+                take.extend(Place::read(json, path, scope, mistakes));
             }
         }
         Some(other) => mistakes.push(section.not_accepted("take", other, TAKE)),
@@ -118,20 +119,25 @@ pub fn read_take(
 }
 
 impl Place {
-    pub fn read(json: &Json, path: Vec<String>, mistakes: &mut Vec<Mistake>) -> Option<Place> {
+    pub fn read(
+        json: &Json,
+        path: Vec<String>,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Option<Place> {
         let header = |json: &Json| match json.as_object()?.iter().next()? {
             (field, Json::String(name)) if field == "header" => name.parse().ok(),
             _ => None,
         };
         let place = match json {
-            Json::String(pointer) if is_pointer(pointer) => Some(Place::Pointer(pointer.clone())),
+            Json::String(_) => Some(Place::Pointer(Pointer::new(json, &path, scope, mistakes))),
             Json::Object(map) if map.len() == 1 => header(json).map(Place::Header),
             _ => None,
         };
         if place.is_none() {
             mistakes.push(Mistake {
                 path,
-                message: format!("`{json}` is no place in an answer"),
+                message: format!("`{json}` is neither a JSON pointer nor a header"),
                 accepted: "a JSON pointer (RFC 6901), such as /_rev, or { header: ETag }"
                     .to_string(),
             });
@@ -143,16 +149,16 @@ impl Place {
     /// That there is nothing.
     pub fn find(&self, answer: &Answer) -> Result<Json, String> {
         let (found, place) = match self {
-            Place::Pointer(pointer) => {
-                let found = answer.json.as_ref().and_then(|json| json.pointer(pointer));
-                (found.filter(|found| !found.is_null()).cloned(), pointer.as_str())
-            }
+            Place::Pointer(pointer) => (
+                pointer.find(answer).filter(|found| !found.is_null()).cloned(),
+                pointer.render(answer),
+            ),
             Place::Header(name) => {
                 let found = answer.headers.get(name).and_then(|value| value.to_str().ok());
-                (found.map(Json::from), name.as_str())
+                (found.map(Json::from), name.to_string())
             }
         };
-        found.ok_or_else(|| format!("nothing to take at {place}: {}", answer.summary()))
+        found.ok_or_else(|| format!("the response has nothing at {place}: {}", answer.summary()))
     }
 }
 
@@ -161,8 +167,8 @@ fn refuse_taken_name(name: &str, path: &[String], scope: &Scope, mistakes: &mut 
     if is_slot || scope.constants.contains_key(name) {
         mistakes.push(Mistake {
             path: path.to_vec(),
-            message: format!("`{name}` is the name of a setting, a variable or a placeholder"),
-            accepted: "a name of its own".to_string(),
+            message: format!("`{name}` is already a setting, variable or placeholder"),
+            accepted: "an unused name".to_string(),
         });
     }
 }

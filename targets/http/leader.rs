@@ -13,6 +13,7 @@ use splitbrain_checkers::history::Name;
 
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::Place;
+use super::template::Scope;
 use crate::driver::{Cluster, Node};
 use crate::section::Mistake;
 
@@ -43,14 +44,19 @@ pub enum Way {
 }
 
 impl Leader {
-    pub fn read(json: &Json, path: &[String], mistakes: &mut Vec<Mistake>) -> Option<Leader> {
+    pub fn read(
+        json: &Json,
+        path: &[String],
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Option<Leader> {
         let refuse = |message: &str| Mistake {
             path: path.to_vec(),
             message: message.to_string(),
             accepted: ACCEPTED.to_string(),
         };
         let Some(map) = json.as_object() else {
-            mistakes.push(refuse("`leader` says how a refusal looks, and who leads then"));
+            mistakes.push(refuse("`leader` must be a map that describes a follower's response and how to find the leader"));
             return None;
         };
         let mut condition = map.clone();
@@ -63,20 +69,21 @@ impl Leader {
             }
             (None, Some(place), None) if ask.is_none() => {
                 let path = [path, &["address".to_string()]].concat();
-                Place::read(&place, path, mistakes).map(Way::Named)
+                Place::read(&place, path, scope, mistakes).map(Way::Named)
             }
             (None, None, Some("primary")) => Some(Way::Primary),
             (None, None, Some("all")) => Some(Way::All),
             _ => {
-                mistakes.push(refuse("one way to the node that leads is needed"));
+                mistakes
+                    .push(refuse("`leader` needs exactly one of `redirect`, `address` and `ask`"));
                 None
             }
         };
         if condition.is_empty() {
-            mistakes.push(refuse("how does a node say that it does not lead?"));
+            mistakes.push(refuse("`leader` needs a condition that matches a follower's response"));
             return None;
         }
-        let refusals = condition::read(&json!(condition), path, Unsaid::AnyStatus, mistakes);
+        let refusals = condition::read(&json!(condition), path, Unsaid::AnyStatus, scope, mistakes);
         way.map(|way| Leader { refusals, way })
     }
 
@@ -117,9 +124,10 @@ pub async fn named(text: &str, nodes: &[Node], usual: Option<u16>) -> Result<Nod
     let listens = |node: &&&Node| port.is_some() && node.port.or(usual) == port;
     let exact = there.iter().find(listens);
     let only = there.first().filter(|_| there.len() == 1);
-    exact.or(only).map(|node| Node::clone(node)).ok_or_else(|| {
-        format!("it names {place:?} as the leader, which is the address of no node of this target")
-    })
+    exact
+        .or(only)
+        .map(|node| Node::clone(node))
+        .ok_or_else(|| format!("the reported leader {place:?} is not a node of this target"))
 }
 
 /// Nodes that a cut does not separate from `own`, itself not among them.
@@ -132,6 +140,7 @@ pub fn in_reach<'a>(cluster: &'a Cluster, own: &'a Name) -> impl Iterator<Item =
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::http::template::NO_PLACEHOLDERS;
 
     fn node(index: usize, ip: [u8; 4], port: Option<u16>) -> Node {
         Node { name: format!("n{index}").into(), index, ip: ip.into(), port }
@@ -166,7 +175,7 @@ mod tests {
     fn sections_that_do_not_fit() {
         let read = |json: Json| {
             let mut mistakes = Vec::new();
-            Leader::read(&json, &[], &mut mistakes);
+            Leader::read(&json, &[], &NO_PLACEHOLDERS, &mut mistakes);
             mistakes.len()
         };
         assert_eq!(read(json!({ "redirect": [301, 307] })), 0);

@@ -11,6 +11,7 @@ mod leader;
 mod opening;
 mod operation;
 mod origin;
+mod pointer;
 mod pool;
 mod primary;
 mod secure;
@@ -96,7 +97,9 @@ impl HttpDriver {
     ) -> Result<HttpDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
         let config = &secure::protected(config);
-        let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes) else {
+        let example =
+            "{ port: 8080, read: { method: GET, url: ... }, write: { method: PUT, url: ... } }";
+        let Some(mut section) = Section::of_driver("http", config, example, &mut mistakes) else {
             return Err(mistakes);
         };
         let mut login = Login::take(&mut section, &mut mistakes);
@@ -156,15 +159,17 @@ impl HttpDriver {
             Primary::read(inside, &scope, &mut mistakes)
         });
         let leader = section.take("leader");
-        let leader =
-            leader.and_then(|json| Leader::read(json, &section.path("leader"), &mut mistakes));
+        let scope =
+            Scope { slots: operation::slots(&Function::Read), taken: &[], constants: &constants };
+        let leader = leader
+            .and_then(|json| Leader::read(json, &section.path("leader"), &scope, &mut mistakes));
         if leader.as_ref().is_some_and(|leader| matches!(leader.way, Way::Primary))
             && config.get("primary").is_none()
         {
             mistakes.push(Mistake {
                 path: section.path("leader"),
-                message: "`ask: primary` without a section `primary`".to_string(),
-                accepted: "`primary:`, which says how a node tells who leads, or `ask: all`".into(),
+                message: "`ask: primary` requires the section `primary`".to_string(),
+                accepted: "a `primary:` section that identifies the leader, or `ask: all`".into(),
             });
         }
         let version = section.take("version").and_then(|json| {
@@ -263,8 +268,9 @@ impl Driver for HttpDriver {
     ) -> Result<Box<dyn Client>, String> {
         if TYPES.contains(&data_type) {
             let (described, link) = (self.described.clone(), self.pool(cluster, node));
+            let registers = self.client(&self.described.registers, cluster, node);
             let (node, is_committing) = (node.clone(), false);
-            return Ok(Box::new(Transactions { described, link, node, is_committing }));
+            return Ok(Box::new(Transactions { described, link, node, registers, is_committing }));
         }
         let of_type = self.described.types.get(data_type).unwrap_or(&self.described.registers);
         Ok(self.client(of_type, cluster, node))
@@ -273,7 +279,7 @@ impl Driver for HttpDriver {
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         match &self.described.primary {
             Some(primary) => primary.find(&self.link(cluster), cluster, self.described.port).await,
-            None => Err("the target's http section has no `primary`".to_string()),
+            None => Err("the `http` section has no `primary`".to_string()),
         }
     }
 
@@ -294,12 +300,20 @@ impl Driver for HttpDriver {
     fn operations(&self) -> Vec<Function> {
         self.described.registers.operations.keys().cloned().collect()
     }
+
+    fn operations_of(&self, data_type: &str) -> Option<Vec<Function>> {
+        Some(self.described.types.get(data_type)?.operations.keys().cloned().collect())
+    }
+
+    fn has_keys(&self, data_type: &str) -> bool {
+        self.described.types.get(data_type).is_none_or(|of_type| !of_type.is_single)
+    }
 }
 
 fn no_operations() -> Mistake {
     Mistake {
         path: Vec::new(),
-        message: "no operation is described".to_string(),
+        message: "the `http` section defines no operation".to_string(),
         accepted: OPERATIONS.map(|f| field_name(&f)).join(", "),
     }
 }
@@ -317,8 +331,8 @@ fn read_port(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<u16> 
 fn no_port() -> Mistake {
     Mistake {
         path: Vec::new(),
-        message: "`port` is missing: `{address}` is the node's IP with its port".to_string(),
-        accepted: "port: 2379 (the database's usual port)".to_string(),
+        message: "`port` is missing, but `{address}` needs it".to_string(),
+        accepted: "port: 2379 (the database's default port)".to_string(),
     }
 }
 
@@ -343,8 +357,8 @@ fn read_variables(
         if taken {
             mistakes.push(Mistake {
                 path: path.clone(),
-                message: format!("`{name}` is the name of a setting or of a placeholder"),
-                accepted: "a name of its own".to_string(),
+                message: format!("`{name}` is already a setting or placeholder"),
+                accepted: "an unused name".to_string(),
             });
         }
         if let Some(inside) = Section::new(json, path, mistakes)
@@ -363,7 +377,7 @@ fn read_variable(
 ) -> Option<Json> {
     let names = settings.keys().cloned().collect::<Vec<_>>().join(", ");
     let from = section.require("from", "the name of a setting", mistakes);
-    let map = section.require("map", "{ a value of the setting: what it means }", mistakes);
+    let map = section.require("map", "{ SETTING-VALUE: VARIABLE-VALUE }", mistakes);
     let (from, map) = (from?, map?);
     let chosen = from.as_str().and_then(|name| settings.get(name));
     if chosen.is_none() {
@@ -373,12 +387,12 @@ fn read_variable(
     if let (Some(chosen), None) = (chosen, found) {
         mistakes.push(Mistake {
             path: section.path("map"),
-            message: format!("it does not say what `{chosen}` means"),
+            message: format!("`map` has no entry for `{chosen}`"),
             accepted: format!("an entry `{chosen}: ...`"),
         });
     }
     if let Some(json) = found.filter(|json| json.is_object() || json.is_array()) {
-        mistakes.push(section.not_accepted("map", json, "text, numbers, true and false"));
+        mistakes.push(section.not_accepted("map", json, "strings, numbers and booleans"));
     }
     section.finish(mistakes);
     found.cloned()

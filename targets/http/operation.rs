@@ -55,7 +55,7 @@ pub enum Effect {
 pub enum Field {
     Unknown,
     Optional,
-    /// How does an answer say that ...?
+    /// Required. Completes "it identifies the response when".
     Needed(&'static str),
 }
 
@@ -73,13 +73,15 @@ impl Fields {
     fn of(f: &Function, has_first: bool) -> Fields {
         let (outdated, missing, mismatch) = match f {
             Function::Read | Function::ReplicaRead => {
-                (Field::Unknown, Field::Needed("there is no such key"), Field::Unknown)
+                (Field::Unknown, Field::Needed("the key does not exist"), Field::Unknown)
             }
-            Function::Cas if has_first => {
-                (Field::Needed("another client was faster"), Field::Unknown, Field::Unknown)
-            }
+            Function::Cas if has_first => (
+                Field::Needed("another client changed the key first"),
+                Field::Unknown,
+                Field::Unknown,
+            ),
             Function::Cas => {
-                (Field::Optional, Field::Unknown, Field::Needed("the value was another one"))
+                (Field::Optional, Field::Unknown, Field::Needed("the current value differs"))
             }
             _ => (Field::Optional, Field::Unknown, Field::Unknown),
         };
@@ -119,13 +121,15 @@ impl Operation {
         let scope = &Scope { taken: if taken.is_empty() { scope.taken } else { &taken }, ..*scope };
         let call = Call::read(&mut section, scope, mistakes);
         let effect = match f {
-            Function::Read => Effect::Reads(ValuePlace::read(Shape::One, &mut section, mistakes)),
+            Function::Read => {
+                Effect::Reads(ValuePlace::read(Shape::One, &mut section, scope, mistakes))
+            }
             Function::ReplicaRead => {
-                Effect::Reads(ValuePlace::read(Shape::Siblings, &mut section, mistakes))
+                Effect::Reads(ValuePlace::read(Shape::Siblings, &mut section, scope, mistakes))
             }
             _ => Effect::Writes,
         };
-        let rules = Rules::read(Fields::of(f, !taken.is_empty()), &mut section, mistakes);
+        let rules = Rules::read(Fields::of(f, !taken.is_empty()), &mut section, scope, mistakes);
         if let Some(call) = &call {
             let needed: &[Slot] = match f {
                 Function::Write => &[Slot::Key, Slot::Value],
@@ -176,6 +180,8 @@ impl Operation {
                     Err(reason) => self.indefinite(format!("{reason}: {}", answer.summary())),
                 },
             }
+        } else if Condition::success().holds(answer) {
+            self.indefinite(format!("{} (the response does not match `ok`)", answer.summary()))
         } else {
             self.indefinite(answer.summary())
         }
@@ -195,11 +201,16 @@ impl Operation {
 }
 
 impl Rules {
-    pub fn read(fields: Fields, section: &mut Section, mistakes: &mut Vec<Mistake>) -> Rules {
+    pub fn read(
+        fields: Fields,
+        section: &mut Section,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Rules {
         let place = section.own_path().to_vec();
         let mut field = |name: &'static str, unsaid: Unsaid, mistakes: &mut Vec<Mistake>| {
             let json = section.take(name)?;
-            Some(condition::read(json, &section.path(name), unsaid, mistakes))
+            Some(condition::read(json, &section.path(name), unsaid, scope, mistakes))
         };
         let fail = field("fail", Unsaid::AnyStatus, mistakes);
         let ok = field("ok", Unsaid::SuccessOnly, mistakes);
@@ -222,7 +233,7 @@ impl Rules {
             if let (None, Field::Needed(why)) = (&found, wanted) {
                 mistakes.push(Mistake {
                     path: place.clone(),
-                    message: format!("`{name}` is missing: how does an answer say that {why}?"),
+                    message: format!("`{name}` is missing: it identifies the response when {why}"),
                     accepted: format!("{name}: 404, or {name}: {{ absent: /a/json/pointer }}"),
                 });
             }
@@ -267,7 +278,7 @@ pub fn refuse_unused(
     for (_, name) in needed.chain(taken).filter(|(slot, _)| !used.contains(slot)) {
         mistakes.push(Mistake {
             path: path.to_vec(),
-            message: format!("the request never mentions {{{name}}}"),
+            message: format!("the request does not contain {{{name}}}"),
             accepted: format!("{{{name}}} somewhere in url, headers or body"),
         });
     }
@@ -280,9 +291,11 @@ fn refuse_fixed(call: &Call, taken: &[String], section: &Section, mistakes: &mut
     for (_, name) in fixed {
         mistakes.push(Mistake {
             path: section.own_path().to_vec(),
-            message: format!("nothing can stand for {{{name}}} there when there is no such key"),
+            message: format!(
+                "{{{name}}} has no value when the key does not exist, and cannot be omitted here"
+            ),
             accepted: format!(
-                "{{{name}}} in a header or in an entry of a JSON body, which is then left out"
+                "{{{name}}} in a header or in an entry of a JSON body, which is then omitted"
             ),
         });
     }

@@ -69,8 +69,8 @@ impl Pool {
     /// Sends a request to that URL once, and waits for the whole answer.
     pub async fn send(&self, url: &str, mut request: Request<String>) -> Result<Answer, NoAnswer> {
         let server = self.address(url, &mut request);
-        let server =
-            server.map_err(|why| NoAnswer { unsent: true, text: format!("{url}: {why}") })?;
+        let server = server
+            .map_err(|why| NoAnswer { unsent: true, text: format!("invalid URL {url}: {why}") })?;
         loop {
             let kept = server.take_idle();
             let was_kept = kept.is_some();
@@ -132,10 +132,10 @@ impl Pool {
         let connecting = async {
             let stream = connector.call(origin.uri.clone()).await?.into_inner();
             let Some(name) = &origin.certified else { return speak(stream).await };
-            let tls = self.tls.as_ref().ok_or("https takes `tls` in the target's section")?;
+            let tls = self.tls.as_ref().ok_or("https requires `tls` in the target file")?;
             speak(tls.protect(stream, name.clone()).await?).await
         };
-        timeout(self.connect_limit, connecting).await.map_err(|_| "timed out while connecting")?
+        timeout(self.connect_limit, connecting).await.map_err(|_| "connection timed out")?
     }
 }
 
@@ -151,7 +151,7 @@ impl Server {
     }
 
     fn silence(&self, unsent: bool, cause: &dyn Error) -> NoAnswer {
-        let what = if unsent { "nothing was sent to" } else { "no answer from" };
+        let what = if unsent { "cannot connect to" } else { "no response from" };
         NoAnswer { unsent, text: format!("{what} {}: {}", self.origin.uri, chain(cause)) }
     }
 }
@@ -170,7 +170,7 @@ async fn whole(response: Response<Incoming>) -> Result<Answer, NoAnswer> {
     let status = head.status.as_u16();
     let body = body.collect().await.map_err(|error| NoAnswer {
         unsent: false,
-        text: format!("{status}, but the answer broke off: {}", chain(&error)),
+        text: format!("{status}, but the response body was truncated: {}", chain(&error)),
     })?;
     Ok(Answer::new(status, head.headers, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
 }

@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 use splitbrain_checkers::history::{Name, Value};
 
 use super::call::{Call, Link};
-use super::condition::{Answer, read_pointer, read_pointers};
+use super::condition::Answer;
+use super::pointer::Pointer;
 use super::pool::NoAnswer;
 use super::template::{Arguments, Scope, Slot, address_of};
 use crate::driver::{Cluster, Node};
@@ -24,11 +25,11 @@ pub struct Primary {
 #[derive(Debug, Clone)]
 enum Sign {
     /// The node that answered leads if these two places hold the same value.
-    Equal(String, String),
+    Equal(Pointer, Pointer),
     /// The node that answered leads if its answer contains this text.
     Contains(String),
     /// This place holds the leader's name or IP, with or without a port.
-    Named(String),
+    Named(Pointer),
 }
 
 /// The slots of the request.
@@ -42,9 +43,9 @@ impl Primary {
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Primary> {
         let call = Call::read(&mut section, scope, mistakes);
-        let equal = section_equal(&mut section, mistakes);
-        let contains = section.take_text("contains", "text of a leader's answer", mistakes);
-        let named = read_pointer(&mut section, "pointer", mistakes);
+        let equal = section_equal(&mut section, scope, mistakes);
+        let contains = section.take_text("contains", "a string in the leader's response", mistakes);
+        let named = Pointer::take(&mut section, "pointer", scope, mistakes);
         let mut signs: Vec<Sign> = Vec::new();
         signs.extend(equal);
         signs.extend(contains.map(|text| Sign::Contains(text.to_string())));
@@ -52,9 +53,12 @@ impl Primary {
         if signs.len() != 1 {
             mistakes.push(Mistake {
                 path: section.own_path().to_vec(),
-                message: format!("{} ways to tell the leader, one is needed", signs.len()),
-                accepted: "one of `equal: [pointer, pointer]`, `contains: text` (of the node \
-                           that answers) and `pointer: /leader` (the leader's name or IP)"
+                message: format!(
+                    "`primary` needs exactly one way to identify the leader, found {}",
+                    signs.len()
+                ),
+                accepted: "one of `equal: [pointer, pointer]`, `contains: text` (both match \
+                           on the leader itself) and `pointer: /leader` (the leader's name or IP)"
                     .to_string(),
             });
         }
@@ -83,7 +87,7 @@ impl Primary {
     }
 
     fn leader(&self, node: &Node, answer: &Answer, cluster: &Cluster) -> Option<Name> {
-        let place = |pointer: &str| answer.json.as_ref()?.pointer(pointer);
+        let place = |pointer: &Pointer| pointer.find(answer);
         match &self.sign {
             Sign::Equal(left, right) => match (place(left), place(right)) {
                 (Some(left), Some(right)) if left == right && !left.is_null() => {
@@ -118,21 +122,28 @@ pub async fn ask(
     let arguments =
         Arguments { node, address, key: "", value: &nil, expected: &nil, new: &nil, taken };
     match tokio::time::timeout(LIMIT, call.send(link, &arguments)).await {
-        Err(_) => Err(format!("no answer within {} s", LIMIT.as_secs())),
+        Err(_) => Err(format!("no response within {} s", LIMIT.as_secs())),
         Ok(Err(NoAnswer { text, .. })) => Err(text),
         Ok(Ok(answer)) if (200..300).contains(&answer.status) => Ok(answer),
         Ok(Ok(answer)) => Err(answer.summary()),
     }
 }
 
-fn section_equal(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<Sign> {
-    let pointers = read_pointers(section, "equal", mistakes);
-    match <[String; 2]>::try_from(pointers) {
+fn section_equal(
+    section: &mut Section,
+    scope: &Scope,
+    mistakes: &mut Vec<Mistake>,
+) -> Option<Sign> {
+    let pointers = Pointer::take_all(section, "equal", scope, mistakes);
+    match <[Pointer; 2]>::try_from(pointers) {
         Ok([left, right]) => Some(Sign::Equal(left, right)),
         Err(pointers) if pointers.is_empty() => None,
         Err(pointers) => {
-            let found = Json::from(pointers);
-            mistakes.push(section.not_accepted("equal", &found, "a list of two JSON pointers"));
+            mistakes.push(Mistake {
+                path: section.path("equal"),
+                message: format!("`equal` needs two JSON pointers, found {}", pointers.len()),
+                accepted: "equal: [/leader, /id]".to_string(),
+            });
             None
         }
     }

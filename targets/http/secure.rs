@@ -73,10 +73,13 @@ pub fn add_constants(
     let mut in_url = false;
     each_url(&mut config.clone(), &mut |url| in_url |= url.contains(MENTIONED));
     if in_url {
-        refuse("a password in a URL would be in every error", "{password} in a header or a body");
+        refuse(
+            "a password in a URL would appear in error messages",
+            "{password} in a header or a body",
+        );
     } else if login.user.is_none() && !config.to_string().contains(MENTIONED) {
         let accepted = "`user` as well, for basic authentication, or {password} in a header";
-        refuse("the password is sent nowhere", accepted);
+        refuse("`password` is set but never sent", accepted);
     }
 }
 

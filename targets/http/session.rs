@@ -64,9 +64,9 @@ impl Session {
             inside.finish(mistakes);
             call
         });
-        let ended = section
-            .take("ended")
-            .map(|json| condition::read(json, &section.path("ended"), Unsaid::AnyStatus, mistakes));
+        let ended = section.take("ended").map(|json| {
+            condition::read(json, &section.path("ended"), Unsaid::AnyStatus, scope, mistakes)
+        });
         section.finish(mistakes);
         let ended = ended.unwrap_or_default();
         (open.map(|open| Session { open, renew, close, ended }), names)
@@ -106,7 +106,7 @@ impl Session {
                 never = session.go_on(&to) => match never {},
                 _ = dropped => {}
             }
-            let close = session.close.as_ref().ok_or("the section says no way to close it")?;
+            let close = session.close.as_ref().ok_or("`session` has no `close`")?;
             to.ask(close).await.map(drop)
         });
         Ok(Opened { taken, _open: open, closed })

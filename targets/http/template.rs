@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
@@ -93,6 +94,11 @@ pub struct Scope<'a> {
     pub constants: &'a BTreeMap<String, Json>,
 }
 
+#[cfg(test)]
+pub const NO_PLACEHOLDERS: Scope = Scope { slots: &[], taken: &[], constants: &NO_CONSTANTS };
+#[cfg(test)]
+static NO_CONSTANTS: BTreeMap<String, Json> = BTreeMap::new();
+
 impl Scope<'_> {
     /// The slot that a placeholder of this name is.
     pub fn slot(&self, name: &str) -> Option<Slot> {
@@ -107,7 +113,7 @@ impl Scope<'_> {
         let names: Vec<_> = slots.chain(taken).chain(self.constants.keys().cloned()).collect();
         format!(
             "{{NAME}} or {{NAME|FILTER}} with NAME one of {} and FILTER one of {FILTERS}; \
-             {{NAME 'text' NAME|FILTER}} for several as one; {{{{ and }}}} for braces",
+             {{NAME 'text' NAME|FILTER}} to concatenate; {{{{ and }}}} for literal braces",
             names.join(", ")
         )
     }
@@ -127,6 +133,46 @@ pub struct Arguments<'a> {
     pub new: &'a Value,
     /// What the request before this one took; null: there was nothing.
     pub taken: &'a [Json],
+}
+
+/// The [`Arguments`] of a request, kept with its response.
+#[derive(Debug, Clone)]
+pub struct Sent {
+    node: Node,
+    address: String,
+    key: String,
+    values: [Value; 3],
+    taken: Vec<Json>,
+}
+
+impl Sent {
+    pub fn new(arguments: &Arguments) -> Sent {
+        Sent {
+            node: arguments.node.clone(),
+            address: arguments.address.to_string(),
+            key: arguments.key.to_string(),
+            values: [arguments.value, arguments.expected, arguments.new].map(Value::clone),
+            taken: arguments.taken.to_vec(),
+        }
+    }
+
+    pub fn arguments(&self) -> Arguments<'_> {
+        let Sent { node, address, key, values: [value, expected, new], taken } = self;
+        Arguments { node, address, key, value, expected, new, taken }
+    }
+}
+
+/// For a request without placeholders.
+impl Default for Sent {
+    fn default() -> Sent {
+        Sent {
+            node: Node { name: "".into(), index: 0, ip: Ipv4Addr::UNSPECIFIED, port: None },
+            address: String::new(),
+            key: String::new(),
+            values: [Value::Nil, Value::Nil, Value::Nil],
+            taken: Vec::new(),
+        }
+    }
 }
 
 /// `{address}` of a node; `usual` is the section's `port`. Empty without one.
@@ -199,18 +245,25 @@ impl Template {
                 template.push_text(brace);
                 rest = after;
             } else if brace == "}" {
-                mistakes.push(format!("a `}}` that closes nothing in `{source}`"));
+                mistakes.push(format!("unmatched `}}` in `{source}`"));
             } else if let Some(end) = rest.find('}') {
                 if let Err(mistake) = template.push_placeholder(&rest[..end], scope) {
                     mistakes.push(mistake);
                 }
                 rest = &rest[end + 1..];
             } else {
-                mistakes.push(format!("a `{{` that is never closed in `{source}`"));
+                mistakes.push(format!("unclosed `{{` in `{source}`"));
             }
         }
         template.push_text(rest);
         if mistakes.is_empty() { Ok(template) } else { Err(mistakes) }
+    }
+
+    /// A template in which braces mean nothing.
+    pub fn literal(text: &str) -> Template {
+        let mut template = Template::default();
+        template.push_text(text);
+        template
     }
 
     fn push_text(&mut self, text: &str) {
@@ -237,7 +290,7 @@ impl Template {
                 self.push_text(&encode(constant, filter, false, self.place));
             }
             Some([_, ..]) => self.pieces.extend(parts.map(|it| Piece::Placeholder(it, filter))),
-            _ => return Err(format!("`{{{inner}}}` names nothing that is known here")),
+            _ => return Err(format!("unknown placeholder `{{{inner}}}`")),
         }
         Ok(())
     }

@@ -42,7 +42,7 @@ impl Token {
         if login.user.is_none() && login.password.is_some() {
             mistakes.push(Mistake {
                 path: vec!["password".to_string()],
-                message: "`password` without `user`: this database takes both".to_string(),
+                message: "`password` without `user`: this database requires both".to_string(),
                 accepted: "user: app".to_string(),
             });
         }
@@ -53,21 +53,22 @@ impl Token {
         let scope = Scope { slots: SLOTS, taken: &[], constants: &constants };
         let call = Call::read(&mut section, &scope, mistakes);
         let place = section.require("take", "/a/json/pointer, or { header: X-Token }", mistakes);
-        let place = place.and_then(|json| Place::read(json, section.path("take"), mistakes));
+        let place =
+            place.and_then(|json| Place::read(json, section.path("take"), &scope, mistakes));
         let taken = [FIELD.to_string()];
         let sending = Scope { taken: &taken, ..scope };
         let send = read_headers("send", &mut section, &sending, mistakes);
         if send.is_empty() {
             mistakes.push(Mistake {
                 path: section.own_path().to_vec(),
-                message: "the token is sent nowhere".to_string(),
+                message: "`send` is missing, so the token is never sent".to_string(),
                 accepted: "send: { Authorization: \"Bearer {token}\" }".to_string(),
             });
         }
         let unauthorized = json!(401);
         let expired = section.take("expired").unwrap_or(&unauthorized);
         let expired =
-            condition::read(expired, &section.path("expired"), Unsaid::AnyStatus, mistakes);
+            condition::read(expired, &section.path("expired"), Unsaid::AnyStatus, &scope, mistakes);
         section.finish(mistakes);
         let token = Token { call: call?, place: place?, send, expired, known: Mutex::default() };
         login.password.is_some().then_some(token)
@@ -109,14 +110,18 @@ impl Token {
         if let Some(token) = of_node.as_ref().filter(|token| Some(*token) != refused) {
             return Ok(token.clone());
         }
-        let none = |text: String| NoAnswer { unsent: true, text: format!("no token: {text}") };
+        let none = |text: String| NoAnswer {
+            unsent: true,
+            text: format!("authentication failed: {text}"),
+        };
         let asked = self.call.send_with(pool, arguments, HeaderMap::new()).await;
         let answer = asked.map_err(|silence| none(silence.text))?;
         if !Condition::success().holds(&answer) {
             return Err(none(answer.summary()));
         }
         // An answer without a token may have something else that is secret.
-        let token = self.place.find(&answer).map_err(|_| none("none in the answer".to_string()))?;
+        let token =
+            self.place.find(&answer).map_err(|_| none("the response has no token".to_string()))?;
         *of_node = Some(token.clone());
         Ok(token)
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use serde_json::Value as Json;
-use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::history::{Function, Name, Value};
 
 use super::Described;
 use super::call::{Call, Link};
@@ -76,10 +76,10 @@ impl Transaction {
         let lists: Vec<String> = begun.iter().cloned().chain(lists).collect();
         let scope = Scope { slots: primary::SLOTS, taken: &lists, constants };
         let call = Call::read(&mut section, &scope, mistakes);
-        let mismatch = Field::Needed("a key was another one");
+        let mismatch = Field::Needed("a key has changed since it was read");
         let (outdated, missing) = (Field::Unknown, Field::Unknown);
         let fields = Fields { info: true, outdated, missing, mismatch };
-        let rules = Rules::read(fields, &mut section, mistakes);
+        let rules = Rules::read(fields, &mut section, &scope, mistakes);
         if let Some(call) = &call {
             refuse_unused(&[], &call.slots(), &lists, section.own_path(), mistakes);
         }
@@ -108,7 +108,7 @@ fn read_tree(
     taken: &[String],
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Tree> {
-    let json = section.require(field, "what the request has for one key, as JSON", mistakes)?;
+    let json = section.require(field, "the JSON for one key", mistakes)?;
     let tree = Tree::read(json, &section.path(field), scope, mistakes);
     refuse_unused(scope.slots, &tree.slots(), taken, &section.path(field), mistakes);
     Some(tree)
@@ -119,6 +119,8 @@ pub struct Transactions {
     pub described: Arc<Described>,
     pub link: Link,
     pub node: Node,
+    /// Deletes keys.
+    pub registers: Box<dyn Client>,
     /// Whether something was sent that may change keys.
     pub is_committing: bool,
 }
@@ -129,7 +131,7 @@ impl Client for Transactions {
     async fn request(&mut self, request: &Request) -> Reply {
         let described = self.described.clone();
         let Some(of) = &described.transaction else {
-            return Reply::Fail("the target's http section has no `transaction`".to_string());
+            return Reply::Fail("the `http` section has no `transaction`".to_string());
         };
         for _ in 0..ATTEMPTS {
             self.is_committing = false;
@@ -161,6 +163,10 @@ impl Client for Transactions {
             }
         }
         Reply::Mismatch
+    }
+
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        self.registers.delete(key).await
     }
 
     fn changed_nothing(&self) -> bool {

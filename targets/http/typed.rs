@@ -30,6 +30,8 @@ pub struct OfType {
     pub session: Option<Arc<Session>>,
     /// How much a client keeps of what its session and its operations took.
     pub kept: usize,
+    /// The store has one object of this type, and no request contains `{key}`.
+    pub is_single: bool,
 }
 
 /// What all types of a section may mention.
@@ -53,7 +55,7 @@ impl Common<'_> {
         if !json.is_object() {
             mistakes.push(Mistake {
                 path: path.to_vec(),
-                message: format!("`{json}` does not fit `{FIELD}`"),
+                message: format!("invalid value `{json}` for `{FIELD}`"),
                 accepted: "{ lock: { acquire: ..., release: ... } }".to_string(),
             });
         }
@@ -67,7 +69,7 @@ impl Common<'_> {
                 }
                 None => mistakes.push(Mistake {
                     path,
-                    message: format!("`{name}` is no data type that single requests can ask for"),
+                    message: format!("`{name}` is not a data type that `types` supports"),
                     accepted: types::names(types::TYPES),
                 }),
             }
@@ -84,7 +86,8 @@ impl Common<'_> {
         let mut described = Vec::new();
         for asked in known.operations {
             let json = match asked.name {
-                types::REPLICA_READ => section.take(asked.name),
+                // Without `remove` a set is grow-only.
+                types::REPLICA_READ | "remove" => section.take(asked.name),
                 name => section.require(name, "{ ... }", mistakes),
             };
             described.extend(json.map(|json| (asked, json)));
@@ -98,9 +101,18 @@ impl Common<'_> {
         let mut of_type =
             OfType { session: self.session.clone(), kept: kept.len(), ..OfType::default() };
         let scope = Scope { slots: SLOTS, taken: &kept, constants: self.constants };
+        // A store with a single set or counter has no use for a key.
+        let mentions_key = |(_, json): &(_, &Json)| {
+            let call = Section::new(json, Vec::new(), &mut Vec::new())
+                .and_then(|mut inside| Call::read(&mut inside, &scope, &mut Vec::new()));
+            call.is_none_or(|call| call.slots().contains(&Slot::Key))
+        };
+        of_type.is_single =
+            ["set", "counter"].contains(&known.name) && !described.iter().any(mentions_key);
         for (asked, json) in described {
             let inside = Section::new(json, section.path(asked.name), mistakes);
-            let operation = inside.and_then(|it| self.operation(asked, it, &scope, mistakes));
+            let operation = inside
+                .and_then(|it| self.operation(asked, it, &scope, of_type.is_single, mistakes));
             of_type.operations.extend(operation.map(|it| (Function::from_name(asked.name), it)));
         }
         if let Some(read) = of_type.operations.get(&Function::Read).cloned() {
@@ -123,6 +135,7 @@ impl Common<'_> {
         asked: &types::Operation,
         mut section: Section,
         scope: &Scope,
+        is_single: bool,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Operation> {
         let slots = if asked.takes == Takes::Nothing { &SLOTS[..SLOTS.len() - 1] } else { SLOTS };
@@ -134,10 +147,8 @@ impl Common<'_> {
         if patience.is_some() && !self.session.as_ref().is_some_and(|it| it.can_be_closed()) {
             mistakes.push(Mistake {
                 path: section.path("patience"),
-                message:
-                    "without a session that is closed nobody knows what comes of a request that \
-                          was given up"
-                        .to_string(),
+                message: "`patience` requires a session that can be closed to cancel the request"
+                    .to_string(),
                 accepted: "a section `session` with `close`".to_string(),
             });
         }
@@ -149,7 +160,8 @@ impl Common<'_> {
             Answer::Elements => Some(Shape::Elements),
             Answer::Messages => Some(Shape::Messages),
         };
-        let effect = match shape.map(|shape| ValuePlace::read(shape, &mut section, mistakes)) {
+        let effect = match shape.map(|shape| ValuePlace::read(shape, &mut section, scope, mistakes))
+        {
             Some(place) if reads => Effect::Reads(place),
             Some(place) => Effect::Takes(place),
             None => Effect::Writes,
@@ -158,7 +170,7 @@ impl Common<'_> {
             info: !reads,
             outdated: if reads { Field::Unknown } else { Field::Optional },
             missing: match asked.answer {
-                Answer::Held => Field::Needed("nothing is there"),
+                Answer::Held => Field::Needed("the object is empty or does not exist"),
                 Answer::Elements | Answer::Messages => Field::Optional,
                 _ => Field::Unknown,
             },
@@ -168,12 +180,14 @@ impl Common<'_> {
                 None => Field::Unknown,
             },
         };
-        let rules = Rules::read(fields, &mut section, mistakes);
+        let rules = Rules::read(fields, &mut section, scope, mistakes);
         if let Some(call) = &call {
             let mentions =
                 |slot: &Slot| matches!(slot, Slot::Taken(at) if *at >= self.of_session.len());
             let needed: &[Slot] = match asked.takes {
                 Takes::Name => &[Slot::Value],
+                Takes::Value if is_single => &[Slot::Value],
+                Takes::Nothing | Takes::One if is_single => &[],
                 Takes::Value => &[Slot::Key, Slot::Value],
                 Takes::Nothing if call.slots().iter().any(mentions) => &[],
                 Takes::Nothing | Takes::One => &[Slot::Key],

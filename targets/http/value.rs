@@ -5,7 +5,9 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
-use super::condition::{Answer, read_pointer};
+use super::condition::Answer;
+use super::pointer::Pointer;
+use super::template::Scope;
 use crate::section::{Mistake, Section};
 use crate::text::text_value;
 
@@ -13,10 +15,10 @@ use crate::text::text_value;
 /// that of the value in each.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ValuePlace {
-    pointer: Option<String>,
-    each: Option<String>,
+    pointer: Option<Pointer>,
+    each: Option<Pointer>,
     /// The place of the offset in each, beside the value.
-    offset: Option<String>,
+    offset: Option<Pointer>,
     base64: bool,
     shape: Shape,
 }
@@ -36,11 +38,16 @@ pub enum Shape {
 impl ValuePlace {
     /// Reads `value: { pointer, each, offset, decode }`; without it the whole body is the value, or the
     /// list of values.
-    pub fn read(shape: Shape, section: &mut Section, mistakes: &mut Vec<Mistake>) -> ValuePlace {
+    pub fn read(
+        shape: Shape,
+        section: &mut Section,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> ValuePlace {
         let whole = ValuePlace { shape, ..ValuePlace::default() };
         let no_offset = |path| Mistake {
             path,
-            message: "it does not say where a message has its offset".to_string(),
+            message: "`value` needs an `offset` pointer for each message".to_string(),
             accepted: "value: { pointer: /messages, offset: /offset, each: /data }".to_string(),
         };
         let Some(json) = section.take("value") else {
@@ -51,10 +58,11 @@ impl ValuePlace {
         let Some(mut inside) = Section::new(json, section.path("value"), mistakes) else {
             return whole;
         };
-        let pointer = read_pointer(&mut inside, "pointer", mistakes);
-        let each = (shape != Shape::One).then(|| read_pointer(&mut inside, "each", mistakes));
+        let pointer = Pointer::take(&mut inside, "pointer", scope, mistakes);
+        let each =
+            (shape != Shape::One).then(|| Pointer::take(&mut inside, "each", scope, mistakes));
         let offset = (shape == Shape::Messages)
-            .then(|| read_pointer(&mut inside, "offset", mistakes))
+            .then(|| Pointer::take(&mut inside, "offset", scope, mistakes))
             .flatten();
         if shape == Shape::Messages && offset.is_none() {
             mistakes.push(no_offset(inside.own_path().to_vec()));
@@ -88,15 +96,16 @@ impl ValuePlace {
         if has_one && self.pointer.is_none() {
             return self.decode(answer.body.trim_end_matches(['\r', '\n']));
         }
-        let json = answer.json.as_ref().ok_or("the answer is not JSON")?;
-        let pointer = self.pointer.as_deref().unwrap_or_default();
+        let json = answer.json.as_ref().ok_or("the response is not JSON")?;
+        let render = |pointer: &Option<Pointer>| pointer.as_ref().map(|it| it.render(answer));
+        let pointer = &render(&self.pointer).unwrap_or_default();
         if has_one {
             return self.value_at(json, pointer);
         }
         let items = json.pointer(pointer).and_then(Json::as_array);
-        let items = items.ok_or(format!("the answer has no list at {pointer}"))?;
-        let each = self.each.as_deref().unwrap_or_default();
-        let values = items.iter().map(|item| match &self.offset {
+        let items = items.ok_or(format!("the response has no list at {pointer}"))?;
+        let (each, offset) = (&render(&self.each).unwrap_or_default(), render(&self.offset));
+        let values = items.iter().map(|item| match &offset {
             Some(offset) => {
                 Ok(Value::pair(self.plain().value_at(item, offset)?, self.value_at(item, each)?))
             }
@@ -118,14 +127,15 @@ impl ValuePlace {
     }
 
     fn value_at(&self, json: &Json, pointer: &str) -> Result<Value, String> {
-        let found = json.pointer(pointer).ok_or(format!("the answer has nothing at {pointer}"))?;
+        let found =
+            json.pointer(pointer).ok_or(format!("the response has nothing at {pointer}"))?;
         match found {
             Json::String(text) => self.decode(text),
             Json::Number(number) if !self.base64 => {
                 Ok(number.as_i64().map_or_else(|| text_value(&number.to_string()), Value::Int))
             }
             Json::Bool(value) if !self.base64 => Ok(Value::Bool(*value)),
-            other => Err(format!("{other} at {pointer} is no value")),
+            other => Err(format!("{other} at {pointer} is not a number, string or boolean")),
         }
     }
 
@@ -133,7 +143,7 @@ impl ValuePlace {
         if !self.base64 {
             return Ok(text_value(text));
         }
-        let bytes = STANDARD.decode(text).map_err(|error| format!("bad base64: {error}"))?;
+        let bytes = STANDARD.decode(text).map_err(|error| format!("invalid base64: {error}"))?;
         let text = String::from_utf8(bytes).map_err(|error| format!("not UTF-8: {error}"))?;
         Ok(text_value(&text))
     }
@@ -159,7 +169,7 @@ mod tests {
 
     #[test]
     fn a_pointer() {
-        let place = ValuePlace { pointer: Some("/a/0".to_string()), ..ValuePlace::default() };
+        let place = ValuePlace { pointer: Some("/a/0".into()), ..ValuePlace::default() };
         assert_eq!(value(&place, r#"{"a":[7]}"#), Ok(Value::Int(7)));
         assert_eq!(value(&place, r#"{"a":["7"]}"#), Ok(Value::Int(7)));
         assert_eq!(value(&place, r#"{"a":[true]}"#), Ok(Value::Bool(true)));
@@ -170,7 +180,7 @@ mod tests {
 
     #[test]
     fn siblings() {
-        let (each, shape) = (Some("/ok/v".to_string()), Shape::Siblings);
+        let (each, shape) = (Some("/ok/v".into()), Shape::Siblings);
         let place = ValuePlace { each, shape, ..ValuePlace::default() };
         let two = Value::list([Value::Int(1), Value::Int(2)]);
         assert_eq!(value(&place, r#"[{"ok":{"v":2}},{"ok":{"v":1}}]"#), Ok(two));
@@ -182,19 +192,19 @@ mod tests {
 
     #[test]
     fn lists() {
-        let (pointer, each) = (Some("/all".to_string()), Some("/v".to_string()));
+        let (pointer, each) = (Some("/all".into()), Some("/v".into()));
         let place = ValuePlace { pointer, each, shape: Shape::Elements, ..ValuePlace::default() };
         let body = r#"{"all":[{"at":4,"v":"x"}]}"#;
         assert_eq!(value(&place, body), Ok(Value::list(["x".into()])));
         assert_eq!(value(&place, r#"{"all":[]}"#), Ok(Value::list([])));
         assert!(value(&place, "{}").is_err());
-        let place = ValuePlace { offset: Some("/at".to_string()), shape: Shape::Messages, ..place };
+        let place = ValuePlace { offset: Some("/at".into()), shape: Shape::Messages, ..place };
         assert_eq!(value(&place, body), Ok(Value::list([Value::pair(4.into(), "x".into())])));
     }
 
     #[test]
     fn base64() {
-        let pointer = Some("/v".to_string());
+        let pointer = Some("/v".into());
         let place = ValuePlace { pointer, base64: true, ..ValuePlace::default() };
         assert_eq!(value(&place, r#"{"v":"MTI="}"#), Ok(Value::Int(12)));
         assert!(value(&place, r#"{"v":"%"}"#).is_err());

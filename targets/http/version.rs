@@ -3,7 +3,8 @@
 use serde_json::Value as Json;
 
 use super::call::Call;
-use super::condition::{Answer, read_pointer};
+use super::condition::Answer;
+use super::pointer::Pointer;
 use super::template::Scope;
 use crate::section::{Mistake, Section};
 
@@ -12,7 +13,7 @@ use crate::section::{Mistake, Section};
 pub struct Version {
     pub call: Call,
     /// `None`: it is the first line of the answer.
-    pointer: Option<String>,
+    pointer: Option<Pointer>,
 }
 
 impl Version {
@@ -23,7 +24,7 @@ impl Version {
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Version> {
         let call = Call::read(&mut section, scope, mistakes);
-        let pointer = read_pointer(&mut section, "pointer", mistakes);
+        let pointer = Pointer::take(&mut section, "pointer", scope, mistakes);
         section.finish(mistakes);
         Some(Version { call: call?, pointer })
     }
@@ -31,7 +32,7 @@ impl Version {
     /// What the answer says, if it says anything.
     pub fn find(&self, answer: &Answer) -> Option<String> {
         let found = match &self.pointer {
-            Some(pointer) => match answer.json.as_ref()?.pointer(pointer)? {
+            Some(pointer) => match pointer.find(answer)? {
                 Json::String(text) => text.clone(),
                 other => other.to_string(),
             },

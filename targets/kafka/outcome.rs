@@ -21,19 +21,19 @@ impl Outcome {
         }
     }
 
-    /// Of a message that was sent to be appended. A broker that has too few others in sync refuses it
-    /// before that, or says so when it has appended it.
+    /// Of a produce request, which is never sent again. With `acks=all` a broker also reports
+    /// `NotLeaderOrFollower` and `UnknownTopicOrPartition` after the append, when leadership moves while the
+    /// request waits for replicas.
     pub fn of_a_send(error: ResponseError) -> Outcome {
         let text = error.to_string();
-        match error {
-            _ if is_elsewhere(error) => Outcome::Elsewhere(text),
+        Outcome::Ended(match error {
             ResponseError::NotEnoughReplicas
             | ResponseError::InvalidRequiredAcks
             | ResponseError::MessageTooLarge
             | ResponseError::TopicAuthorizationFailed
-            | ResponseError::ClusterAuthorizationFailed => Outcome::Ended(Reply::Fail(text)),
-            _ => Outcome::Ended(Reply::Info(text)),
-        }
+            | ResponseError::ClusterAuthorizationFailed => Reply::Fail(text),
+            _ => Reply::Info(text),
+        })
     }
 }
 
@@ -60,12 +60,14 @@ mod tests {
             (ResponseError::NotEnoughReplicasAfterAppend, false),
             (ResponseError::RequestTimedOut, false),
             (ResponseError::UnknownServerError, false),
+            (ResponseError::NotLeaderOrFollower, false),
+            (ResponseError::UnknownTopicOrPartition, false),
         ] {
             let outcome = Outcome::of_a_send(error);
             let Outcome::Ended(reply) = outcome else { panic!("{error}: {outcome:?}") };
             assert_eq!(matches!(reply, Reply::Fail(_)), is_certain, "{error}");
         }
-        let moved = Outcome::of_a_send(ResponseError::NotLeaderOrFollower);
+        let moved = Outcome::of_a_poll(ResponseError::NotLeaderOrFollower);
         assert!(matches!(moved, Outcome::Elsewhere(_)), "{moved:?}");
     }
 }

@@ -6,12 +6,13 @@ use std::time::SystemTime;
 use bytes::{Buf, Bytes, BytesMut};
 use kafka_protocol::ResponseError;
 use kafka_protocol::indexmap::IndexMap;
+use kafka_protocol::messages::create_topics_request::CreatableTopic;
 use kafka_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kafka_protocol::messages::{
-    BrokerId, DeleteTopicsRequest, FetchRequest, FetchResponse, MetadataRequest, MetadataResponse,
-    ProduceRequest, ProduceResponse, TopicName,
+    BrokerId, CreateTopicsRequest, DeleteTopicsRequest, FetchRequest, FetchResponse,
+    MetadataRequest, MetadataResponse, ProduceRequest, ProduceResponse, TopicName,
 };
 use kafka_protocol::protocol::StrBytes;
 use kafka_protocol::records::{
@@ -24,7 +25,9 @@ use crate::text::text_value;
 
 pub const METADATA_VERSION: i16 = 9;
 pub const PRODUCE_VERSION: i16 = 8;
-pub const FETCH_VERSION: i16 = 11;
+/// From version 11 on a follower serves fetches too, and may omit acknowledged messages.
+pub const FETCH_VERSION: i16 = 10;
+pub const CREATE_VERSION: i16 = 4;
 pub const DELETE_VERSION: i16 = 4;
 
 /// As many bytes as Kafka's own clients take at a time.
@@ -37,20 +40,23 @@ fn topic_name(name: &str) -> TopicName {
     TopicName(StrBytes::from_string(name.to_string()))
 }
 
-/// Who leads this topic, which is made if it is not there; `None`: who leads each of all topics.
-pub fn metadata(topic: Option<&str>) -> MetadataRequest {
-    let topics =
-        topic.map(|name| vec![MetadataRequestTopic::default().with_name(Some(topic_name(name)))]);
-    MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(topic.is_some())
+/// The brokers and the leaders of these topics, or of all topics for `None`. Creates no topic.
+pub fn metadata(topics: Option<&[&str]>) -> MetadataRequest {
+    let named = |name: &&str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
+    let topics = topics.map(|names| names.iter().map(named).collect());
+    MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false)
 }
 
-/// The hosts of the brokers that lead the partitions in the answer, one for each that has a leader.
-pub fn leaders(answer: &MetadataResponse) -> Vec<&str> {
-    let host = |leader: BrokerId| {
-        answer.brokers.iter().find(|broker| broker.node_id == leader).map(|broker| &*broker.host)
-    };
-    let partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
-    partitions.filter_map(|partition| host(partition.leader_id)).collect()
+/// The leader of each partition in the response.
+pub fn leaders(answer: &MetadataResponse) -> impl Iterator<Item = BrokerId> {
+    answer.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.leader_id)
+}
+
+/// Creates a topic with one partition.
+pub fn create(topic: &str, replicas: i16, timeout_ms: i32) -> CreateTopicsRequest {
+    let topic = CreatableTopic::default().with_name(topic_name(topic)).with_num_partitions(1);
+    let topics = vec![topic.with_replication_factor(replicas)];
+    CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(timeout_ms)
 }
 
 /// Appends a message. `acks`: how many have to have it, -1 for all that are in sync.

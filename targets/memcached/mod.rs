@@ -204,7 +204,7 @@ async fn cas(
             Err(error) => return of_a_write(&error),
         }
     }
-    Reply::Fail(format!("{key} was changed by others {ROUNDS_MAX} times in between"))
+    Reply::contended(ROUNDS_MAX)
 }
 
 #[cfg(test)]

@@ -2,13 +2,14 @@
 //!
 //! The library's own choice of a server is not used: it would follow a replica set across a cut
 //! where clients reach every node, and it knows the members by the names that they have for each
-//! other. It is given one server at a time instead, and [`View`] says which. Nothing is sent twice.
+//! other. It is given one server at a time instead, and [`View`] says which. Retries are off,
+//! except for commits, where the library cannot turn them off.
 
 mod outcome;
 mod transactions;
 mod view;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
@@ -19,8 +20,8 @@ use splitbrain_checkers::history::{Function, Name, Value};
 
 use self::outcome::{of_a_read, of_a_write};
 use self::transactions::Transactions;
-use self::view::{Concerns, View};
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use self::view::{COLLECTION, Concerns, DATABASE, View};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -38,8 +39,11 @@ pub struct MongodbDriver {
     /// Transactions of several commands read from a snapshot that a majority has.
     in_snapshots: bool,
     /// What the clients beside each node see, and under no name what is seen from outside.
-    views: Mutex<BTreeMap<Option<Name>, Arc<View>>>,
+    /// A view only works on the runtime that opened it.
+    views: Mutex<HashMap<Place, Arc<View>>>,
 }
+
+type Place = (tokio::runtime::Id, Option<Name>);
 
 impl MongodbDriver {
     /// A target without one of the settings leaves that to the server, or reads at the primary.
@@ -87,11 +91,12 @@ impl MongodbDriver {
     /// Made once for the clients of a node, whose connections it has.
     fn view(&self, cluster: &Cluster, own: Option<&Name>) -> Result<Arc<View>, String> {
         let mut views = self.views.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(view) = views.get(&own.cloned()) {
+        let place = (tokio::runtime::Handle::current().id(), own.cloned());
+        if let Some(view) = views.get(&place) {
             return Ok(view.clone());
         }
         let view = Arc::new(View::open(&self.login, cluster, own, &self.concerns)?);
-        views.insert(own.cloned(), view.clone());
+        views.insert(place, view.clone());
         Ok(view)
     }
 }
@@ -124,6 +129,34 @@ impl Driver for MongodbDriver {
             in_snapshots: self.in_snapshots,
             is_committing: false,
         }))
+    }
+
+    fn tables(&self) -> Vec<&'static str> {
+        vec![COLLECTION]
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        _table: &str,
+    ) -> Result<TableState, String> {
+        let view = self.view(cluster, Some(&node.name))?;
+        let registers = view.registers(&view.primary().await?);
+        let database = registers.client().database(DATABASE);
+        let names = database.list_collection_names().await;
+        if !names.map_err(|error| error.kind.to_string())?.iter().any(|name| name == COLLECTION) {
+            return Ok(TableState::Missing);
+        }
+        // A linearizable read has to name one document.
+        let any = registers.find_one(doc! {}).read_concern(ReadConcern::local()).await;
+        let any = any.map_err(|error| error.kind.to_string())?;
+        Ok(if any.is_some() { TableState::HasRows } else { TableState::Empty })
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, _table: &str) -> Result<(), String> {
+        let view = self.view(cluster, Some(&node.name))?;
+        view.registers(&view.primary().await?).drop().await.map_err(|error| error.kind.to_string())
     }
 
     /// The server that says so of itself; of several the one that was elected last.
@@ -176,10 +209,14 @@ impl Client for MongodbClient {
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        let primary = self.view.primary().await?;
-        let deleted = self.view.registers(&primary).delete_one(doc! { "_id": &**key }).await;
-        deleted.map(drop).map_err(|error| error.kind.to_string())
+        delete(&self.view, key).await
     }
+}
+
+async fn delete(view: &View, key: &Name) -> Result<(), String> {
+    let primary = view.primary().await?;
+    let deleted = view.registers(&primary).delete_one(doc! { "_id": &**key }).await;
+    deleted.map(drop).map_err(|error| error.kind.to_string())
 }
 
 async fn read(registers: &Collection<Document>, name: &str) -> Reply {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use mongodb::bson::{Document, doc};
-use mongodb::error::{Error, TRANSIENT_TRANSACTION_ERROR};
+use mongodb::error::Error;
 use mongodb::options::{ReadConcern, WriteConcern};
 use mongodb::{ClientSession, Collection};
 use splitbrain_checkers::history::Name;
 
-use super::outcome::{of_a_read, of_a_write};
+use super::outcome::{of_a_commit, of_a_read, of_an_abort};
 use super::view::View;
 use crate::driver::{Client, Reply, Request};
 use crate::transaction::{Statements, carry_out};
@@ -76,16 +76,15 @@ impl Client for Transactions {
                 Ok(())
             }
         };
-        let error = match (answer, ended) {
-            (Ok(reply), Ok(())) => return reply,
-            (Err(error), _) | (_, Err(error)) => error,
-        };
-        match self.is_committing {
-            // It gave way to another, or did not get as far as a commit.
-            _ if error.contains_label(TRANSIENT_TRANSACTION_ERROR) => Reply::Mismatch,
-            true => of_a_write(&error),
-            false => of_a_read(&error),
+        match (answer, ended) {
+            (Ok(reply), Ok(())) => reply,
+            (Err(error), _) => of_an_abort(&error),
+            (_, Err(error)) => of_a_commit(&error),
         }
+    }
+
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        super::delete(&self.view, key).await
     }
 
     fn changed_nothing(&self) -> bool {

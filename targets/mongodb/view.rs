@@ -18,6 +18,8 @@ use crate::driver::{Barrier, Cluster, Node};
 use crate::login::Login;
 use crate::section::Mistake;
 
+pub const DATABASE: &str = "splitbrain";
+pub const COLLECTION: &str = "registers";
 /// Where a node listens unless it says otherwise.
 const PORT: u16 = 27017;
 /// The shortest interval that the protocol allows.
@@ -80,7 +82,7 @@ impl View {
 
     /// The documents as this server has them.
     pub fn registers(&self, server: &Name) -> Collection<Document> {
-        self.servers[server].database("splitbrain").collection("registers")
+        self.servers[server].database(DATABASE).collection(COLLECTION)
     }
 
     /// What this server says of its version.

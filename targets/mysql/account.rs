@@ -7,6 +7,7 @@ use crate::connecting::TimeToConnect;
 use crate::driver::Node;
 use crate::login::{Login, Secret, Tls, of_this_system};
 use crate::section::{Mistake, Section};
+use crate::transaction::MAX_CONNECTIONS;
 
 /// Where a node listens unless it says otherwise.
 const PORT: u16 = 3306;
@@ -21,6 +22,7 @@ pub struct Account {
     login: Login,
     database: String,
     tls: Option<SslOpts>,
+    pub max_connections: usize,
 }
 
 impl Account {
@@ -28,7 +30,8 @@ impl Account {
     /// Everything that does not fit.
     pub fn read(config: &serde_json::Value) -> Result<Account, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes) else {
+        let example = "{ user: NAME, password: { env: NAME }, database: NAME }";
+        let Some(mut section) = Section::of_driver("mysql", config, example, &mut mistakes) else {
             return Err(mistakes);
         };
         let login = Login::take(&mut section, &mut mistakes);
@@ -37,11 +40,13 @@ impl Account {
         if let (Some(found), None) = (database, text) {
             mistakes.push(section.not_accepted("database", found, "the database's name"));
         }
+        let max_connections = section.take_count("max-connections", &mut mistakes);
+        let max_connections = max_connections.unwrap_or(MAX_CONNECTIONS);
         section.finish(&mut mistakes);
         match text {
             Some(database) if mistakes.is_empty() => {
                 let tls = login.tls.as_ref().map(in_terms_of_the_library);
-                Ok(Account { login, database: database.to_string(), tls })
+                Ok(Account { login, database: database.to_string(), tls, max_connections })
             }
             _ => Err(mistakes),
         }
@@ -71,6 +76,22 @@ impl Account {
         let asked = connection.query_first::<String, _>("SELECT @@global.read_only");
         let read_only = time.connect(&node.name, asked).await?;
         Ok(read_only.as_deref().is_some_and(is_off))
+    }
+}
+
+/// Passes a new connection on unless the server has less than a fifth of its connections left.
+///
+/// Limiting our own sockets is not enough: the server keeps the thread of an abandoned statement until that
+/// statement ends, for example while a commit waits for a partitioned replica.
+pub async fn leave_room(mut connection: Conn) -> Result<Conn, String> {
+    let most = connection.query_first::<u64, _>("SELECT @@max_connections").await;
+    let used = "SHOW GLOBAL STATUS LIKE 'Threads_connected'";
+    let used = connection.query_first::<(String, u64), _>(used).await;
+    match (most, used) {
+        (Ok(Some(most @ 1..)), Ok(Some((_, used)))) if used * 5 > most * 4 => Err(format!(
+            "the server has {used} of {most} connections in use, and the rest are left to other clients"
+        )),
+        _ => Ok(connection),
     }
 }
 

@@ -19,12 +19,12 @@ use mysql_async::{Conn, Error, Params};
 use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::sync::OnceCell;
 
-use self::account::Account;
+use self::account::{Account, leave_room};
 use self::outcome::{of_a_read, of_a_write};
 use self::queue::QueueClient;
 use self::routes::{Routes, find_writable};
 use self::transactions::Transactions;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
@@ -135,6 +135,36 @@ impl Driver for MysqlDriver {
             return Ok(Box::new(QueueClient(client)));
         }
         Ok(Box::new(Transactions { client, isolation, is_committing: false }))
+    }
+
+    fn max_connections(&self) -> usize {
+        self.routes.account.max_connections
+    }
+
+    /// The table `registers` is the user's.
+    fn tables(&self) -> Vec<&'static str> {
+        self.skips_locked.then_some(queue::TABLE).into_iter().collect()
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableState, String> {
+        let mut connection = self.routes.open(cluster, node).await?;
+        match connection.query_first::<u8, _>(format!("SELECT 1 FROM {table} LIMIT 1")).await {
+            Ok(None) => Ok(TableState::Empty),
+            Ok(Some(_)) => Ok(TableState::HasRows),
+            Err(error) if outcome::is_missing_table(&error) => Ok(TableState::Missing),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
+        let mut connection = self.routes.open(cluster, node).await?;
+        let dropped = connection.query_drop(format!("DROP TABLE IF EXISTS {table}")).await;
+        dropped.map_err(|error| error.to_string())
     }
 
     /// The server that accepts writes; of several the first to answer.
@@ -250,7 +280,7 @@ impl MysqlClient {
             Some(connection) => connection,
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
-                self.routes.account.open(&self.node, time).await?
+                admit(&self.cluster, self.routes.account.open(&self.node, time).await?).await?
             }
         };
         Ok(self.own.insert(connection))
@@ -259,7 +289,9 @@ impl MysqlClient {
     async fn writable(&mut self) -> Result<&mut Conn, String> {
         let connection = match self.writable.take() {
             Some(connection) => connection,
-            None => self.routes.open(&self.cluster, &self.node).await?,
+            None => {
+                admit(&self.cluster, self.routes.open(&self.cluster, &self.node).await?).await?
+            }
         };
         Ok(self.writable.insert(connection))
     }
@@ -271,5 +303,13 @@ impl MysqlClient {
             self.own = None;
             self.writable = None;
         }
+    }
+}
+
+/// Applies the cluster's connection limit to a new connection.
+async fn admit(cluster: &Cluster, connection: Conn) -> Result<Conn, String> {
+    match cluster.connection_limit() {
+        Some(_) => leave_room(connection).await,
+        None => Ok(connection),
     }
 }

@@ -2,26 +2,33 @@
 
 use mysql_async::{Error, ServerError};
 
-use crate::driver::Reply;
+use crate::driver::{CONFLICT, NOT_LEADER, Reply};
 
-/// Errors with which a server promises that nothing was changed. Any other may come while a
-/// statement commits (interrupted, shut down, an error during COMMIT), so it promises nothing.
+/// Errors that guarantee that nothing was changed. Any other may occur while a statement commits
+/// (interrupted, shut down, error during COMMIT).
 const REFUSALS: [u16; 11] = [
-    1020,      // the row has changed since it was read
-    1044,      // no access to the database
-    1045,      // no access
-    1047,      // Galera: not yet prepared for use, as a node without a majority says
-    1064,      // not understood
-    1142,      // no access to the table
-    1146,      // no such table
-    1205,      // a lock was waited for in vain: the statement is rolled back
-    CONFLICT,  // rolled back in favour of another statement
-    READ_ONLY, // the server accepts no writes
-    1406,      // the value is too long
+    RECORD_CHANGED,
+    1044, // access to the database denied
+    1045, // access denied
+    1047, // Galera: the node is not in the primary component
+    1064, // syntax error
+    1142, // access to the table denied
+    NO_SUCH_TABLE,
+    1205, // lock wait timeout: the statement is rolled back
+    DEADLOCK,
+    READ_ONLY,
+    1406, // value too long
 ];
+const NO_SUCH_TABLE: u16 = 1146;
 const READ_ONLY: u16 = 1290;
-/// A deadlock, or a conflict found by Galera's certification.
-const CONFLICT: u16 = 1213;
+/// A deadlock, or a failed certification in Galera.
+const DEADLOCK: u16 = 1213;
+/// A write conflict under `innodb_snapshot_isolation`, which is on by default since MariaDB 11.6.2.
+const RECORD_CHANGED: u16 = 1020;
+
+pub fn is_missing_table(error: &Error) -> bool {
+    matches!(error, Error::Server(server) if server.code == NO_SUCH_TABLE)
+}
 
 /// Whether a server refused because it accepts no writes.
 pub fn is_read_only(error: &ServerError) -> bool {
@@ -30,7 +37,7 @@ pub fn is_read_only(error: &ServerError) -> bool {
 
 /// Whether a statement was rolled back in favour of another.
 pub fn is_conflict(error: &Error) -> bool {
-    matches!(error, Error::Server(server) if server.code == CONFLICT)
+    matches!(error, Error::Server(server) if [DEADLOCK, RECORD_CHANGED].contains(&server.code))
 }
 
 /// A read changed nothing, whatever became of it.
@@ -48,7 +55,14 @@ pub fn of_a_write(error: &Error) -> Reply {
 
 fn text(error: &Error) -> String {
     match error {
-        Error::Server(ServerError { code, message, .. }) => format!("error {code}: {message}"),
+        Error::Server(server) => {
+            let kind = match server.code {
+                DEADLOCK | RECORD_CHANGED => CONFLICT,
+                READ_ONLY => NOT_LEADER,
+                _ => "",
+            };
+            format!("{kind}error {}: {}", server.code, server.message)
+        }
         other => other.to_string(),
     }
 }
@@ -66,6 +80,16 @@ mod tests {
         for code in [1047, 1205, 1213, 1290] {
             assert!(matches!(of_a_write(&server(code)), Reply::Fail(_)), "{code}");
         }
+    }
+
+    #[test]
+    fn deadlocks_and_changed_records_are_conflicts() {
+        for code in [1020, 1213] {
+            assert!(is_conflict(&server(code)), "{code}");
+            let reply = of_a_write(&server(code));
+            assert!(matches!(reply, Reply::Fail(why) if why.starts_with(CONFLICT)), "{code}");
+        }
+        assert!(!is_conflict(&server(1205)));
     }
 
     #[test]

@@ -8,17 +8,19 @@ use splitbrain_checkers::history::{Name, Value};
 
 use super::MysqlClient;
 use super::outcome::{is_conflict, of_a_write};
+use super::transactions::prepare;
 use crate::driver::{Client, Reply, Request};
 use crate::text::{text_value, unsendable, value_text};
 
+pub const TABLE: &str = "splitbrain_queue";
 /// Its index keeps who looks for an item of one queue from locking those of others.
-pub const CREATE: &str = "CREATE TABLE IF NOT EXISTS queues (number BIGINT AUTO_INCREMENT PRIMARY KEY, \
+pub const CREATE: &str = "CREATE TABLE IF NOT EXISTS splitbrain_queue (number BIGINT AUTO_INCREMENT PRIMARY KEY, \
                           name VARBINARY(255) NOT NULL, item VARBINARY(255) NOT NULL, KEY (name, number))";
-const ENQUEUE: &str = "INSERT INTO queues (name, item) VALUES (?, ?)";
-const FIRST: &str = "SELECT number, item FROM queues WHERE name = ? ORDER BY number LIMIT 1 \
+const ENQUEUE: &str = "INSERT INTO splitbrain_queue (name, item) VALUES (?, ?)";
+const FIRST: &str = "SELECT number, item FROM splitbrain_queue WHERE name = ? ORDER BY number LIMIT 1 \
                      FOR UPDATE SKIP LOCKED";
-const REMOVE: &str = "DELETE FROM queues WHERE number = ?";
-const DELETE: &str = "DELETE FROM queues WHERE name = ?";
+const REMOVE: &str = "DELETE FROM splitbrain_queue WHERE number = ?";
+const DELETE: &str = "DELETE FROM splitbrain_queue WHERE name = ?";
 
 /// A client whose operations are those of queues.
 pub struct QueueClient(pub MysqlClient);
@@ -43,16 +45,11 @@ impl Client for QueueClient {
             Ok(value) => return Reply::Ok(value),
             Err(error) => error,
         };
-        self.0.forget(&error);
-        match is_conflict(&error) {
-            // It gave way to another: that is an answer.
-            true => Reply::Mismatch,
-            false => {
-                // What was begun is not to go on with the next request.
-                (self.0.own, self.0.writable) = (None, None);
-                of_a_write(&error)
-            }
+        // Not every error ends the transaction. The next enqueue would join it and never be committed.
+        if !is_conflict(&error) || connection.query_drop("ROLLBACK").await.is_err() {
+            (self.0.own, self.0.writable) = (None, None);
         }
+        if is_conflict(&error) { Reply::Mismatch } else { of_a_write(&error) }
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
@@ -66,6 +63,7 @@ impl Client for QueueClient {
 }
 
 async fn dequeue(connection: &mut Conn, name: &str) -> Result<Value, Error> {
+    prepare(connection, &[FIRST, REMOVE]).await?;
     connection.query_drop("BEGIN").await?;
     let first: Option<(u64, Vec<u8>)> = connection.exec_first(FIRST, (name,)).await?;
     if let Some((number, _)) = &first {

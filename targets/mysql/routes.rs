@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use super::account::Account;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
+use crate::primary::no_leader;
 
 /// How long an answer counts. Every client that gave up needs a new connection, and a login costs
 /// a server more than a statement, so they do not all ask.
@@ -46,7 +47,7 @@ impl Routes {
             Some(node) if !cluster.barrier.is_between(&own.name, &name) => {
                 self.account.open(node, time).await
             }
-            _ => Err(format!("{name}, which accepts writes, is cut off from {}", own.name)),
+            _ => Err(format!("the primary {name} is partitioned from {}", own.name)),
         }
     }
 
@@ -77,7 +78,7 @@ impl Routes {
         } else {
             let others = cluster.nodes.iter().filter(in_reach).cloned().collect();
             let found = find_writable(&self.account, others, time).await?;
-            found.ok_or_else(|| format!("{} and all that it reaches are read-only", own.name))?
+            found.ok_or_else(|| format!("no writable server is reachable from {}", own.name))?
         };
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(own.name.clone(), (name.clone(), Instant::now()));
@@ -89,7 +90,7 @@ impl Routes {
 /// not.
 ///
 /// # Errors
-/// Why nobody answered.
+/// No node responded, or one that may be writable rejected the query.
 pub async fn find_writable(
     account: &Account,
     nodes: Vec<Node>,
@@ -102,11 +103,15 @@ pub async fn find_writable(
     }
     let (mut answered, mut errors) = (false, Vec::new());
     while let Some(joined) = questions.join_next().await {
-        match joined.map_err(|error| format!("asking who accepts writes: {error}"))? {
+        match joined.map_err(|error| format!("leader discovery failed: {error}"))? {
             (Ok(true), name) => return Ok(Some(name)),
             (Ok(false), _) => answered = true,
             (Err(error), _) => errors.push(error),
         }
     }
-    if answered { Ok(None) } else { Err(format!("no server answered: {}", errors.join("; "))) }
+    if answered {
+        no_leader(&errors)
+    } else {
+        Err(format!("no node responded: {}", errors.join("; ")))
+    }
 }

@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error};
+use splitbrain_checkers::history::Name;
 
 use super::outcome::{is_conflict, of_a_read, of_a_write};
 use super::{MysqlClient, READ, WRITE};
@@ -52,7 +53,9 @@ impl Client for Transactions {
             Ok(connection) => connection,
             Err(why) => return Reply::Fail(why),
         };
-        let answer = match begin(connection, self.isolation).await {
+        let statements: &[&str] =
+            if only_reads(request) { &[READ] } else { &[READ, WRITE, APPEND] };
+        let answer = match begin(connection, statements, self.isolation).await {
             Ok(()) => carry_out(connection, request).await,
             Err(error) => Err(error),
         };
@@ -78,12 +81,30 @@ impl Client for Transactions {
         }
     }
 
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        self.client.delete(key).await
+    }
+
     fn changed_nothing(&self) -> bool {
         !self.is_committing
     }
 }
 
-async fn begin(connection: &mut Conn, isolation: Option<&str>) -> Result<(), Error> {
+/// Puts statements into the connection's cache. This has to happen before BEGIN: when Galera aborts a
+/// transaction while it prepares a statement, the abort is not reported and the remaining statements commit.
+pub async fn prepare(connection: &mut Conn, statements: &[&str]) -> Result<(), Error> {
+    for statement in statements {
+        connection.prep(*statement).await?;
+    }
+    Ok(())
+}
+
+async fn begin(
+    connection: &mut Conn,
+    statements: &[&str],
+    isolation: Option<&str>,
+) -> Result<(), Error> {
+    prepare(connection, statements).await?;
     if let Some(level) = isolation {
         connection.query_drop(format!("SET TRANSACTION ISOLATION LEVEL {level}")).await?;
     }

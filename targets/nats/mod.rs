@@ -306,7 +306,7 @@ async fn cas(
             Err(error) => return of_a_write(&error),
         }
     }
-    Reply::Fail(format!("{subject} was changed by others {ROUNDS_MAX} times in between"))
+    Reply::contended(ROUNDS_MAX)
 }
 
 /// Whether the subject had another last message by then. The library knows one of two codes: the

@@ -26,15 +26,16 @@ use self::pool::Pool;
 use self::queue::QueueClient;
 use self::session::Session;
 use self::transactions::Transactions;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::{Login, Tls};
 use crate::section::{Mistake, Section};
-use crate::text::{pair_texts, text_value, value_text};
+use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
 
 /// Where a server listens unless its node says otherwise.
 const PORT: u16 = 5432;
 
+const TABLE: &str = "splitbrain";
 const CREATE: &str =
     "CREATE TABLE IF NOT EXISTS splitbrain (key text PRIMARY KEY, value text NOT NULL)";
 const READ: &str = "SELECT value FROM splitbrain WHERE key = $1";
@@ -62,6 +63,7 @@ pub struct PostgresDriver {
     /// Whether the last client does.
     last_waits: AtomicBool,
     account: Account,
+    max_connections: usize,
     /// Whether the table is there.
     table: OnceCell<()>,
     /// Whether that of queues is.
@@ -101,7 +103,7 @@ impl PostgresDriver {
     ) -> Result<PostgresDriver, Vec<Mistake>> {
         const ISOLATIONS: [&str; 3] = ["read-committed", "repeatable-read", "serializable"];
         let mut mistakes = Vec::new();
-        let account = account(config, &mut mistakes);
+        let (account, max_connections) = read_section(config, &mut mistakes);
         let mut choose = |name: &str, accepted: &[&str]| {
             crate::choose_if_set(settings, name, accepted, &mut mistakes)
         };
@@ -119,6 +121,7 @@ impl PostgresDriver {
             half_waits,
             last_waits: AtomicBool::new(false),
             account,
+            max_connections,
             table: OnceCell::new(),
             queues: OnceCell::new(),
             pools: Mutex::default(),
@@ -157,25 +160,30 @@ impl PostgresDriver {
                 "serializable" => "repeatable-read",
                 other => other,
             });
+            let sets = if self.half_waits { 2 } else { 1 };
+            let size = cluster.connection_limit().map(|it| (it.operations_per_node / sets).max(1));
             let pool = |account: &Account, servers: &[Node]| {
-                Arc::new(Pool::new(account.clone(), servers.to_vec(), cluster))
+                Arc::new(Pool::new(account.clone(), servers.to_vec(), cluster, size))
             };
             let own = pool(&self.account(isolation, true), &servers[..1]);
-            Pools {
-                writes: pool(&writable, &servers),
-                reads: if self.reads_own { own.clone() } else { pool(&writable, &servers) },
-                own,
-            }
+            let writes = pool(&writable, &servers);
+            let reads = match (self.reads_own, size) {
+                (true, _) => own.clone(),
+                // A second pool would double the connections to the primary.
+                (false, Some(_)) => writes.clone(),
+                (false, None) => pool(&writable, &servers),
+            };
+            Pools { writes, reads, own }
         };
         all.entry(place).or_insert_with(make).clone()
     }
 }
 
-/// What the driver's section says about who connects, and to which database.
-fn account(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> Account {
+/// Reads the login, `database` and `max-connections`.
+fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Account, usize) {
     let mut config = Config::new();
     config.user("postgres").dbname("postgres").application_name("splitbrain");
-    let mut tls = None;
+    let (mut tls, mut max_connections) = (None, None);
     if !section.is_null()
         && let Some(mut section) = Section::new(section, Vec::new(), mistakes)
     {
@@ -189,11 +197,12 @@ fn account(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> Account 
         if let Some(database) = section.take_text("database", "postgres", mistakes) {
             config.dbname(database);
         }
+        max_connections = section.take_count("max-connections", mistakes);
         section.finish(mistakes);
         tls = login.tls;
     }
     config.ssl_mode(if tls.is_some() { SslMode::Require } else { SslMode::Disable });
-    Account { config, tls }
+    (Account { config, tls }, max_connections.unwrap_or(transaction::MAX_CONNECTIONS))
 }
 
 #[async_trait]
@@ -225,6 +234,34 @@ impl Driver for PostgresDriver {
         Ok(Box::new(Transactions { pools, is_committing: false }))
     }
 
+    fn max_connections(&self) -> usize {
+        self.max_connections
+    }
+
+    fn tables(&self) -> Vec<&'static str> {
+        [TABLE].into_iter().chain(self.skips_locked.then_some(queue::TABLE)).collect()
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableState, String> {
+        let any_row = format!("SELECT key FROM {table} LIMIT 1");
+        match self.pools(cluster, node).writes.ask(&any_row, &[]).await {
+            Ok(rows) if rows.is_empty() => Ok(TableState::Empty),
+            Ok(_) => Ok(TableState::HasRows),
+            Err(Trouble::NoTable(_)) => Ok(TableState::Missing),
+            Err(trouble) => Err(trouble.text()),
+        }
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
+        let statement = format!("DROP TABLE IF EXISTS {table}");
+        self.pools(cluster, node).writes.ask(&statement, &[]).await.map(drop).map_err(Trouble::text)
+    }
+
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         primary::find(&self.account, cluster).await
     }
@@ -240,7 +277,7 @@ impl Driver for PostgresDriver {
 async fn create(table: &OnceCell<()>, pools: &Pools, statement: &str) -> Result<(), String> {
     let create = async || match pools.writes.ask(statement, &[]).await {
         Ok(_) => Ok(()),
-        Err(trouble) => Err(format!("the table cannot be created: {}", trouble.text())),
+        Err(trouble) => Err(format!("cannot create the table: {}", trouble.text())),
     };
     table.get_or_try_init(create).await.copied()
 }
@@ -261,29 +298,25 @@ impl Client for PostgresClient {
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(trouble) => trouble.of_a_write(),
                 },
-                None => unsendable(&request.value),
+                None => unsendable("postgres", &request.value),
             },
             Function::Cas => match pair_texts(&request.value) {
                 Some((expected, new)) => self.cas(key, &expected, &new).await,
-                None => unsendable(&request.value),
+                None => unsendable("postgres", &request.value),
             },
             Function::Other(name) => Reply::Fail(format!("postgres has no operation `{name}`")),
         }
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        let writes = &self.pools.writes;
-        writes.ask(DELETE, &[key]).await.map_err(Trouble::text)?;
-        let queues = writes.ask(queue::IS_THERE, &[]).await.unwrap_or_default();
-        if !queues.is_empty() {
-            writes.ask(queue::DELETE, &[key]).await.map_err(Trouble::text)?;
-        }
-        Ok(())
+        self.pools.delete(DELETE, key).await
     }
 }
 
-fn unsendable(value: &Value) -> Reply {
-    Reply::Fail(format!("the table cannot hold {value}: nothing was sent"))
+impl Pools {
+    async fn delete(&self, statement: &str, key: &Name) -> Result<(), String> {
+        self.writes.ask(statement, &[key]).await.map(drop).map_err(Trouble::text)
+    }
 }
 
 impl PostgresClient {

@@ -3,13 +3,17 @@
 use tokio_postgres::Error;
 use tokio_postgres::error::{Severity, SqlState};
 
-use crate::driver::Reply;
+use crate::driver::{CONFLICT, NOT_LEADER, Reply};
 
 /// Why a statement gave no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Trouble {
     /// Surely without effect: never sent, or rolled back.
     Refused(String),
+    /// Rejected because the table does not exist.
+    NoTable(String),
+    /// Rejected by a standby.
+    ReadOnly(String),
     /// Rolled back in favour of another transaction: it may be asked for again.
     Conflict(String),
     /// Sent, and without a definite answer.
@@ -19,15 +23,17 @@ pub enum Trouble {
 impl Trouble {
     pub fn text(self) -> String {
         match self {
-            Trouble::Refused(text) | Trouble::Conflict(text) | Trouble::Open(text) => text,
+            Trouble::Refused(text) | Trouble::NoTable(text) | Trouble::Open(text) => text,
+            Trouble::ReadOnly(text) => format!("{NOT_LEADER}{text}"),
+            Trouble::Conflict(text) => format!("{CONFLICT}{text}"),
         }
     }
 
     /// The outcome of a write or a compare-and-set.
     pub fn of_a_write(self) -> Reply {
         match self {
-            Trouble::Refused(text) | Trouble::Conflict(text) => Reply::Fail(text),
             Trouble::Open(text) => Reply::Info(text),
+            definite => Reply::Fail(definite.text()),
         }
     }
 }
@@ -50,13 +56,14 @@ pub fn classify(server: &str, error: &Error) -> Trouble {
 /// (PGAdapter does not), and then an error promises nothing but what its code says.
 fn of_an_answer(severity: Option<Severity>, code: &SqlState) -> fn(String) -> Trouble {
     let conflicts = [SqlState::T_R_SERIALIZATION_FAILURE, SqlState::T_R_DEADLOCK_DETECTED];
+    // Proxies and distributed servers report these for statements that may have committed: connection
+    // errors (08), cancellation and shutdown (57), I/O errors (58) and internal errors (XX).
     let is_unknown = *code == SqlState::T_R_STATEMENT_COMPLETION_UNKNOWN
-        // CockroachDB puts it over whatever became of a statement that was cancelled, be it committed.
-        || *code == SqlState::QUERY_CANCELED
-        // About connections: a proxy that lost its server answers so.
-        || code.code().starts_with("08");
+        || ["08", "57", "58", "XX"].iter().any(|class| code.code().starts_with(class));
     match severity {
         Some(Severity::Error) | None if conflicts.contains(code) => Trouble::Conflict,
+        Some(Severity::Error) | None if *code == SqlState::UNDEFINED_TABLE => Trouble::NoTable,
+        Some(Severity::Error) if *code == SqlState::READ_ONLY_SQL_TRANSACTION => Trouble::ReadOnly,
         Some(Severity::Error) if !is_unknown => Trouble::Refused,
         _ => Trouble::Open,
     }
@@ -74,8 +81,12 @@ mod tests {
         let (refused, conflict, open) =
             (Trouble::Refused("".into()), Trouble::Conflict("".into()), Trouble::Open("".into()));
         for (severity, code, expected) in [
-            (error, "42P01", &refused),
-            (error, "25006", &refused),
+            (error, "42501", &refused),
+            (error, "42P01", &Trouble::NoTable("".into())),
+            (error, "25006", &Trouble::ReadOnly("".into())),
+            (error, "57P01", &open),
+            (error, "58030", &open),
+            (error, "XX000", &open),
             (error, "40001", &conflict),
             (error, "40P01", &conflict),
             (error, "40003", &open),

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use splitbrain_checkers::history::Name;
-use tokio::sync::OwnedMutexGuard;
+use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 
 use super::Account;
@@ -32,6 +32,8 @@ pub struct Pool {
     barrier: Barrier,
     /// How long an operation may be connecting.
     connect_limit: Duration,
+    /// A permit for each connection that may be in use, including those that are being cancelled.
+    permits: Arc<Semaphore>,
     idle: Mutex<Vec<Session>>,
     /// Who accepted last.
     known: Mutex<Option<Node>>,
@@ -40,13 +42,20 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// `account` says what a server has to accept; `servers` starts with the clients' own node.
-    pub fn new(account: Account, servers: Vec<Node>, cluster: &Cluster) -> Pool {
+    /// `account` says what a server has to accept; `servers` starts with the clients' own node. `size`
+    /// limits the number of connections.
+    pub fn new(
+        account: Account,
+        servers: Vec<Node>,
+        cluster: &Cluster,
+        size: Option<usize>,
+    ) -> Pool {
         Pool {
             account,
             servers,
             barrier: cluster.barrier.clone(),
             connect_limit: cluster.surroundings.connect_limit(),
+            permits: Arc::new(Semaphore::new(size.unwrap_or(Semaphore::MAX_PERMITS))),
             idle: Mutex::default(),
             known: Mutex::default(),
             search: Arc::default(),
@@ -79,8 +88,11 @@ impl Pool {
     /// # Errors
     /// Why there is none.
     pub async fn lease(self: &Arc<Self>) -> Result<Lease, String> {
-        let session = self.take(TimeToConnect::new(self.connect_limit)).await?;
-        Ok(Lease { pool: self.clone(), session: Some(session) })
+        let time = TimeToConnect::new(self.connect_limit);
+        let permit = time.connect("all connections are busy", self.permits.clone().acquire_owned());
+        let permit = permit.await?;
+        let session = self.take(time).await?;
+        Ok(Lease { pool: self.clone(), held: Some((session, permit)) })
     }
 
     async fn take(self: &Arc<Self>, time: TimeToConnect) -> Result<Session, String> {
@@ -153,7 +165,7 @@ impl Pool {
     async fn open(&self, server: &Node, time: TimeToConnect) -> Result<Session, String> {
         if !self.is_reachable(&server.name) {
             self.forget(&server.name);
-            return Err(format!("{} is beyond the cut", server.name));
+            return Err(format!("{} is on the other side of the partition", server.name));
         }
         let opened = Session::open(&self.account, server, time).await;
         opened.inspect_err(|_| self.forget(&server.name))
@@ -191,17 +203,17 @@ impl Pool {
 pub struct Lease {
     pool: Arc<Pool>,
     /// There until it is given back or dropped.
-    session: Option<Session>,
+    held: Option<(Session, OwnedSemaphorePermit)>,
 }
 
 impl Lease {
     pub fn session(&self) -> &Session {
-        self.session.as_ref().expect("it has not been given back")
+        &self.held.as_ref().expect("the lease is still held").0
     }
 
     /// Lets others use it: no statement is in flight, no transaction open.
     pub fn give_back(mut self) {
-        if let Some(session) = self.session.take() {
+        if let Some((session, _permit)) = self.held.take() {
             self.pool.give_back(session);
         }
     }
@@ -210,7 +222,7 @@ impl Lease {
 impl Drop for Lease {
     /// The caller stopped waiting.
     fn drop(&mut self) {
-        let Some(session) = self.session.take() else { return };
+        let Some((session, permit)) = self.held.take() else { return };
         // Without a runtime there is nobody left who could use the connection.
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         let pool = self.pool.clone();
@@ -220,6 +232,7 @@ impl Drop for Lease {
             } else {
                 pool.forget(&session.server);
             }
+            drop(permit);
         });
     }
 }

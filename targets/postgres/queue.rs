@@ -2,12 +2,13 @@
 //! take. So the order is kept only as long as everybody goes on: an item whose transaction is undone comes back.
 
 use async_trait::async_trait;
-use splitbrain_checkers::history::Value;
+use splitbrain_checkers::history::{Name, Value};
 
 use super::{Pools, Trouble};
 use crate::driver::{Client, Reply, Request};
 use crate::text::{text_value, unsendable, value_text};
 
+pub const TABLE: &str = "splitbrain_queue";
 pub const CREATE: &str = "CREATE TABLE IF NOT EXISTS splitbrain_queue \
                           (number bigserial PRIMARY KEY, key text NOT NULL, item text NOT NULL)";
 const ENQUEUE: &str = "INSERT INTO splitbrain_queue (key, item) VALUES ($1, $2)";
@@ -15,10 +16,7 @@ const DEQUEUE: &str = "DELETE FROM splitbrain_queue WHERE number = \
                        (SELECT number FROM splitbrain_queue WHERE key = $1 \
                        ORDER BY number FOR UPDATE SKIP LOCKED LIMIT 1) RETURNING item";
 
-/// A row if somebody has made the table.
-pub const IS_THERE: &str =
-    "SELECT tablename::text FROM pg_tables WHERE tablename = 'splitbrain_queue'";
-pub const DELETE: &str = "DELETE FROM splitbrain_queue WHERE key = $1";
+const DELETE: &str = "DELETE FROM splitbrain_queue WHERE key = $1";
 
 /// A client whose operations are those of queues.
 pub struct QueueClient(pub Pools);
@@ -39,5 +37,9 @@ impl Client for QueueClient {
             Err(Trouble::Conflict(_)) => Reply::Mismatch,
             Err(trouble) => trouble.of_a_write(),
         }
+    }
+
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        self.0.delete(DELETE, key).await
     }
 }

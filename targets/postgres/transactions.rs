@@ -1,10 +1,11 @@
 //! Operations of several statements.
 
 use async_trait::async_trait;
+use splitbrain_checkers::history::Name;
 
 use super::outcome::Trouble;
 use super::session::Session;
-use super::{Pools, READ, WRITE};
+use super::{DELETE, Pools, READ, WRITE};
 use crate::driver::{Client, Reply, Request};
 use crate::transaction::{Statements, carry_out, only_reads};
 
@@ -67,6 +68,10 @@ impl Client for Transactions {
             Err(trouble) if self.is_committing => trouble.of_a_write(),
             Err(trouble) => Reply::Fail(trouble.text()),
         }
+    }
+
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        self.pools.delete(DELETE, key).await
     }
 
     fn changed_nothing(&self) -> bool {

@@ -24,12 +24,13 @@ pub fn of_an_error(error: &Error) -> Reply {
     Reply::Info(error.to_string())
 }
 
-/// The outcome of a request for a message. Only a queue that is not there, or whose node is not in reach,
-/// has surely given out none.
+/// The outcome of a failed `basic.get`. Only a queue that does not exist has definitely delivered nothing.
+/// The code is also NOT_FOUND when the queue's node becomes unreachable, possibly after it removed a message.
 pub fn of_a_dequeue(error: &Error) -> Reply {
     match error.kind() {
         ErrorKind::ProtocolError(refusal)
-            if *refusal.kind() == AMQPErrorKind::Soft(AMQPSoftError::NOTFOUND) =>
+            if *refusal.kind() == AMQPErrorKind::Soft(AMQPSoftError::NOTFOUND)
+                && refusal.get_message().as_str().contains("no queue") =>
         {
             Reply::Fail(error.to_string())
         }
@@ -52,10 +53,12 @@ mod tests {
 
     #[test]
     fn only_a_queue_that_is_not_there_has_surely_given_out_nothing() {
-        for (error, is_certain) in
-            [(AMQPSoftError::NOTFOUND, true), (AMQPSoftError::PRECONDITIONFAILED, false)]
-        {
-            let refusal = AMQPError::new(AMQPErrorKind::Soft(error), "no queue 'k1'".into());
+        for (error, text, is_certain) in [
+            (AMQPSoftError::NOTFOUND, "NOT_FOUND - no queue 'k1'", true),
+            (AMQPSoftError::NOTFOUND, "NOT_FOUND - home node of queue 'k1' is down", false),
+            (AMQPSoftError::PRECONDITIONFAILED, "no queue 'k1'", false),
+        ] {
+            let refusal = AMQPError::new(AMQPErrorKind::Soft(error), text.into());
             let reply = of_a_dequeue(&ErrorKind::ProtocolError(refusal).into());
             assert_eq!(matches!(reply, Reply::Fail(_)), is_certain, "{reply:?}");
         }

@@ -112,12 +112,20 @@ impl Driver for RedisDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(self.client(cluster, node, Some(Objects::new(data_type)))))
+        Ok(Box::new(self.client(
+            cluster,
+            node,
+            Some(Objects::new(data_type, cluster.lock_lease())),
+        )))
     }
 
     /// Every shard has a primary of its own: the one with the most slots stands for all.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         topology::primary(&self.login, cluster).await
+    }
+
+    async fn check(&self, cluster: &Cluster) -> Result<(), String> {
+        topology::require_cluster_mode(&self.login, cluster).await
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {

@@ -4,6 +4,7 @@
 //! compare-and-set unless the target's settings want it otherwise.
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use redis::{Cmd, Value as RedisValue};
 use splitbrain_checkers::history::{Function, Value};
@@ -18,8 +19,6 @@ pub const TYPES: &[&str] = &["set", "counter", "queue", "priority-queue", "ids",
 
 /// The data type that is driven so if it is wanted.
 pub const LOCK: &str = "lock";
-/// For how long a lock is lent, in milliseconds.
-const LEASE_MS: u64 = 10_000;
 /// Whoever else has the lock by now keeps it.
 const RELEASE: &str =
     "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0";
@@ -30,13 +29,14 @@ pub struct Objects {
     data_type: String,
     /// No other client has it.
     client: u64,
+    lease: Duration,
 }
 
 impl Objects {
-    pub fn new(data_type: &str) -> Objects {
+    pub fn new(data_type: &str, lease: Duration) -> Objects {
         static CLIENTS: AtomicU64 = AtomicU64::new(0);
         let client = CLIENTS.fetch_add(1, Ordering::Relaxed);
-        Objects { data_type: data_type.to_string(), client }
+        Objects { data_type: data_type.to_string(), client, lease }
     }
 
     /// The command of a request; an error is the reply to one that there is not.
@@ -60,7 +60,8 @@ impl Objects {
             ("priority-queue", "dequeue") => command.arg("ZPOPMIN").arg(key),
             ("names", "claim") => command.arg("SADD").arg(key).arg(value()?),
             (LOCK, "acquire") => {
-                command.arg("SET").arg(key).arg(self.client).arg("NX").arg("PX").arg(LEASE_MS)
+                let lease_ms = self.lease.as_millis().to_string();
+                command.arg("SET").arg(key).arg(self.client).arg("NX").arg("PX").arg(lease_ms)
             }
             (LOCK, "release") => command.arg("EVAL").arg(RELEASE).arg(1).arg(key).arg(self.client),
             ("ids", "generate") => command.arg("INCR").arg(key),
@@ -111,10 +112,23 @@ mod tests {
     use super::*;
 
     fn reply(data_type: &str, f: &str, answer: RedisValue) -> Reply {
-        let objects = Objects::new(data_type);
+        let objects = Objects::new(data_type, Duration::from_secs(10));
         let request = Request { f: Function::from_name(f), key: "k".into(), value: 1.into() };
         assert!(objects.command(&request).is_ok(), "{data_type} {f}");
         objects.reply(&request, Ok(answer))
+    }
+
+    #[test]
+    fn the_lease_of_a_lock_outlasts_its_holder() {
+        let mut cluster = crate::driver::Cluster::new(Vec::new(), Default::default());
+        for (hold, lease) in [(1, "10000"), (12, "19000")] {
+            cluster.hold_locks_for(Duration::from_secs(hold));
+            let request =
+                Request { f: Function::from_name("acquire"), key: "k".into(), value: Value::Nil };
+            let command = Objects::new(LOCK, cluster.lock_lease()).command(&request).unwrap();
+            let sent = String::from_utf8(command.get_packed_command()).unwrap();
+            assert!(sent.ends_with(&format!("PX\r\n$5\r\n{lease}\r\n")), "{sent}");
+        }
     }
 
     #[test]

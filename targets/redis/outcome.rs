@@ -2,7 +2,7 @@
 
 use redis::{ErrorKind, RedisError, ServerErrorKind};
 
-use crate::driver::Reply;
+use crate::driver::{NOT_LEADER, Reply};
 
 /// Another server has the key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,9 +17,9 @@ pub struct Redirect {
 pub enum Trouble {
     /// Not executed here.
     Redirected(Redirect),
-    /// Surely not executed: never sent, or answered with an error.
+    /// Definitely not executed: never sent, or rejected.
     Refused(String),
-    /// Sent, and no answer: it may have been executed.
+    /// Sent, without a definite response: it may have been executed.
     Silent(String),
 }
 
@@ -40,11 +40,26 @@ impl Trouble {
     }
 }
 
-/// Sorts an error that came after a command was sent to `address`.
+/// Error codes with which Redis rejects a command before it runs. Our scripts cannot fail after their write.
+const REJECTIONS: [&str; 12] = [
+    "BUSY",
+    "CLUSTERDOWN",
+    "CROSSSLOT",
+    "LOADING",
+    "MASTERDOWN",
+    "MISCONF",
+    "NOAUTH",
+    "NOPERM",
+    "NOREPLICAS",
+    "OOM",
+    "TRYAGAIN",
+    "WRONGTYPE",
+];
+
+/// Classifies an error that occurred after a command was sent to `address`.
 ///
-/// An error reply (`CLUSTERDOWN`, `TRYAGAIN`, `READONLY`, `LOADING`, `NOREPLICAS`, `OOM` ...)
-/// means that the command was rejected; in our script nothing can fail after its only write.
-/// Everything else, a reply that cannot be parsed included, leaves it open.
+/// Other codes are indeterminate, including the generic `ERR`: proxies and compatible servers use them for
+/// timeouts of commands that they have already forwarded.
 pub fn classify(address: &str, error: &RedisError) -> Trouble {
     let text = format!("{address}: {error}");
     match error.kind() {
@@ -57,7 +72,8 @@ pub fn classify(address: &str, error: &RedisError) -> Trouble {
                 None => Trouble::Refused(text),
             }
         }
-        ErrorKind::Server(_) | ErrorKind::Extension => Trouble::Refused(text),
+        _ if error.code() == Some("READONLY") => Trouble::Refused(format!("{NOT_LEADER}{text}")),
+        _ if error.code().is_some_and(|code| REJECTIONS.contains(&code)) => Trouble::Refused(text),
         _ => Trouble::Silent(text),
     }
 }
@@ -81,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn error_replies_are_definite() {
+    fn rejections_are_definite() {
         for reply in [
             &b"-CLUSTERDOWN The cluster is down\r\n"[..],
             b"-TRYAGAIN Multiple keys\r\n",
@@ -89,9 +105,16 @@ mod tests {
             b"-LOADING Redis is loading the dataset in memory\r\n",
             b"-NOREPLICAS Not enough good replicas to write.\r\n",
             b"-MASTERDOWN Link with MASTER is down\r\n",
-            b"-ERR something\r\n",
+            b"-OOM command not allowed\r\n",
         ] {
             assert!(matches!(trouble(reply), Trouble::Refused(_)), "{reply:?}");
+        }
+    }
+
+    #[test]
+    fn other_error_replies_are_indeterminate() {
+        for reply in [&b"-ERR Connection timed out\r\n"[..], b"-TIMEOUT not committed yet\r\n"] {
+            assert!(matches!(trouble(reply).of_a_write(), Reply::Info(_)), "{reply:?}");
         }
     }
 

@@ -9,7 +9,7 @@ use super::{PORT, open};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
 use crate::login::Login;
-use crate::primary::best_answer;
+use crate::primary::{answers, best_answer};
 
 /// How long a node may take to answer.
 const LIMIT: Duration = Duration::from_secs(3);
@@ -29,20 +29,62 @@ pub async fn primary(login: &Login, cluster: &Cluster) -> Result<Option<Name>, S
         async move {
             let mut command = redis::cmd("CLUSTER");
             command.arg("NODES");
-            let answer: String = ask(&login, &node.address(PORT).to_string(), &command).await?;
-            Ok(own_claim(&answer).map(|claim| (claim, node.name)))
+            let claim = match ask::<String>(&login, &node.address(PORT).to_string(), &command).await
+            {
+                Ok(answer) => own_claim(&answer),
+                Err(error) if !error.contains("cluster support disabled") => return Err(error),
+                Err(error) => match standalone_role(&info(&login, &node).await?) {
+                    Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),
+                    None => return Err(error),
+                },
+            };
+            Ok(claim.map(|claim| (claim, node.name)))
         }
     });
     Ok(best.await?.map(|(_, name)| name))
 }
 
-/// What a server says of its version.
+/// Rejects several nodes without cluster mode: replicas would reject all writes, and unrelated servers would
+/// look inconsistent. A single server works.
+pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<(), String> {
+    if cluster.nodes.len() == 1 {
+        return Ok(());
+    }
+    let infos = answers(cluster, |node| {
+        let login = login.clone();
+        async move { info(&login, &node).await }
+    });
+    let infos = infos.await.unwrap_or_default();
+    let standalone = infos.iter().filter(|(_, info)| standalone_role(info).is_some());
+    match standalone.map(|(node, _)| node).min_by_key(|node| node.index) {
+        None => Ok(()),
+        Some(node) => Err(format!(
+            "Redis on {} ({}) has cluster support disabled. `driver: redis` requires Redis Cluster \
+             (cluster-enabled yes). Use `driver: redis-sentinel` if sentinels manage these servers. \
+             Plain replication is not supported.",
+            node.name,
+            node.address(PORT)
+        )),
+    }
+}
+
+/// The version that a server reports.
 pub async fn version(login: &Login, node: &Node) -> Option<String> {
-    let mut command = redis::cmd("INFO");
-    command.arg("server");
-    let answer: String = ask(login, &node.address(PORT).to_string(), &command).await.ok()?;
-    let line = answer.lines().find_map(|line| line.strip_prefix("redis_version:"))?;
-    Some(line.trim().to_string())
+    field(&info(login, node).await.ok()?, "redis_version").map(str::to_string)
+}
+
+async fn info(login: &Login, node: &Node) -> Result<String, String> {
+    ask(login, &node.address(PORT).to_string(), &redis::cmd("INFO")).await
+}
+
+fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+    info.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
+}
+
+/// `master` or `slave` for a server without cluster mode.
+fn standalone_role(info: &str) -> Option<&str> {
+    let role = field(info, "role").filter(|role| ["master", "slave"].contains(role));
+    role.filter(|_| field(info, "cluster_enabled") == Some("0"))
 }
 
 /// Sends one command over a connection of its own.
@@ -55,7 +97,7 @@ pub async fn ask<T: FromRedisValue>(
         let mut connection = open(login, address, TimeToConnect::new(LIMIT)).await?;
         command.query_async(&mut connection).await.map_err(|error| format!("{address}: {error}"))
     };
-    let late = |_| Err(format!("{address}: no answer within {} s", LIMIT.as_secs()));
+    let late = |_| Err(format!("{address}: no response within {} s", LIMIT.as_secs()));
     tokio::time::timeout(LIMIT, answer).await.unwrap_or_else(late)
 }
 

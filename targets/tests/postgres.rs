@@ -176,6 +176,6 @@ async fn a_queue() {
     assert_eq!(client.request(&dequeue).await, Reply::Ok(2.into()));
     other.rollback().await.unwrap();
     assert_eq!(client.request(&dequeue).await, Reply::Ok(1.into()));
-    assert_eq!(running.client(0).await.delete(&"k".into()).await, Ok(()));
+    assert_eq!(running.client_for("queue", 0).await.delete(&"k".into()).await, Ok(()));
     assert_eq!(client.request(&dequeue).await, Reply::Ok(Value::Nil));
 }

@@ -8,7 +8,7 @@
 //! was given up, and it would hold the lock as long as the session lives.
 
 use async_trait::async_trait;
-use splitbrain_checkers::history::Value;
+use splitbrain_checkers::history::{Name, Value};
 use zookeeper_client::{Acls, Client as Connection, CreateMode, Error};
 
 use super::outcome::of_a_write;
@@ -77,6 +77,15 @@ impl Client for LockClient {
         match done {
             Ok(()) => Reply::Ok(Value::Nil),
             Err(error) => of_a_write(&error),
+        }
+    }
+
+    /// Fails while the session of an earlier client still has a child there.
+    async fn delete(&mut self, key: &Name) -> Result<(), String> {
+        let connection = self.session.open(self.surroundings.time_to_connect()).await?;
+        match connection.delete(&format!("/{key}"), None).await {
+            Ok(()) | Err(Error::NoNode) => Ok(()),
+            Err(error) => Err(error.to_string()),
         }
     }
 

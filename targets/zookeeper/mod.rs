@@ -189,7 +189,7 @@ impl ZooKeeperClient {
                 Some(Err(error)) => Reply::Fail(format!("a value that is not UTF-8: {error}")),
             };
         }
-        changed_too_often(path)
+        Reply::contended(ROUNDS_MAX)
     }
 
     /// What the client's own server has, after a sync if one is asked for.
@@ -246,7 +246,7 @@ impl ZooKeeperClient {
                 Err(error) => return of_a_write(&error),
             }
         }
-        Reply::Fail(format!("{path} came and went {ROUNDS_MAX} times"))
+        Reply::contended(ROUNDS_MAX)
     }
 
     /// Reads value and version from the client's own server, and then lets the majority decide
@@ -276,7 +276,7 @@ impl ZooKeeperClient {
                 Err(reply) => return reply,
             }
         }
-        changed_too_often(path)
+        Reply::contended(ROUNDS_MAX)
     }
 
     /// Sets the znode if it has this version; whether it had.
@@ -302,10 +302,6 @@ type Found = Option<(Vec<u8>, i32)>;
 
 fn version(found: &Found) -> Option<i32> {
     found.as_ref().map(|(_, version)| *version)
-}
-
-fn changed_too_often(path: &str) -> Reply {
-    Reply::Fail(format!("{path} was changed by others {ROUNDS_MAX} times in between"))
 }
 
 /// Matches whatever version a znode has.

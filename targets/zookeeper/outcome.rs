@@ -2,7 +2,7 @@
 
 use zookeeper_client::Error;
 
-use crate::driver::Reply;
+use crate::driver::{NOT_LEADER, Reply};
 
 /// A request that changes nothing surely did not.
 pub fn of_a_read(error: &Error) -> Reply {
@@ -14,6 +14,7 @@ pub fn of_a_read(error: &Error) -> Reply {
 pub fn of_a_write(error: &Error) -> Reply {
     let text = error.to_string();
     match error {
+        Error::NotReadOnly => Reply::Fail(format!("{NOT_LEADER}{text}")),
         Error::NoNode
         | Error::NodeExists
         | Error::BadVersion
@@ -21,7 +22,6 @@ pub fn of_a_write(error: &Error) -> Reply {
         | Error::InvalidAcl
         | Error::NoChildrenForEphemerals
         | Error::QuotaExceeded
-        | Error::NotReadOnly
         | Error::Throttled
         | Error::Unimplemented
         | Error::BadArguments(_) => Reply::Fail(text),

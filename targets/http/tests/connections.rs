@@ -64,7 +64,7 @@ async fn a_write_that_is_lost_on_a_kept_connection_is_not_sent_again() {
     assert!(heard(&mut kept).await.starts_with("PUT"));
     drop(kept);
     let reply = write.await.unwrap();
-    assert!(matches!(&reply, Reply::Info(why) if why.starts_with("no answer from")), "{reply:?}");
+    assert!(matches!(&reply, Reply::Info(why) if why.starts_with("no response from")), "{reply:?}");
 }
 
 #[tokio::test]

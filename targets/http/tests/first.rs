@@ -140,19 +140,19 @@ fn mistakes_of_a_first_request_are_found() {
         (
             "write",
             |write| write["body"] = json!("{value}"),
-            "write: the request never mentions {rev",
+            "write: the request does not contain {rev",
         ),
         (
             "write",
             |write| write["url"] = json!("http://{ip}/{key}{tag}"),
-            "write: nothing can stand",
+            "write: {revision} has no value",
         ),
         (
             "cas",
             |cas| cas["url"] = json!("http://{ip}/{key}{tag}"),
-            "cas: the request never mentions",
+            "cas: the request does not contain",
         ),
-        ("cas", |cas| cas["outdated"] = json!([]), "cas.outdated: an empty list never holds"),
+        ("cas", |cas| cas["outdated"] = json!([]), "cas.outdated: an empty list never matches"),
     ];
     for (name, change, message) in cases {
         let found = mistakes(name, change);

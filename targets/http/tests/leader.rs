@@ -117,7 +117,7 @@ async fn what_the_database_said_is_quoted() {
     let (reply, _) = store.write(json!({ "status": 421, "address": "/leader" })).await;
     let Reply::Fail(why) = reply else { panic!("{reply:?}") };
     assert!(
-        why.starts_with("n2: 421 {\"leader\"") && why.contains("no node of this target"),
+        why.starts_with("not leader: n2: 421 {\"leader\"") && why.contains("not a node of this"),
         "{why}"
     );
 }

@@ -39,7 +39,7 @@ fn a_password_is_not_left_unused_nor_put_where_errors_quote_it() {
         mistakes.iter().map(Mistake::to_string).collect::<String>()
     };
     let unused = refused(section(1, json!({ "password": "hush" }), json!({})));
-    assert!(unused.contains("sent nowhere"), "{unused}");
+    assert!(unused.contains("never sent"), "{unused}");
     let mut quoted = section(1, json!({ "user": "a", "password": "hush" }), json!({}));
     quoted["read"]["url"] = json!("http://{ip}/{key}?p={password}");
     let quoted = refused(quoted);

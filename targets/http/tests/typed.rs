@@ -165,14 +165,37 @@ fn what_does_not_fit_is_named_with_its_place() {
     let found: Vec<String> = mistakes.iter().map(Mistake::to_string).collect();
     for expected in [
         "types.lock: `release` is missing",
-        "types.lock.acquire.patience: without a session",
-        "types.queue.enqueue: the request never mentions {key}",
-        "types.queue.enqueue: the request never mentions {value}",
-        "types.queue.dequeue: `missing` is missing: how does an answer say that nothing is there?",
+        "types.lock.acquire.patience: `patience` requires a session",
+        "types.queue.enqueue: the request does not contain {key}",
+        "types.queue.enqueue: the request does not contain {value}",
+        "types.queue.dequeue: `missing` is missing: it identifies the response when the object is empty",
         "types.queue.peek: unknown field `peek`; accepted: enqueue, dequeue",
-        "types.txn: `txn` is no data type",
-        "types.log.poll: it does not say where a message has its offset",
+        "types.txn: `txn` is not a data type",
+        "types.log.poll: `value` needs an `offset` pointer",
     ] {
         assert!(found.iter().any(|it| it.starts_with(expected)), "{expected}: {found:#?}");
     }
+}
+
+fn grow_only_set(add_url: &str, read_url: &str) -> Json {
+    json!({ "types": { "set": {
+        "add": { "method": "POST", "url": add_url, "body": "{value}" },
+        "read": { "method": "GET", "url": read_url, "value": { "pointer": "/all" } }
+    } } })
+}
+
+#[tokio::test]
+async fn a_set_needs_neither_remove_nor_a_key() {
+    let requests = [("add", 7.into()), ("read", Value::Nil)];
+    let answers = ["", r#"{"all":[7]}"#];
+    let (replies, _) = run_type(|url| grow_only_set(url, url), "set", &requests, &answers).await;
+    assert_eq!(replies, [Value::Nil, Value::list([7.into()])].map(Reply::Ok));
+    let (plain, keyed) = ("http://n1/", "http://n1/{key}");
+    let driver = |add, read| HttpDriver::new(&grow_only_set(add, read), &settings());
+    let operations = driver(keyed, keyed).unwrap().operations_of("set").unwrap();
+    assert!(operations.contains(&Function::from_name("add")), "{operations:?}");
+    assert!(!operations.contains(&Function::from_name("remove")), "{operations:?}");
+    assert!(driver(keyed, keyed).unwrap().has_keys("set"));
+    assert!(!driver(plain, plain).unwrap().has_keys("set"));
+    assert!(driver(keyed, plain).is_err(), "the key has to be in every request or in none");
 }

@@ -327,6 +327,10 @@ pub async fn check_transactions(running: &Running) {
     let both = ["list-a", "list-b"].map(|key| step("r", key, Value::Nil));
     let told = Value::list([read("list-a", &[1, 2]), read("list-b", &[7])]);
     assert_eq!(txn(&two, both.into()).await, Reply::Ok(told));
+    let mut client = running.client_for("list-append", 0).await;
+    assert_eq!(client.delete(&"list-a".into()).await, Ok(()));
+    let gone = step("r", "list-a", Value::Nil);
+    assert_eq!(txn(&one, vec![gone.clone()]).await, Reply::Ok(Value::list([gone])));
 }
 
 /// Messages of one log keep their order and their offsets, whoever asks.
