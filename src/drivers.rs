@@ -1,11 +1,14 @@
 //! From a target to its driver and the cluster as drivers know it.
 
+mod tables;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
 
+pub use self::tables::NewTables;
 use crate::plan::{NodePlan, Target, login};
 
 /// The target's driver, made for its settings.
@@ -35,7 +38,24 @@ pub async fn version(target: &Target) -> Option<String> {
     (!versions.is_empty()).then(|| versions.join(" and "))
 }
 
-/// The cluster, with nobody cut off. Nodes count from 1.
+/// How long the driver may take to check an existing cluster.
+const CHECK_WITHIN: Duration = Duration::from_secs(10);
+
+/// Checks that the driver supports the configuration of an existing cluster.
+///
+/// # Errors
+/// What is not supported. An unreachable cluster is no error here: the run reports that.
+pub fn check(target: &Target) -> Result<(), String> {
+    let (driver, cluster) = (driver(target)?, cluster(target));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
+    let checked = runtime
+        .block_on(async { tokio::time::timeout(CHECK_WITHIN, driver.check(&cluster)).await });
+    runtime.shutdown_background();
+    checked.unwrap_or(Ok(()))
+}
+
+/// The cluster without a partition, with a connection limit if it is attached. Nodes count from 1.
 pub fn cluster(target: &Target) -> Cluster {
     let node = |(index, plan): (usize, &NodePlan)| Node {
         name: plan.name.clone(),
@@ -47,6 +67,11 @@ pub fn cluster(target: &Target) -> Cluster {
     let mut cluster = Cluster::new(nodes, target.settings.clone());
     if let Some(folder) = &target.folder {
         cluster.surroundings.folder = folder.clone();
+    }
+    if target.is_attached()
+        && let Ok(driver) = driver(target)
+    {
+        cluster.limit_connections(driver.max_connections());
     }
     cluster
 }

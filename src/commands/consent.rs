@@ -1,23 +1,24 @@
-//! What a run does to a cluster of somebody else, said before it begins, and asked the first time.
+//! Before a run on an existing cluster: announces what it will do, and asks for consent the first time.
 
 use std::env;
 use std::fs::{self, OpenOptions};
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
-use super::outlook;
+use super::{outlook, refuse};
 use crate::drivers;
 use crate::duration;
 use crate::exit::Exit;
 use crate::plan::{NodePlan, Partition, Phase, Plan};
 use crate::screen::say;
 
-/// Says what will happen. If no run of this user has been at these nodes, somebody at a terminal has to
-/// agree, unless `--yes` was given.
+/// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
+/// user's first run against these nodes has to be confirmed, unless `--yes` was given.
 pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
     }
+    drivers::check(&plan.target).map_err(refuse)?;
     say(announcement(plan));
     let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
     nodes.sort();
@@ -29,12 +30,12 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
     if yes || !io::stdin().is_terminal() || agreed.as_ref().is_some_and(is_known) {
         return Ok(());
     }
-    eprint!("Go on? [y/N] ");
+    eprint!("Continue? [y/N] ");
     let mut answer = String::new();
     // Without an answer there is no consent.
     let _ = io::stdin().read_line(&mut answer);
     if !["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
-        say("splitbrain: nothing was started; `--yes` agrees beforehand");
+        say("splitbrain: cancelled. Nothing was started. Use `--yes` to skip this prompt.");
         return Err(Exit::Unknown);
     }
     if let Some(file) = agreed {
@@ -50,49 +51,64 @@ fn announcement(plan: &Plan) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
     let nodes: Vec<String> =
         target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
-    let cut = |phase: &Phase| {
-        let cuts = phase.cuts().map(|(partition, drawn)| match partition {
-            // Who that is shows only then.
+    let partitions = per_phase(plan, |phase| {
+        let names = phase.cuts().map(|(partition, drawn)| match partition {
+            // The node is chosen during the run.
             Partition::IsolatePrimary | Partition::IsolateReplica => partition.to_string(),
             _ => outlook::likely_cut(target, partition, drawn)
                 .map_or_else(|_| partition.to_string(), |cut| cut.name),
         });
-        let cuts: Vec<String> = cuts.collect();
-        let longest = duration::format(phase.longest());
-        (!cuts.is_empty()).then(|| format!("{} for up to {longest}", cuts.join(" and ")))
-    };
-    let cuts: Vec<String> = workload.phases.iter().filter_map(cut).collect();
-    let cuts = if cuts.is_empty() { "none is cut".to_string() } else { cuts.join(", then ") };
-    let done = |phase: &Phase| {
-        let faults: Vec<String> = phase.node_faults().iter().map(ToString::to_string).collect();
-        let longest = duration::format(phase.longest());
-        (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))
-    };
-    let done: Vec<String> = workload.phases.iter().filter_map(done).collect();
-    let done = match done.is_empty() {
-        true => String::new(),
-        false => format!("\n  processes   {}", done.join(", then ")),
-    };
+        names.collect()
+    });
+    let processes =
+        per_phase(plan, |phase| phase.node_faults().iter().map(ToString::to_string).collect());
     let rate = match workload.rate {
         Some(rate) => {
-            let all = rate * (workload.clients * nodes.len()) as f64;
-            format!("{all:.0} a second in all")
+            format!("{:.0} per second in total", rate * (workload.clients * nodes.len()) as f64)
         }
-        None => "as many as the cluster takes".to_string(),
+        None => "as fast as the cluster responds".to_string(),
     };
-    let keys = match drivers::driver(target).is_ok_and(|driver| driver.deletes()) {
+    let connections = drivers::cluster(target).connection_limit().map(|limit| {
+        let (most, operations) = (limit.per_server, limit.operations_per_node);
+        format!("at most {most} per server ({operations} concurrent operations per node)")
+    });
+    let driver = drivers::driver(target).ok();
+    let keys = match driver.as_ref().is_some_and(|driver| driver.deletes()) {
         true => "deleted afterwards",
-        false => "they stay: this driver cannot delete",
+        false => "left behind (this driver cannot delete)",
     };
+    let tables = driver.map(|driver| driver.tables()).filter(|tables| !tables.is_empty());
+    let tables = tables.map(|tables| {
+        format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
+    });
+    let rows = [
+        ("nodes", Some(nodes.join(", "))),
+        ("partitions", partitions.or(Some("none".to_string()))),
+        ("processes", processes),
+        ("operations", Some(rate)),
+        ("connections", connections),
+        ("keys", Some(format!("new keys with the prefix `splitbrain-`, {keys}"))),
+        ("tables", tables),
+    ];
+    let rows =
+        rows.into_iter().filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
     format!(
-        "splitbrain: this cluster runs already, and others may need it. What will happen:\n  \
-         nodes       {}\n  links       {cuts}{done}\n  operations  {rate}\n  \
-         keys        new ones that begin with `splitbrain-`; {keys}",
-        nodes.join(", ")
+        "splitbrain: this run affects an existing cluster and its users:{}",
+        rows.collect::<String>()
     )
 }
 
-/// The file with a line for each cluster at which somebody has agreed to runs; `None` without a home.
+/// The faults of each phase that has any, with their longest duration.
+fn per_phase(plan: &Plan, faults: impl Fn(&Phase) -> Vec<String>) -> Option<String> {
+    let describe = |phase: &Phase| {
+        let (faults, longest) = (faults(phase), duration::format(phase.longest()));
+        (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))
+    };
+    let phases: Vec<String> = plan.workload.phases.iter().filter_map(describe).collect();
+    (!phases.is_empty()).then(|| phases.join(", then "))
+}
+
+/// The file with a line for each cluster that the user has confirmed. `None` without a home directory.
 fn agreed() -> Option<PathBuf> {
     let folder =
         |name: &str| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());

@@ -1,5 +1,5 @@
-//! `splitbrain driver-test`: starts the target's cluster, or takes the one that runs, and tests
-//! whether its driver says what the database did.
+//! `splitbrain driver-test`: starts the target's cluster or uses the existing one, and verifies that
+//! the driver reports outcomes correctly.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -13,7 +13,7 @@ use crate::cli::DriverTestArguments;
 use crate::cluster::RunningCluster;
 use crate::doctor::{Check, render};
 use crate::driver_test::{Subject, failed};
-use crate::drivers;
+use crate::drivers::{self, NewTables};
 use crate::exit::Exit;
 use crate::faults::Needs;
 use crate::plan::Target;
@@ -36,7 +36,7 @@ pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
             std::process::exit(test(Some(&inside), &target, arguments.json) as i32)
         }
         Ok(Side::Outside { exit_code }) => std::process::exit(exit_code),
-        Err(refusal) => fault(format!("{refusal}\n`splitbrain doctor` says more")),
+        Err(refusal) => fault(format!("{refusal}\nRun `splitbrain doctor` for details.")),
     }
 }
 
@@ -44,13 +44,13 @@ pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
 fn test(inside: Option<&Inside>, target: &Target, json: bool) -> Exit {
     let folder = match tempfile::Builder::new().prefix("splitbrain-driver-test-").tempdir() {
         Ok(folder) => folder,
-        Err(error) => return refuse(format!("no temporary folder: {error}")),
+        Err(error) => return refuse(format!("cannot create a temporary directory: {error}")),
     };
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
-        Err(error) => return fault(format!("no runtime: {error}")),
+        Err(error) => return fault(format!("cannot start a runtime: {error}")),
     };
     let checks = runtime.block_on(checks(inside, target, folder.path()));
     // Ends the programs of an external driver.
@@ -91,9 +91,18 @@ async fn checks(
         keys: RefCell::default(),
     };
     let Some(inside) = inside else {
-        let checks = subject.test().await;
-        subject.delete_keys().await;
-        return Ok(checks);
+        let test = async {
+            let checks = subject.test().await;
+            let remaining = subject.delete_keys().await;
+            if remaining > 0 {
+                eprintln!(
+                    "splitbrain: {remaining} keys with the prefix `{}` could not be deleted",
+                    subject.prefix
+                );
+            }
+            checks
+        };
+        return Ok(NewTables::around(&*driver, &cluster, test).await);
     };
     inside.link_paths(target.folder.as_deref()).map_err(|error| error.to_string())?;
     let addresses: Vec<(Name, _)> =

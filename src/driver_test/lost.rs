@@ -38,8 +38,8 @@ impl Subject<'_> {
         let dropped = dropped();
         let restored = RULES.iter().try_for_each(|rule| iptables("-D", rule));
         if let Err(why) = silenced.and(restored) {
-            let mend = "`splitbrain doctor` says what this machine allows";
-            return Ok(Check::not(Status::Warn, NAME, format!("not tried: {why}"), mend));
+            let mend = "run `splitbrain doctor` to check this host";
+            return Ok(Check::not(Status::Warn, NAME, format!("skipped: {why}"), mend));
         }
         let reply = reply?;
         self.answers_again(node, &key).await?;
@@ -47,8 +47,11 @@ impl Subject<'_> {
         match reply {
             Some(Reply::Fail(why)) if last == Reply::Ok(value) => Err(said_fail(node, &why)),
             Some(Reply::Ok(_)) if dropped > 0 => Err(Wrong::new(
-                format!("{}: it said ok to a write before there was an answer", node.name),
-                "ok only when the database has said so",
+                format!(
+                    "{}: the driver reported ok for a write whose response was lost",
+                    node.name
+                ),
+                "ok only after the database has acknowledged the write",
             )),
             _ => self.works_again(node).await,
         }
@@ -66,8 +69,11 @@ impl Subject<'_> {
             }
             if Instant::now() >= deadline {
                 return Err(Wrong::new(
-                    format!("{}: after a lost answer no read succeeded for {START:?}", node.name),
-                    "a new connection after one that broke off",
+                    format!(
+                        "{}: no read succeeded after a lost response within {START:?}",
+                        node.name
+                    ),
+                    "the driver reconnects after a broken connection",
                 ));
             }
             sleep(PAUSE).await;
@@ -80,10 +86,13 @@ impl Subject<'_> {
         session.ask(Function::Write, &key, value.clone()).await?;
         let last = session.read_until(Function::Read, &key, &value, START).await?;
         match last == Reply::Ok(value) {
-            true => Ok(Check::ok(NAME, "no write that took effect is called failed")),
+            true => Ok(Check::ok(NAME, "a write with a lost response is not reported as fail")),
             false => Err(Wrong::new(
-                format!("{}: after a lost answer no write can be read for {START:?}", node.name),
-                "a new connection after one that broke off",
+                format!(
+                    "{}: no write became readable after a lost response within {START:?}",
+                    node.name
+                ),
+                "the driver reconnects after a broken connection",
             )),
         }
     }

@@ -1,12 +1,12 @@
-//! `splitbrain driver-test`: whether a driver says what its database did, on a healthy cluster.
+//! `splitbrain driver-test`: verifies on a healthy cluster that a driver reports outcomes correctly.
 //!
-//! A driver that says ok, fail or mismatch where that is not so makes a database look wrong that is
-//! right, or the other way round. What it says is compared with what can be read afterwards.
+//! A wrong ok, fail or mismatch makes a correct database look broken, or hides a bug. So each reported outcome
+//! is compared with what can be read afterwards.
 //!
-//! - `session`: a client that is asked, and what no driver may do whatever it is asked
-//! - `register`: reads, writes and compare-and-set, one after the other and many at once
-//! - `lost`: an operation whose answer is lost on the way
-//! - `types`: sets, queues, locks ... that the database has by its own means
+//! - `session`: one client, and the rules for every reply
+//! - `register`: reads, writes and compare-and-set, sequential and concurrent
+//! - `lost`: a write whose response is lost
+//! - `types`: the data types that the database supports natively
 
 mod lost;
 mod register;
@@ -14,7 +14,7 @@ mod session;
 mod types;
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Value};
@@ -35,8 +35,8 @@ const SEEN: Duration = Duration::from_secs(5);
 const DELETED: Duration = Duration::from_secs(5);
 
 /// What to do where one node takes writes.
-const SENT_ON: &str = "a driver that sends writes on to the node that takes them: `leader` in an `http` \
-                       section does; a program of yours gets all `nodes`";
+const SENT_ON: &str = "forward writes to the leader. In an `http` section, add `leader`. An external \
+                       driver gets every address in `nodes`";
 
 /// A driver and the cluster that it drives.
 pub struct Subject<'a> {
@@ -48,22 +48,27 @@ pub struct Subject<'a> {
     pub sandboxed: bool,
     /// Keys begin with it; a cluster that runs already may hold those of an earlier test.
     pub prefix: String,
-    /// Every key that was used.
-    pub keys: RefCell<BTreeSet<Name>>,
+    /// Every key that was used, by native data type. `None` stands for registers.
+    pub keys: RefCell<BTreeMap<Option<&'static str>, BTreeSet<Name>>>,
 }
 
 impl Subject<'_> {
     /// Tests everything. What depends on something that failed is left out.
     pub async fn test(&self) -> Vec<Check> {
+        if !self.driver.operations().contains(&Function::Write) && !self.driver.types().is_empty() {
+            let mut checks = Vec::new();
+            self.test_types(&self.cluster.nodes[0], &mut checks).await;
+            return checks;
+        }
         let mut checks = vec![check("reads", self.reads().await)];
         if !failed(&checks) {
             match self.writes().await {
                 Ok(writes) => {
                     let names: Vec<&str> = writes.takers.iter().map(|node| &*node.name).collect();
-                    let found = format!("taken at {} and read back", names.join(", "));
+                    let found = format!("accepted by {} and read back", names.join(", "));
                     checks.push(Check::ok("writes", found));
                     if !writes.refused.is_empty() {
-                        let found = format!("{}; no run will have a verdict", writes.refused);
+                        let found = format!("{}. Runs will have no CAP verdict", writes.refused);
                         checks.push(Check::not(Status::Warn, "every node", found, SENT_ON));
                     }
                     self.test_at(writes.takers[0], &mut checks).await;
@@ -86,6 +91,11 @@ impl Subject<'_> {
         if self.driver.operations().contains(&Function::ReplicaRead) {
             checks.push(self.own_copies(writer).await.unwrap_or_else(|e| e.check("own copies")));
         }
+        self.test_types(writer, checks).await;
+    }
+
+    /// The native data types, and leader discovery.
+    async fn test_types(&self, writer: &Node, checks: &mut Vec<Check>) {
         for data_type in self.driver.types().iter().filter_map(|name| DataType::find(name)) {
             if !data_type.is_of_registers() {
                 let kept = self.keeps(data_type, writer).await;
@@ -103,25 +113,33 @@ impl Subject<'_> {
 
     fn key(&self, name: &str) -> String {
         let key = format!("{}{name}", self.prefix);
-        self.keys.borrow_mut().insert(key.as_str().into());
+        self.keys.borrow_mut().entry(None).or_default().insert(key.as_str().into());
         key
     }
 
-    /// Takes the keys of the test out again, as far as the driver can.
-    pub async fn delete_keys(&self) {
-        let keys = self.keys.take();
-        for node in &self.cluster.nodes {
-            let deleted = timeout(DELETED, async {
-                let mut client = self.driver.connect(self.cluster, node).await?;
-                for key in &keys {
-                    client.delete(key).await?;
+    /// Deletes the keys of the test through the first node that can. Returns how many remain.
+    pub async fn delete_keys(&self) -> usize {
+        let mut remaining = 0;
+        for (data_type, mut keys) in self.keys.take() {
+            for node in &self.cluster.nodes {
+                let delete = async {
+                    let mut client = match data_type {
+                        Some(name) => self.driver.connect_for(name, self.cluster, node).await?,
+                        None => self.driver.connect(self.cluster, node).await?,
+                    };
+                    while let Some(key) = keys.first() {
+                        client.delete(key).await?;
+                        keys.pop_first();
+                    }
+                    Ok::<(), String>(())
+                };
+                if let Ok(Ok(())) = timeout(DELETED, delete).await {
+                    break;
                 }
-                Ok::<(), String>(())
-            });
-            if let Ok(Ok(())) = deleted.await {
-                return;
             }
+            remaining += keys.len();
         }
+        remaining
     }
 
     /// Whether every node tells its own copy, which only `convergent` needs.
@@ -134,13 +152,17 @@ impl Subject<'_> {
             let last = session.read_until(Function::ReplicaRead, &key, &value, SEEN).await?;
             let elsewhere = matches!(&last, Reply::Fail(why) if why == NOT_HELD);
             if last != Reply::Ok(value.clone()) && !elsewhere {
-                let found = format!("{}: {} after a write of 1", node.name, session::said(&last));
-                let mend = "`convergent` will not be confirmed; a replica-read tells what the \
-                            node itself has";
+                let found = format!(
+                    "{}: replica-read returned {} after a write of 1",
+                    node.name,
+                    session::said(&last)
+                );
+                let mend = "make replica-read return the node's local replica, or `convergent` \
+                            cannot be checked";
                 return Ok(Check::not(Status::Warn, NAME, found, mend));
             }
         }
-        Ok(Check::ok(NAME, "every node tells its own"))
+        Ok(Check::ok(NAME, "every node returns its local replica"))
     }
 }
 

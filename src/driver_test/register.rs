@@ -42,20 +42,23 @@ impl Subject<'_> {
                     Reply::Fail(why) | Reply::Info(why) => {
                         return Err(Wrong::new(
                             format!("{}: no read succeeded within {START:?}: {why}", node.name),
-                            "a cluster that works, and a driver that reaches it",
+                            "a healthy cluster that the driver can reach",
                         ));
                     }
                     other => {
                         let name = &node.name;
                         return Err(Wrong::new(
-                            format!("{name}: a key that was never written holds {}", said(&other)),
-                            "nil for a key that is not there",
+                            format!(
+                                "{name}: reading a key that was never written returned {}",
+                                said(&other)
+                            ),
+                            "nil for a missing key",
                         ));
                     }
                 }
             }
         }
-        Ok("every node answers; a key that was never written holds nothing".to_string())
+        Ok("every node responds, and a missing key reads as nil".to_string())
     }
 
     /// Writes at every node until all take it, or some for so long that the others never will: who
@@ -70,7 +73,7 @@ impl Subject<'_> {
                 value += 1;
                 match self.write_at(node, value).await? {
                     None => takers.push(node),
-                    Some(why) => refusals.push(format!("{} takes no writes: {why}", node.name)),
+                    Some(why) => refusals.push(format!("{} rejects writes: {why}", node.name)),
                 }
             }
             let refused = refusals.join("; ");
@@ -82,8 +85,8 @@ impl Subject<'_> {
                 }
             } else if now >= deadline {
                 return Err(Wrong::new(
-                    format!("no node took a write within {START:?}: {refused}"),
-                    "ok from one node at least while the cluster is healthy",
+                    format!("no node accepted a write within {START:?}: {refused}"),
+                    "at least one node accepts writes while the cluster is healthy",
                 ));
             }
             sleep(PAUSE).await;
@@ -102,16 +105,16 @@ impl Subject<'_> {
             Reply::Ok(_) if done => Ok(None),
             Reply::Ok(_) => Err(Wrong::new(
                 format!(
-                    "{}: it said ok to a write of {number}, and {SEEN:?} later a read says {}",
+                    "{}: the driver reported ok for a write of {number}, but a read {SEEN:?} later returned {}",
                     node.name,
                     said(&last)
                 ),
-                "ok only for what the database has done, and values that come back as they went",
+                "ok only for applied writes, and values that are read back unchanged",
             )),
             Reply::Fail(why) if done => Err(said_fail(node, &why)),
             Reply::Mismatch => Err(Wrong::new(
-                format!("{}: it said mismatch to a write", node.name),
-                "mismatch only for a cas whose expected value is not there",
+                format!("{}: the driver reported mismatch for a write", node.name),
+                "mismatch only for a cas whose expected value differs from the current one",
             )),
             other => Ok(Some(said(&other))),
         }
@@ -119,8 +122,8 @@ impl Subject<'_> {
 
     /// A compare-and-set that does not fit changes nothing, one that fits does.
     pub(super) async fn compares_and_sets(&self, node: &Node) -> Result<String, Wrong> {
-        const ACCEPTED: &str = "ok and a change if the key holds the expected value, else \
-                                mismatch and none";
+        const ACCEPTED: &str = "ok and the new value if the key holds the expected value, otherwise \
+                                mismatch and no change";
         let (key, held) = (self.key("cas"), Value::Int(1));
         let mut session = self.session(node);
         session.ask(Function::Write, &key, held.clone()).await?;
@@ -145,8 +148,8 @@ impl Subject<'_> {
             if !as_said || last != Reply::Ok(wanted) {
                 return Err(Wrong::new(
                     format!(
-                        "{}: it said {} to cas({expected} -> {new}) of a key that held {holds}, \
-                         which then held {}",
+                        "{}: the driver reported {} for cas({expected} -> {new}) on the value {holds}, \
+                         and the next read returned {}",
                         node.name,
                         if matches!(reply, Reply::Ok(_)) { "ok".to_string() } else { said(&reply) },
                         said(&last)
@@ -155,13 +158,13 @@ impl Subject<'_> {
                 ));
             }
         }
-        Ok("changes what holds the expected value, and nothing else".to_string())
+        Ok("succeeds only if the key holds the expected value".to_string())
     }
 
     /// Every client gets the answer to its own question.
     pub(super) async fn many_at_once(&self, node: &Node) -> Result<String, Wrong> {
         try_join_all((1..=CLIENTS).map(|client| self.reads_its_own(node, client))).await?;
-        Ok(format!("{CLIENTS} clients each read what they wrote"))
+        Ok(format!("{CLIENTS} concurrent clients read their own writes"))
     }
 
     async fn reads_its_own(&self, node: &Node, client: i64) -> Result<(), Wrong> {
@@ -180,12 +183,12 @@ impl Subject<'_> {
                 if foreign || Instant::now() >= deadline {
                     return Err(Wrong::new(
                         format!(
-                            "{}: among {CLIENTS} clients at once, the one that wrote {value} read \
+                            "{}: with {CLIENTS} concurrent clients, the one that wrote {value} read \
                              {}",
                             node.name,
                             said(&reply)
                         ),
-                        "to every request its own answer, whatever the order in which they come",
+                        "each response is matched to its request, in any order",
                     ));
                 }
                 sleep(PAUSE).await;
@@ -198,7 +201,7 @@ impl Subject<'_> {
 /// The most dangerous mistake: a write that cannot have happened is then read.
 pub(super) fn said_fail(node: &Node, why: &str) -> Wrong {
     Wrong::new(
-        format!("{}: it said fail ({why}) of a write that took effect", node.name),
-        "fail only for what surely never happens; info where nobody knows",
+        format!("{}: the driver reported fail ({why}) for a write that took effect", node.name),
+        "fail only if the write definitely never takes effect, otherwise info",
     )
 }

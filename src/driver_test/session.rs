@@ -27,7 +27,7 @@ impl Wrong {
     }
 
     pub fn check(self, name: &str) -> Check {
-        Check::not(Status::Fail, name, self.did, format!("accepted: {}", self.accepted))
+        Check::not(Status::Fail, name, self.did, format!("expected: {}", self.accepted))
     }
 }
 
@@ -49,8 +49,11 @@ impl<'a> Session<'a> {
         match self.ask_within(PATIENCE, f.clone(), key, value).await? {
             Some(reply) => Ok(reply),
             None => Err(Wrong::new(
-                format!("{}: it gave no answer to a {f} for {PATIENCE:?}", self.node.name),
-                "an answer to every operation",
+                format!(
+                    "{}: the driver did not respond to a {f} within {PATIENCE:?}",
+                    self.node.name
+                ),
+                "a response to every operation",
             )),
         }
     }
@@ -112,7 +115,7 @@ impl<'a> Session<'a> {
 /// A reply in words.
 pub fn said(reply: &Reply) -> String {
     match reply {
-        Reply::Ok(Value::Text(text)) => format!("the text {text:?}"),
+        Reply::Ok(Value::Text(text)) => format!("the string {text:?}"),
         Reply::Ok(value) => value.to_string(),
         Reply::Mismatch => "mismatch".to_string(),
         Reply::Fail(why) => format!("fail ({why})"),

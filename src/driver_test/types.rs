@@ -26,9 +26,11 @@ impl Subject<'_> {
         node: &Node,
     ) -> Result<Check, Wrong> {
         let name = data_type.name;
-        let keys = Keys::new(&format!("{}{name}-", self.prefix), 2, None, None);
+        let count = if self.driver.has_keys(name) { 2 } else { 1 };
+        let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, None);
         for key in keys.all() {
-            self.keys.borrow_mut().extend((data_type.parts)(key).into_iter().chain([key.clone()]));
+            let used = (data_type.parts)(key).into_iter().chain([key.clone()]);
+            self.keys.borrow_mut().entry(Some(name)).or_default().extend(used);
         }
         let objects = Objects::new(data_type, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
@@ -40,22 +42,30 @@ impl Subject<'_> {
         });
         let wrong = |did: String| Wrong::new(format!("{}: {did}", node.name), data_type.promise());
         let rehearsed = match rehearsed.await {
-            Err(_) => return Err(wrong(format!("{CLIENTS} clients were not done in {LIMIT:?}"))),
+            Err(_) => {
+                return Err(wrong(format!("{CLIENTS} clients did not finish within {LIMIT:?}")));
+            }
             Ok(rehearsed) => rehearsed.map_err(wrong)?,
         };
         match (rehearsed.validity, rehearsed.failure) {
             (Validity::Invalid { witness }, _) => {
                 let mend = format!(
-                    "right if the database does not promise with these settings that {}; else the \
-                     driver says something else than it did",
+                    "the driver reports wrong outcomes, unless the database does not guarantee \
+                     with these settings that {}",
                     data_type.promise()
                 );
                 let found = format!("{}: {}", node.name, witness.sentence);
                 Ok(Check::not(Status::Warn, name, found, mend))
             }
-            (_, Some(why)) if rehearsed.done == 0 => Err(wrong(format!("nothing was done: {why}"))),
+            (_, Some(why)) if rehearsed.done == 0 => {
+                Err(wrong(format!("no operation succeeded: {why}")))
+            }
             _ => {
-                let found = format!("{} operations, and {}", rehearsed.done, data_type.promise());
+                let found = format!(
+                    "{} operations. The invariant holds: {}",
+                    rehearsed.done,
+                    data_type.promise()
+                );
                 Ok(Check::ok(name, found))
             }
         }

@@ -38,7 +38,7 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "mixes up requests",
         "    key = encode(key)\n",
         "    start[\"key\"] = encode(key)\n    time.sleep(0.01)\n    key = start[\"key\"]\n",
-        "clients at once",
+        "concurrent clients, the one",
     ),
     (
         "answers with a list",
@@ -57,19 +57,19 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "says ok without doing it",
         "ask(\"put\", {\"key\": key, \"value\": encode(value)})",
         "pass",
-        "said ok to a write",
+        "reported ok for a write",
     ),
     (
         "says fail after doing it",
         "\"type\": \"info\"",
         "\"type\": \"fail\"",
-        "of a write that took effect",
+        "for a write that took effect",
     ),
     (
         "says ok to every cas",
         "\"ok\" if done else \"mismatch\"",
         "\"ok\"",
-        "it said ok to cas(7 -> 8)",
+        "reported ok for cas(7 -> 8)",
     ),
     (
         "dies",
@@ -102,7 +102,7 @@ fn the_example_is_right() {
     let scene = Scene::new();
     let (exit, said) = driver_test(&target(&scene, EXAMPLE, TARGET));
     assert_eq!(exit, 0, "{said}");
-    assert!(said.contains("no write that took effect is called failed"), "{said}");
+    assert!(said.contains("a write with a lost response is not reported as fail"), "{said}");
     scene.assert_nothing_is_left();
 }
 

@@ -4,7 +4,8 @@
 //! the node is. On it runs a single-threaded runtime. With a rate, operations begin at intended
 //! instants whether or not earlier ones were answered (an open loop): an operation takes an idle
 //! process, or a new one, up to as many as the rate needs when every operation times out. Without
-//! a rate, each client waits for its answer (a closed loop).
+//! a rate, each client waits for its answer (a closed loop). On an existing cluster the
+//! connection limit caps the operations in flight, and those that do not fit are skipped.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -44,7 +45,8 @@ pub(super) fn serve(
         match Builder::new_current_thread().enable_all().build_local(LocalOptions::default()) {
             Ok(runtime) => runtime,
             Err(error) => {
-                let _ = faults.send(HarnessFault::Sandbox(format!("no runtime: {error}")));
+                let _ =
+                    faults.send(HarnessFault::Sandbox(format!("cannot start a runtime: {error}")));
                 return;
             }
         };
@@ -64,7 +66,10 @@ pub(super) struct Beside {
     pub node: Node,
     pub idle: RefCell<Vec<LogicalProcess>>,
     pub in_flight: Cell<usize>,
-    limit: usize,
+    /// The most operations in flight.
+    pub limit: usize,
+    /// Whether the connection limit allows fewer operations in flight than the workload may need.
+    is_capped: bool,
     pace: watch::Receiver<Pace>,
     pub ended: Notify,
 }
@@ -77,13 +82,18 @@ impl Beside {
             // half of that again, or a delay would never be made up for.
             (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
         });
-        let limit = workload.clients.max(by_rate as usize);
+        let wanted = workload.clients.max(by_rate as usize);
+        let limit = shared
+            .cluster
+            .connection_limit()
+            .map_or(wanted, |it| it.operations_per_node.min(wanted));
         Rc::new(Beside {
             shared,
             node,
             idle: RefCell::default(),
             in_flight: Cell::new(0),
             limit,
+            is_capped: limit < wanted,
             pace,
             ended: Notify::new(),
         })
@@ -158,7 +168,12 @@ impl Beside {
                     _ = mode.changed() => return,
                 }
             }
+            let is_throttled = self.is_capped && self.in_flight.get() >= self.limit;
             let process = self.take().await;
+            if is_throttled {
+                // The wait was ours. Charged to the server, hanging writes would make reads look unavailable.
+                due = due.max(self.shared.clock.now());
+            }
             // A pause may have come at the instant when this was due. From here on the operation
             // is in flight, so whoever waits for the end of all waits for it, too.
             if *mode.borrow() != now {
