@@ -1,5 +1,6 @@
-//! Writes the manual pages and the completions of shells that belong into a package: `make package`. The
-//! program itself does without what makes them.
+//! Generates the man pages and shell completions for `make package`. It is a separate program so
+//! that
+//! splitbrain itself does not depend on the generators.
 
 use std::path::PathBuf;
 use std::{env, fs, io};
@@ -10,12 +11,12 @@ use splitbrain::cli::Cli;
 
 fn main() -> io::Result<()> {
     let Some(folder) = env::args_os().nth(1).map(PathBuf::from) else {
-        return Err(io::Error::other("usage: manual FOLDER"));
+        return Err(io::Error::other("usage: manual DIRECTORY"));
     };
     fs::create_dir_all(&folder)?;
     let program = Cli::command();
     clap_mangen::generate_to(program.clone(), &folder)?;
-    // Nobody types what is hidden.
+    // Hidden commands are internal and get no completions.
     let shown = program.get_subcommands().filter(|command| !command.is_hide_set());
     let mut shown =
         Command::new("splitbrain").args(program.get_arguments()).subcommands(shown.cloned());

@@ -1,4 +1,4 @@
-//! The command line: one declaration gives parser, defaults and help.
+//! The command line. One declaration gives the parser, the defaults, `--help` and the man pages.
 
 mod check;
 mod cost;
@@ -15,16 +15,22 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use crate::duration;
 use crate::matrix::Part;
 use crate::plan::Kind;
+use crate::screen::COLUMNS;
 pub use check::CheckArguments;
 pub use cost::CostArguments;
 pub use hunt::HuntArguments;
 pub use planning::Planning;
 
-/// Cuts a database cluster in two and says, with proof, whether it behaved CP, AP or neither.
+/// Fault injection testing for distributed databases
+///
+/// splitbrain runs a workload against a cluster while it injects faults: network partitions,
+/// crashes, pauses, power cuts, clock skew, slow links, and CPU or memory pressure. It then checks
+/// the recorded history for consistency violations and data loss, and classifies the behaviour
+/// under partitions as CP, AP or neither.
 #[derive(Debug, Parser)]
-#[command(name = "splitbrain", version, after_help = EXIT_CODES)]
+#[command(name = "splitbrain", version, max_term_width = COLUMNS, after_help = AFTER_HELP)]
 pub struct Cli {
-    /// Also log to standard error: -v what happens, -vv everything
+    /// Log to standard error (-v: events, -vv: everything)
     #[arg(short, long, action = clap::ArgAction::Count, global = true)]
     pub verbose: u8,
     #[command(subcommand)]
@@ -32,7 +38,7 @@ pub struct Cli {
 }
 
 impl Cli {
-    /// The command line, or what is wrong with it and what was meant.
+    /// Parses the command line. The error has a tip for common mistakes.
     pub fn read(
         arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
     ) -> Result<Cli, clap::Error> {
@@ -44,8 +50,8 @@ impl Cli {
             let target = written(ContextKind::InvalidArg)
                 .filter(|word| splitbrain_targets::target(word).is_some());
             let tip = match (written(ContextKind::InvalidSubcommand).as_deref(), target) {
-                (Some("install"), _) => "`splitbrain targets install NAME`".to_string(),
-                (None, Some(name)) => format!("a target is given as `--target {name}`"),
+                (Some("install"), _) => "use `splitbrain targets install NAME`".to_string(),
+                (None, Some(name)) => format!("to choose a target, use `--target {name}`"),
                 _ => return error,
             };
             error.remove(ContextKind::SuggestedSubcommand);
@@ -55,102 +61,129 @@ impl Cli {
     }
 }
 
-const EXIT_CODES: &str = "\
-Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments or files, 255 harness fault.
-Unknown never passes.";
+const AFTER_HELP: &str = "\
+Examples:
+  splitbrain demo
+  splitbrain run register --target etcd --expect CP
+  splitbrain run kill --target my-store.yaml
+
+Exit codes:
+  0    pass
+  1    fail
+  2    unknown: not enough evidence for a pass or a failure
+  254  invalid arguments or files; nothing was started
+  255  the harness failed, or the cluster did not start";
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run the reference cluster in every mode: one table, one page
+    /// Compare replication designs under partitions; no database is needed
+    ///
+    /// Runs the built-in reference cluster in eight of its modes (all with `--all`), prints a table
+    /// of their CAP verdicts and writes an HTML report.
     Demo(DemoArguments),
-    /// Run a workload against a target and give a verdict
+    /// Run a workload against a target, inject faults and check the results
+    ///
+    /// To reproduce an earlier run, pass its directory instead of a workload.
     Run(RunArguments),
-    /// Measure every system with every setting: one table, one page, the claim beside the verdict
+    /// Test many targets and settings, and compare the results with their claims
+    ///
+    /// Each row gets a run with partitions, and a run without them that measures the latency cost
+    /// of consistency. Rows that already have a verdict are skipped, so the command can be
+    /// interrupted and resumed. A run without a verdict is retried twice.
     Matrix(MatrixArguments),
-    /// Measure what consistency costs while nothing is cut: for how many round trips reads and writes wait
+    /// Measure the latency cost of consistency, in round trips per operation
+    ///
+    /// Adds delay between the nodes in steps while clients read and write at every node. No
+    /// partition is injected.
     Cost(CostArguments),
-    /// Run random faults until something is refuted, then find the fewest that still do it
+    /// Inject random faults until a check fails, then minimise the schedule
+    ///
+    /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
     Hunt(HuntArguments),
-    /// Check recorded histories: our JSON lines, or those of Jepsen, Elle and Porcupine
+    /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
     Check(CheckArguments),
-    /// Write the reports of a finished run again
+    /// Check a recorded run again and regenerate its reports
     Report(ReportArguments),
-    /// Say what differs between two finished runs
+    /// Show the differences between two recorded runs
+    ///
+    /// Both runs are checked again, so that the same rules apply to them. Their directories are not
+    /// modified.
     Compare(CompareArguments),
-    /// Print the timeline and the exact rules of a run; nothing is executed
+    /// Print the timeline and firewall rules of a run without starting it
     Plan(PlanArguments),
-    /// List what there is
+    /// List targets, workloads, faults, checkers, metrics or data types
     List(ListArguments),
-    /// Print the JSON schema of a workload or a target, for editors
+    /// Print the JSON schema of workload or target files
     Schema {
-        /// What is written
+        /// Kind of file
         #[arg(value_enum)]
         kind: Kind,
     },
-    /// Install what targets need
+    /// Manage the software that targets require
     Targets {
         #[command(subcommand)]
         command: TargetsCommand,
     },
-    /// Say what this machine, or a cluster that runs already, allows, and how to mend the rest
+    /// Check prerequisites on this host or an existing cluster and suggest fixes
     Doctor(DoctorArguments),
-    /// Say whether a target's driver says what its database did: for a driver of your own
+    /// Verify that a target's driver reports operation outcomes correctly
     DriverTest(DriverTestArguments),
-    /// Take out what a run has put into a cluster that runs already, whatever became of the run
+    /// Remove firewall rules and other state that a run left on an existing cluster
     Heal(HealArguments),
-    /// Open a shell (or run a command) inside a node's namespaces while a run is up
+    /// Open a shell or run a command in a node's namespaces during a run
     Shell(ShellArguments),
-    /// One node of the reference cluster
+    /// Run one node of the reference cluster
     #[command(hide = true)]
     ReferenceNode(splitbrain_targets::reference::Arguments),
-    /// Let a node of the reference cluster come or go
+    /// Add or remove a member of the reference cluster
     #[command(hide = true)]
     ReferenceMember(splitbrain_targets::reference::MemberArguments),
-    /// Serve the disk of a node
+    /// Serve a node's FUSE file system
     #[command(hide = true)]
     Disk { folder: PathBuf, behind: PathBuf },
-    /// Say by how many nanoseconds the wall clock is ahead of the machine's
+    /// Print the wall clock's offset from the host's, in nanoseconds
     #[command(hide = true)]
     Clock,
-    /// Take so many bytes of memory, until somebody ends it
+    /// Allocate memory and hold it until killed
     #[command(hide = true)]
     TakeMemory { bytes: usize },
-    /// Take our marks from connections to these ports
+    /// Remove splitbrain's marks from connections to these ports
     #[command(hide = true)]
     Unmark { ports: Vec<u16> },
-    /// Delete the keys that standard input names when it ends, in the cluster of the run with this folder
+    /// At the end of standard input, delete the keys it listed from the run's cluster
     #[command(hide = true)]
     Sweep { run: PathBuf },
 }
 
-/// What is run against what.
+/// The arguments that `plan` and `run` share.
 #[derive(Debug, Clone, Args)]
 pub struct PlanArguments {
-    /// Workload: a YAML file, or the name of a built-in one (`splitbrain list workloads`); or the
-    /// folder of a recorded run, which is then run again as it was, without further options
+    /// Built-in workload (see `splitbrain list workloads`), workload file, or the directory of a
+    /// recorded run to reproduce
     pub workload: String,
-    /// Target: the name of a built-in one (`splitbrain list targets`), or a YAML file [default: the
-    /// workload's own, if it has one]
+    /// Built-in target (see `splitbrain list targets`) or target file [default: the workload's
+    /// `target`]
     #[arg(long, short)]
     pub target: Option<String>,
-    /// A setting of the target; may be given several times
+    /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
-    /// Run the workload's control: the same with the settings or the target with which it passes
+    /// Run the workload's control: the target or settings with which it should pass
     #[arg(long)]
     pub control: bool,
-    /// A fault in the place of the workload's: 'kill: primary', 'pause: one' (`splitbrain list
-    /// faults`); of several, all at once
+    /// Replace the workload's faults, for example with 'kill: primary' (see `splitbrain list
+    /// faults`). If repeated, the faults are injected together
     #[arg(long, value_name = "FAULT")]
     pub fault: Vec<String>,
-    /// Seed of every random choice [default: a random one, printed]
+    /// Seed for all random choices, to reproduce a schedule [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Stretch or shrink the phases so that they take this long in all, settling aside
+    /// Scale the phases to this total duration, not counting `settle`
     #[arg(long, value_name = "DURATION")]
     pub time: Option<String>,
-    /// What has to come of it, else the exit code is 1: a verdict (of several, any will do), or a
-    /// limit such as 'writes-back<2s' (all have to hold; `splitbrain list figures`)
+    /// Fail unless the run has this CAP verdict, such as CP, or meets this limit, such as
+    /// 'writes-back<2s' (see `splitbrain list figures`). If repeated, any verdict may match and all
+    /// limits must hold
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
 }
@@ -159,16 +192,16 @@ pub struct PlanArguments {
 pub struct RunArguments {
     #[command(flatten)]
     pub plan: PlanArguments,
-    /// Where results are kept
+    /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// Do not ask before the first run at a cluster that runs already
+    /// Skip the confirmation before the first run on an existing cluster
     #[arg(long)]
     pub yes: bool,
-    /// Also say how much of a year N such cuts would take
+    /// Also estimate the yearly downtime caused by N such partitions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub cuts_per_year: Option<u32>,
-    /// Print the verdict as JSON on standard output
+    /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
     /// Print progress as JSON lines on standard error, and no summary
@@ -178,92 +211,94 @@ pub struct RunArguments {
 
 #[derive(Debug, Args)]
 pub struct DemoArguments {
-    /// Where results are kept
+    /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// Every mode, not only the eight that people argue about most
+    /// Run all modes instead of the eight main ones
     #[arg(long, conflicts_with = "mode")]
     pub all: bool,
-    /// Only these modes; may be given several times
+    /// Run only this mode (repeatable)
     #[arg(long, value_name = "MODE")]
     pub mode: Vec<String>,
-    /// How many modes run at the same time [default: as the cores allow]
+    /// Number of modes to run in parallel [default: based on the CPU count]
     #[arg(long, value_name = "N")]
     pub at_once: Option<usize>,
-    /// Seed of every random choice [default: a random one, printed]
+    /// Seed for all random choices, to reproduce a schedule [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Print the table as JSON on standard output
+    /// Print the table as JSON
     #[arg(long)]
     pub json: bool,
 }
 
-/// Each row is a run with cuts, and one without that tells what consistency costs. A row that has its
-/// verdict is not run again, so the command can be interrupted and repeated; a run that ends without a
-/// verdict is repeated twice.
+/// The arguments of `splitbrain matrix`.
 #[derive(Debug, Args)]
 #[command(after_help = MATRIX_EXIT_CODES)]
 pub struct MatrixArguments {
-    /// Names or YAML files [default: every built-in target that says what is to be measured]
+    /// Built-in targets or target files [default: all built-in targets with a `matrix`]
     #[arg(value_name = "TARGET")]
     pub targets: Vec<String>,
-    /// Where results are kept: matrix.html, its maps as matrix.svg and matrix-cost.svg, matrix.json, and the
-    /// runs under matrix/
+    /// Directory for matrix.html, matrix.json, matrix.svg, matrix-cost.svg and the runs (in
+    /// matrix/)
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// How many clusters run at the same time, but for those that want the machine for themselves
-    /// [default: one per core]
+    /// Number of clusters to run in parallel; rows with `alone: true` run by themselves [default:
+    /// one per CPU]
     #[arg(long, value_name = "N")]
     pub at_once: Option<usize>,
-    /// How many verdicts each row gets, each with a seed of its own
+    /// Number of runs per row, each with a different seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub times: usize,
     /// Measure only this part of each row [default: all]
     #[arg(long, value_enum, value_name = "PART")]
     pub only: Option<Part>,
-    /// The first seed [default: a random one]
+    /// First seed [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
     #[command(flatten)]
     pub planning: Planning,
-    /// Run nothing; add the runs that lie somewhere in these folders
+    /// Run nothing and merge the runs found under these directories
     #[arg(long, value_name = "DIR", num_args = 1..)]
     pub collect: Vec<PathBuf>,
-    /// Also write the tables into this Markdown file, each between its two marks; if targets were named,
-    /// only their rows. What was not measured stays as it stands there
+    /// Also update the tables between the markers in this Markdown file. Only measured rows change,
+    /// and only those of the named targets, if any
     #[arg(long, value_name = "FILE")]
     pub readme: Option<PathBuf>,
-    /// Print everything as JSON on standard output
+    /// Print the results as JSON
     #[arg(long)]
     pub json: bool,
 }
 
 const MATRIX_EXIT_CODES: &str = "\
-Exit codes: 0 every row as expected, 1 another verdict, 2 a row without a verdict. A system that
-cannot be run on this machine counts only if it was named, or with `--collect`. What consistency
-costs and how isolated transactions are has no expectation: with `--only cost` or `--only isolation`
-0 says that it is known, 2 that it is not known of some row.";
+Exit codes:
+  0  every row has its expected verdict
+  1  a row has a different verdict
+  2  a row has no verdict
+
+A target that cannot run on this host counts only if it was named, or with
+`--collect`. Cost and isolation have no expected result: with `--only cost` or
+`--only isolation`, 0 means that every row was measured and 2 that one was not.";
 
 #[derive(Debug, Args)]
 pub struct ReportArguments {
-    /// The folder of a run: results/WORKLOAD-TARGET/TIME, or `latest`
+    /// Run directory: results/WORKLOAD-TARGET/TIME, or `latest`
     pub run: PathBuf,
-    /// What has to have come of it, beside what the run was expected to: a verdict or a limit
+    /// Also require this CAP verdict or limit, in addition to the run's own (repeatable)
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
-    /// Also say how much of a year N such cuts would take
+    /// Also estimate the yearly downtime caused by N such partitions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub cuts_per_year: Option<u32>,
 }
 
-/// Both are checked again, so that the same rules hold for both; their folders stay as they are.
+/// The arguments of `splitbrain compare`.
 #[derive(Debug, Args)]
 #[command(after_help = COMPARE_EXIT_CODES)]
 pub struct CompareArguments {
-    /// The folder of a run: results/WORKLOAD-TARGET/TIME, or `latest`
+    /// Run directory: results/WORKLOAD-TARGET/TIME, or `latest`
     #[arg(value_name = "RUN1")]
     pub first: PathBuf,
-    /// The folder of another
+    /// Run directory to compare it with
     #[arg(value_name = "RUN2")]
     pub second: PathBuf,
     /// Print as JSON
@@ -271,8 +306,11 @@ pub struct CompareArguments {
     pub json: bool,
 }
 
-const COMPARE_EXIT_CODES: &str =
-    "Exit codes: 0 the same verdict, 1 another one, 2 a run without a verdict.";
+const COMPARE_EXIT_CODES: &str = "\
+Exit codes:
+  0  the verdicts are the same
+  1  the verdicts differ
+  2  a run has no verdict";
 
 #[derive(Debug, Args)]
 pub struct ListArguments {
@@ -287,34 +325,42 @@ pub struct ListArguments {
 /// What can be listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Listing {
+    /// Databases that can be tested
     Targets,
+    /// Built-in workloads, including those that reproduce published bugs
     Workloads,
+    /// Faults that can be injected: partitions, crashes, pauses and more
     Faults,
+    /// Checks for runs, and consistency models for recorded histories
     Checkers,
+    /// Metrics that `--expect` can limit, such as latency percentiles
     Figures,
-    /// What a workload can store
+    /// Data types that a workload can use
     Types,
 }
 
 #[derive(Debug, Subcommand)]
 pub enum TargetsCommand {
-    /// Install what targets need: Debian's packages as root, all else in your own cache
+    /// Install the software that targets require
+    ///
+    /// Debian packages are installed as root. Everything else goes into your user's cache
+    /// directory.
     Install(InstallArguments),
 }
 
 #[derive(Debug, Args)]
 pub struct InstallArguments {
-    /// Targets: names of built-in ones (`splitbrain list targets`), or YAML files
+    /// Built-in targets (see `splitbrain list targets`) or target files
     #[arg(required = true, value_name = "NAME")]
     pub names: Vec<String>,
-    /// Only say what would be done
+    /// Print the steps without running them
     #[arg(long)]
     pub dry_run: bool,
 }
 
 #[derive(Debug, Args)]
 pub struct DoctorArguments {
-    /// A cluster that runs already: its YAML file
+    /// Check the existing cluster that this target file describes
     #[arg(long, short, value_name = "FILE")]
     pub target: Option<String>,
     /// Print as JSON
@@ -324,9 +370,9 @@ pub struct DoctorArguments {
 
 #[derive(Debug, Args)]
 pub struct DriverTestArguments {
-    /// Target: a YAML file, or the name of a built-in one
+    /// Built-in target or target file
     pub target: String,
-    /// A setting of the target; may be given several times
+    /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     /// Print as JSON
@@ -336,26 +382,26 @@ pub struct DriverTestArguments {
 
 #[derive(Debug, Args)]
 pub struct HealArguments {
-    /// The YAML file of the cluster [default: what runs that have ended left on this host]
+    /// Target file of the cluster [default: clean up after finished runs on this host]
     #[arg(long, short, value_name = "FILE")]
     pub target: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub struct ShellArguments {
-    /// The node: n1, n2, ...
+    /// Node name, such as n1
     pub node: String,
-    /// The run's folder [default: the newest run under results that is up]
+    /// Run directory [default: the newest active run under results]
     #[arg(long, value_name = "DIR")]
     pub run: Option<PathBuf>,
-    /// A command instead of a shell
+    /// Command to run instead of a shell
     #[arg(last = true)]
     pub command: Vec<String>,
 }
 
-/// A length of time, or what would be one.
+/// Parses a duration argument.
 fn duration(text: &str) -> Result<Duration, String> {
-    duration::parse(text).map_err(|error| format!("{error}; accepted: {}", error.accepted()))
+    duration::parse(text).map_err(|error| format!("{error}; expected {}", error.accepted()))
 }
 
 #[cfg(test)]
@@ -365,8 +411,8 @@ mod tests {
     #[test]
     fn what_stands_in_the_wrong_place_leads_to_the_right_one() {
         for (line, meant) in [
-            ("splitbrain run register etcd", "tip: a target is given as `--target etcd`"),
-            ("splitbrain install etcd", "tip: `splitbrain targets install NAME`"),
+            ("splitbrain run register etcd", "tip: to choose a target, use `--target etcd`"),
+            ("splitbrain install etcd", "tip: use `splitbrain targets install NAME`"),
             ("splitbrain chek x", "'check'"),
         ] {
             let error = Cli::read(line.split(' ')).expect_err(line).to_string();

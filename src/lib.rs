@@ -1,8 +1,19 @@
-//! The controller: everything that touches files, clocks, processes and sockets.
+//! Fault injection testing for distributed databases, in the style of Jepsen.
 //!
-//! The flow is one line long and nothing flows back:
-//! `plan` -> `sandbox` and `cluster` -> `run` (clients and `nemesis` on one timeline) ->
-//! `judge` (checkers) -> `report`. `conclude` puts the last two together.
+//! This crate is the harness behind the `splitbrain` program. It starts a cluster or attaches to an
+//! existing one, runs a workload, injects faults such as partitions, crashes and power cuts, and
+//! reports what the checkers found. A run has five stages:
+//!
+//! 1. [`plan`] validates the workload and the target and produces a [`plan::Plan`].
+//! 2. [`sandbox`] creates a network namespace per node, or [`attach`] connects to an existing
+//!    cluster.
+//! 3. [`run`] drives the clients, the partitions ([`nemesis`]) and the other [`faults`] on one
+//!    timeline, and [`store`] records the history.
+//! 4. The pure checkers of [`splitbrain_checkers`] check the history.
+//! 5. [`report`] renders the result for the terminal and as HTML, JSON and JUnit XML.
+//!
+//! Database drivers and cluster recipes are in [`splitbrain_targets`], and the low-level fault
+//! injectors in [`splitbrain_injectors`].
 
 pub mod access;
 pub mod attach;

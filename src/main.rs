@@ -1,4 +1,4 @@
-//! Parse, do, exit code.
+//! The `splitbrain` program: parses the command line, runs the command and returns its exit code.
 
 use std::env;
 use std::process::ExitCode;
@@ -48,7 +48,7 @@ fn main() -> ExitCode {
     exit.into()
 }
 
-/// Prints help, version or what is wrong with the arguments.
+/// Prints the help, the version or a usage error.
 fn usage(error: &clap::Error) -> Exit {
     if error.use_stderr() {
         let text = match Screen::stderr().colours {

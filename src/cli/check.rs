@@ -17,45 +17,44 @@ use crate::plan::{CHECKS, nearest};
 
 #[derive(Debug, Args)]
 pub struct CheckArguments {
-    /// The recorded history, or a folder: then every file in it
+    /// History file, or a directory to check every file in it
     pub history: PathBuf,
-    /// What the recorded system should have been (`splitbrain list checkers`)
+    /// Consistency model to check (see `splitbrain list checkers`)
     #[arg(long, value_parser = model)]
     pub model: Option<&'static Checker>,
-    /// How long the check of a file may take, reading aside
+    /// Time limit for checking one file, not counting parsing
     #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration)]
     pub time_limit: Duration,
-    /// How much memory the tables of a search may take
+    /// Memory limit for the search
     #[arg(long, value_name = "SIZE", default_value = "4GiB", value_parser = bytes::parse)]
     pub memory_limit: usize,
-    /// Take a compare-and-set that was refused as proof that the value differed
+    /// Treat a failed compare-and-set as evidence that the value differed
     #[arg(long)]
     pub observe_failed_cas: bool,
-    /// What was there before the first operation: 0, nil, "text" or [1 2]; or unknown: whatever the
-    /// first reads tell (the text of that name is '"unknown"')
+    /// Initial value, such as 0, nil, "text" or [1 2]. With `unknown` it is inferred from the first
+    /// reads; write '"unknown"' for that string
     #[arg(long, value_name = "VALUE", default_value = "nil", value_parser = beginning)]
     #[arg(allow_negative_numbers = true)]
     pub initial: Beginning,
-    /// Read all histories in the folder as one: those that each client of a run has written
+    /// Merge the files in the directory into one history, for example one file per client
     #[arg(long)]
     pub together: bool,
-    /// Let an account of a bank be below zero
+    /// Allow negative account balances in the bank model
     #[arg(long)]
     pub negative_balances: bool,
-    /// What transactions were promised (list-append, rw-register): serializable,
-    /// snapshot-isolation, ... [default: serializable]
+    /// Isolation level for list-append and rw-register, such as snapshot-isolation [default:
+    /// serializable]
     #[arg(long, value_name = "MODEL", value_parser = isolation(), hide_possible_values = true)]
     pub isolation: Option<Isolation>,
-    /// Write the smallest part of the history that is refuted for the same reason, as JSON lines
+    /// Write a minimal history that reproduces the violation, as JSON lines
     #[arg(long, value_name = "FILE")]
     pub shrink: Option<PathBuf>,
-    /// Print the finding as JSON on standard output; of a folder, a list
+    /// Print the result as JSON (a list for a directory)
     #[arg(long)]
     pub json: bool,
 }
 
-/// The checker of that name, else what was meant: a check of workloads and an isolation level are
-/// called otherwise here.
+/// The checker of that name. The error translates workload checks and isolation levels into models.
 fn model(name: &str) -> Result<&'static Checker, String> {
     if let Some(checker) = registry::find(name) {
         return Ok(checker);
@@ -68,18 +67,18 @@ fn model(name: &str) -> Result<&'static Checker, String> {
             "did you mean `cas-register`? A workload calls this check `linearizable`".to_string()
         }
         Some("convergent") => {
-            "did you mean `eventual`? Only a run can be checked for `convergent`".to_string()
+            "did you mean `eventual`? `convergent` applies only to runs".to_string()
         }
         Some(check @ ("available" | "durable")) => {
-            format!("only a run can be checked for `{check}`")
+            format!("`{check}` applies only to runs, not to history files")
         }
         Some(model) if registry::find(model).is_some() => format!("did you mean `{model}`?"),
         Some(level) => format!("did you mean `--model list-append --isolation {level}`?"),
-        None => "no such model".to_string(),
+        None => "unknown model".to_string(),
     };
     let all: Vec<&str> = registry::CHECKERS.iter().map(|checker| checker.name).collect();
     Err(format!(
-        "{meant}\n\nAccepted: {}\nsplitbrain list checkers says what each is",
+        "{meant}\n\nPossible values: {}\nRun `splitbrain list checkers` for descriptions",
         all.join(", ")
     ))
 }
@@ -96,7 +95,7 @@ fn beginning(text: &str) -> Result<Beginning, String> {
 fn isolation() -> impl TypedValueParser<Value = Isolation> {
     let names = Isolation::ALL.iter().map(|model| model.name());
     PossibleValuesParser::new(names).try_map(|name| {
-        Isolation::ALL.into_iter().find(|model| model.name() == name).ok_or("no such model")
+        Isolation::ALL.into_iter().find(|model| model.name() == name).ok_or("unknown model")
     })
 }
 

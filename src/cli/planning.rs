@@ -1,4 +1,4 @@
-//! The options that let another program make the runs.
+//! The options for distributing runs with a job scheduler.
 
 use clap::Args;
 
@@ -6,8 +6,8 @@ use crate::schedulers::Scheduler;
 
 #[derive(Debug, Args)]
 pub struct Planning {
-    /// Run nothing; print a command for each run that is still to be made or, with `--plan=SCHEDULER`, what
-    /// that takes to make them on many machines
+    /// Run nothing and print a command for each pending run. With `--plan=SCHEDULER`, print a job
+    /// file that runs them on many machines
     #[arg(
         long,
         value_enum,
@@ -17,7 +17,7 @@ pub struct Planning {
         conflicts_with = "collect"
     )]
     pub plan: Option<Option<Scheduler>>,
-    /// For `--plan=kubernetes`: the container image, with splitbrain and what the targets need
+    /// With `--plan=kubernetes`, the container image that has splitbrain and the targets' software
     #[arg(long, value_name = "IMAGE", requires = "plan", required_if_eq("plan", "kubernetes"))]
     pub image: Option<String>,
 }

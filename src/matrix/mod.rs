@@ -43,11 +43,11 @@ use crate::plan::{Behaviour, Claim, Plan, Request};
 /// What is measured of a choice of settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Part {
-    /// What it does while links are cut
+    /// Behaviour during partitions
     Cuts,
-    /// What consistency costs while nothing is cut
+    /// Latency cost of consistency, without partitions
     Cost,
-    /// How isolated transactions are while nothing is cut
+    /// Transaction isolation, without partitions
     Isolation,
 }
 
