@@ -21,7 +21,8 @@ pub fn parse(text: &str) -> Result<usize, String> {
     let text = text.trim();
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (number, unit) = (&text[..end], text[end..].trim_start());
-    let wrong = |what: &str| format!("`{text}` {what}; accepted: `4GiB`, `500MiB`, `2GB`");
+    let wrong =
+        |what: &str| format!("`{text}` {what}; expected a size such as `4GiB`, `500MiB` or `2GB`");
     if !number.is_empty() && unit.is_empty() {
         return Err(wrong("has no unit"));
     }
@@ -58,7 +59,7 @@ mod tests {
             ("9999TiB", "is not between"),
         ] {
             let error = parse(text).unwrap_err();
-            assert!(error.contains(what) && error.contains("accepted: `4GiB`"), "{text}: {error}");
+            assert!(error.contains(what) && error.contains("such as `4GiB`"), "{text}: {error}");
         }
     }
 }

@@ -51,24 +51,24 @@ pub enum NotADuration {
     NoUnit(String),
     #[error("`{0}` is negative")]
     Negative(String),
-    #[error("`{0}` is longer than a week")]
+    #[error("`{0}` is longer than the maximum of one week")]
     TooLong(String),
     #[error("`{0}` is not a duration")]
     Other(String),
 }
 
 impl NotADuration {
-    /// What would be accepted.
+    /// A valid alternative, as a phrase that follows "expected".
     pub fn accepted(&self) -> String {
         // What is advised is not refused next.
         let is_good = |text: &str| parse(text).is_ok_and(|duration| !duration.is_zero());
         match self {
             NotADuration::NoUnit(number) if is_good(&format!("{number}s")) => {
-                format!("a unit: `{number}s`, `{number}ms`")
+                format!("a unit: `{number}s` or `{number}ms`")
             }
             NotADuration::Negative(text) if is_good(&text[1..]) => format!("`{}`", &text[1..]),
             NotADuration::TooLong(_) => "at most `168h`".to_string(),
-            _ => "a number with a unit: `10s`, `250ms`, `1m30s`".to_string(),
+            _ => "a number with a unit, such as `10s`, `250ms` or `1m30s`".to_string(),
         }
     }
 }
@@ -152,7 +152,7 @@ pub fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S:
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     let text = String::deserialize(deserializer)?;
     parse(&text)
-        .map_err(|error| de::Error::custom(format!("{error}; accepted: {}", error.accepted())))
+        .map_err(|error| de::Error::custom(format!("{error}; expected {}", error.accepted())))
 }
 
 #[cfg(test)]

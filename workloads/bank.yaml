@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Is money lost or made, or an account overdrawn, while the network is cut?
+# Checks that transfers neither lose nor create money, and never overdraw an
+# account, during network partitions.
 type: bank
 phases:
   - healthy: 3s

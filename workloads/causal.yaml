@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Does anybody see an answer and not its question while the network is cut?
+# Checks causal consistency during network partitions: a client that sees a
+# reply also sees the message it replies to.
 type: causal
 phases:
   - healthy: 3s
@@ -9,3 +10,4 @@ phases:
   - partition: { isolate: primary }
     for: 12s
   - healthy: 4s
+  - settle: 15s

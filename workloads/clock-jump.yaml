@@ -1,16 +1,17 @@
 # yaml-language-server: $schema=schema.json
-# The clock of the node that leads is set back by half a minute, and then the node is cut off: does it go
-# on answering for the others, because a lease that it was given seems to last?
+# Clock skew: sets the leader's clock back by 30 s, then does so again while
+# isolating the leader. Finds stale reads caused by leases that trust the wall
+# clock.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
@@ -21,7 +22,7 @@ phases:
       - clock: { node: primary, jump: -30s }
       - partition: { isolate: primary }
     for: 10s
-  - healthy: 5s                       # how soon it comes back
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - healthy: 5s                       # measures recovery
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent]

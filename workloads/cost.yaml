@@ -1,21 +1,22 @@
 # yaml-language-server: $schema=schema.json
-# What does consistency cost while nothing is cut? Nodes are further and further apart, and clients beside
-# each of them read and write so seldom that operations hardly wait for each other: what an operation takes
-# longer are the round trips that it waits for. `splitbrain cost --target T` runs this and says how many.
+# Measures the latency cost of consistency without partitions. The delay between
+# nodes changes in steps. The request rate is low enough to avoid queueing, so
+# added latency counts round trips. Run it with `splitbrain cost --target
+# TARGET`.
 
 type: register
-operations: { read: 5, write: 3 }     # how often each is chosen, relative to the other
+operations: { read: 5, write: 3 }     # relative weights
 
-keys: 1                               # so that a stale read is soon caught
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 1                               # one key exposes stale reads quickly
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 4                            # beside each node
-rate: 2/s                             # of each client
-timeout: 2s                           # without an answer by then: indeterminate
+clients: 4                            # per node
+rate: 2/s                             # per client
+timeout: 2s                           # then the outcome is indeterminate
 
-phases:                               # the longest delay says most, so it has two turns
+phases:                               # the longest delay matters most, so it runs twice
   - healthy: 6s
-  - link: { delay: 20ms }             # one way, so a round trip takes 40 ms
+  - link: { delay: 20ms }             # one way: 40 ms round trip
     for: 10s
   - link: { delay: 5ms }
     for: 8s

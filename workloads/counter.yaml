@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Does a counter count everything once while the network is cut?
+# Checks that a counter applies every increment exactly once during network
+# partitions.
 type: counter
 phases:
   - healthy: 3s

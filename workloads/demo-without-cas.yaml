@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# As demo, for the modes in which no node leads: no compare-and-set, no primary to isolate.
+# The `demo` workload for the leaderless modes of the reference cluster: no
+# compare-and-set, and random nodes are isolated.
 
 type: register
 operations: { read: 1, write: 1 }

@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# As register, but short: what `splitbrain demo` runs against each mode of the reference cluster.
+# A short version of `register`. `splitbrain demo` runs it against the reference
+# cluster.
 
 type: register
 operations: { read: 5, write: 3, cas: 2 }

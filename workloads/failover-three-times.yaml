@@ -1,20 +1,20 @@
 # yaml-language-server: $schema=schema.json
-# The workload `failover` for races: what happens only now and then when a primary is replaced shows
-# sooner in three cuts than in one.
+# Isolates the leader three times, to find race conditions that only some
+# failovers trigger.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 10/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 10/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: primary }   # the node that leads at that moment against all others
+  - partition: { isolate: primary }   # the current leader
     for: 30s
   - healthy: 15s
   - partition: { isolate: primary }
@@ -23,6 +23,6 @@ phases:
   - partition: { isolate: primary }
     for: 30s
   - healthy: 15s
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, available]

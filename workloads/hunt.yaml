@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=schema.json
-# Faults that the seed draws, one after the other: what `splitbrain hunt` runs with one seed after the
-# other until something is refuted.
+# Random fault injection: partitions, crashes, pauses and restarts in an order
+# chosen by the seed. `splitbrain hunt` runs it with new seeds until a check is
+# violated.
 
 type: register
 operations: { read: 5, write: 3, cas: 2 }
 keys: 10
-writes-per-key: 50
+writes-per-key: auto                  # keys are replaced around each fault
 
 clients: 5
 rate: 50/s
@@ -16,4 +17,5 @@ phases:
     for: 40s
   - settle: 15s
 
-check: [linearizable, convergent]
+# `durable` is checked if the schedule has a crash or a restart.
+check: [linearizable, convergent, durable]

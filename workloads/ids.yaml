@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# Does anybody get the same id twice while the network is cut?
+# Checks that generated IDs stay unique during network partitions.
 type: ids
 phases:
   - healthy: 3s

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=schema.json
-# How isolated are transactions while nothing is wrong? `splitbrain matrix --only isolation` runs this.
+# Finds the isolation level that transactions provide without faults.
+# `splitbrain matrix --only isolation` runs it.
 type: list-append
 transaction: { length: 1..4, reads: 50% }
-keys: 4                               # in use at a time: the fewer, the more transactions meet
+keys: 4                               # fewer keys cause more conflicts
 writes-per-key: 32
-clients: 3                            # beside each node, as fast as it goes
+clients: 3                            # per node, without a rate limit
 phases:
   - healthy: 25s
   - settle: 5s
 check:
-  - { isolation: serializable }       # the run tells of every level which held
+  - { isolation: serializable }       # the report shows every level that held

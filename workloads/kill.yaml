@@ -1,22 +1,22 @@
 # yaml-language-server: $schema=schema.json
-# The node that leads is killed (kill -9) and started again on what it left on its disk: how soon do the
-# others take over, and is anything lost that was acknowledged?
+# Crashes the leader (SIGKILL) and restarts it on its data directory. Measures
+# failover time and checks that no acknowledged write is lost.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: auto                  # keys are replaced around each fault
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - kill: primary                     # the node that leads at that moment
+  - kill: primary                     # the current leader
     for: 10s
-  - healthy: 10s                      # how soon it comes back
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - healthy: 10s                      # measures recovery
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, durable]

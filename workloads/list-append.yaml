@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# How isolated are transactions, while nothing is wrong and while the network is cut?
+# Checks that transactions on lists are serializable, before and during a
+# network partition.
 type: list-append
 transaction: { length: 1..4, reads: 50% }
 keys: 5

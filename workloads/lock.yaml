@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# Do two clients ever hold the same lock while the network is cut?
+# Checks that two clients never hold the same lock during network partitions.
 type: lock
 phases:
   - healthy: 3s

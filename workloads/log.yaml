@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Is anything lost, there twice, passed over or moved while the network is cut?
+# Checks that a log does not lose, duplicate, skip or reorder messages during
+# network partitions.
 type: log
 phases:
   - healthy: 3s

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=schema.json
-# Is every message that a broker has acknowledged handed out, and once, though the network was cut?
+# Checks that a broker delivers every acknowledged message exactly once after
+# its leader is isolated.
 type: queue
-promise: what was acknowledged is handed out, and once
-operations: { enqueue: 20, dequeue: 1 }      # the rest is taken out at the end
+promise: every acknowledged message is delivered exactly once
+operations: { enqueue: 20, dequeue: 1 }      # the queue is drained at the end
 writes-per-key: 100000
 clients: 3
 rate: 10/s

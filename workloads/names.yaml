@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# Does anybody get a name that another has while the network is cut?
+# Checks that a name is never granted to two clients during network partitions.
 type: names
 phases:
   - healthy: 3s
@@ -9,3 +9,4 @@ phases:
   - partition: { isolate: primary }
     for: 12s
   - healthy: 4s
+  - settle: 15s

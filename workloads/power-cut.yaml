@@ -1,22 +1,22 @@
 # yaml-language-server: $schema=schema.json
-# The power of all nodes goes at once, and with it whatever they had not synced to their disks: is anything
-# lost that was acknowledged?
+# Cuts the power to all nodes at once, which discards unsynced data. Checks that
+# no acknowledged write is lost.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: auto                  # keys are replaced around each fault
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 5s
-  - power-cut: all                    # `keep: 50%` beside it lets half of the sectors survive all the same
+  - power-cut: all                    # add `keep: 50%` to keep half of the unsynced sectors
     for: 3s
-  - healthy: 10s                      # how soon they are back
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - healthy: 10s                      # measures recovery
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, durable]

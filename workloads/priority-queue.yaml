@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Is a job lost, taken twice or passed over for a less urgent one while the network is cut?
+# Checks that jobs are not lost, delivered twice or delivered out of priority
+# order during network partitions.
 type: priority-queue
 phases:
   - healthy: 3s

@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Is anything lost, taken twice or out of order while the network is cut?
+# Checks that items are not lost, delivered twice or reordered during network
+# partitions.
 type: queue
 phases:
   - healthy: 3s

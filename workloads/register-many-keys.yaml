@@ -1,25 +1,25 @@
 # yaml-language-server: $schema=schema.json
-# For servers whose transactions get in each other's way: so many keys that clients rarely meet at
-# one, and few requests. No node is isolated as the one that leads.
+# `register` with many keys and a low rate, for servers whose transactions abort
+# under contention. It does not need a leader.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 600                             # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 600                             # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 12/s                            # of each client
-timeout: 5s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 12/s                            # per client
+timeout: 5s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: one }       # one node, chosen by the seed, against all others
+  - partition: { isolate: one }       # a random node
     for: 30s
   - healthy: 4s
-  - partition: { halves: random }     # two sides, chosen by the seed
+  - partition: { halves: random }     # two random halves
     for: 30s
   - healthy: 4s
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, available]

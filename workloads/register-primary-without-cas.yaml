@@ -1,22 +1,23 @@
 # yaml-language-server: $schema=schema.json
-# The workload `register` without compare-and-set, and only the primary is cut off: for databases that
-# answer some of these without a commit, and so also when no commit gets through.
+# `register` without compare-and-set, isolating only the leader. For databases
+# that answer some compare-and-set requests without a commit, and so appear
+# available when commits are blocked.
 
 type: register
-operations: { read: 5, write: 5 }     # how often each is chosen, relative to the other
+operations: { read: 5, write: 5 }     # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: primary }   # the node that leads at that moment against all others
+  - partition: { isolate: primary }   # the current leader
     for: 12s
   - healthy: 4s
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, available]

@@ -1,24 +1,24 @@
 # yaml-language-server: $schema=schema.json
-# The workload `register` for targets in which no node leads, so that none can be isolated as such.
+# `register` for leaderless targets.
 
 type: register
-operations: { read: 5, write: 3, cas: 2 }   # how often each is chosen, relative to the others
+operations: { read: 5, write: 3, cas: 2 }   # relative weights
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: one }       # one node, chosen by the seed, against all others
+  - partition: { isolate: one }       # a random node
     for: 12s
   - healthy: 4s
-  - partition: { halves: random }     # two sides, chosen by the seed
+  - partition: { halves: random }     # two random halves
     for: 12s
   - healthy: 4s
-  - settle: 15s                       # no writes; read every key at every node until all agree
+  - settle: 15s                       # final reads until all nodes agree
 
 check: [linearizable, convergent, available]

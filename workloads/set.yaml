@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Does a set keep what was added while the network is cut, and does what was removed stay away?
+# Checks that added elements stay in a set, and removed ones stay out, during
+# network partitions.
 type: set
 phases:
   - healthy: 3s

@@ -1,19 +1,19 @@
 # yaml-language-server: $schema=schema.json
-# A cluster of one node: there is no link to cut, so this shows what the store does by itself.
-# `available` is about partitions and is not checked here.
+# Tests registers without faults, for example on a single node. `available` is
+# not checked, because there is no partition.
 
 type: register
 operations: { read: 5, write: 3, cas: 2 }
 
-keys: 10                              # in use at a time
-writes-per-key: 50                    # then a new key takes the place of the old one
+keys: 10                              # active at a time
+writes-per-key: 50                    # then the key is replaced by a new one
 
-clients: 5                            # beside each node
-rate: 50/s                            # of each client
-timeout: 1s                           # without an answer by then: indeterminate
+clients: 5                            # per node
+rate: 50/s                            # per client
+timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 10s
-  - settle: 5s                        # no writes; read every key at every node until all agree
+  - settle: 5s                        # final reads until all nodes agree
 
 check: [linearizable, convergent]

@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Is more taken than there is while the network is cut?
+# Checks that clients never take more than is in stock during network
+# partitions.
 type: stock
 phases:
   - healthy: 3s
@@ -9,3 +10,4 @@ phases:
   - partition: { isolate: primary }
     for: 12s
   - healthy: 4s
+  - settle: 15s

@@ -1,4 +1,4 @@
-//! `splitbrain run DIR`: a recorded run, once more.
+//! `splitbrain run DIR`: reproduces a recorded run.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -41,17 +41,17 @@ pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> 
     if !file.is_file() {
         let newest = folder.join("latest");
         let newest = match newest.join(PLAN).is_file() {
-            true => format!("; the newest run in it is {}", newest.display()),
+            true => format!(". The newest run in it is {}", newest.display()),
             false => String::new(),
         };
         let folder = folder.display();
-        return Err(refuse(format!("{folder} is not the folder of a run: no {PLAN}{newest}")));
+        return Err(refuse(format!("{folder} is not a run directory: it has no {PLAN}{newest}")));
     }
     let text = fs::read_to_string(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     let tree: serde_json::Value = serde_yaml::from_str(&text).unwrap_or_default();
     if ["request", "workload", "target"].iter().any(|key| tree.get(key).is_none()) {
         return Err(refuse(format!(
-            "{shown} is not a plan of splitbrain; accepted: the folder of a recorded run, or a workload"
+            "{shown} is not a splitbrain plan. Pass a run directory or a workload file"
         )));
     }
     let mut plan = with_registry(|_| stored::parse(&shown.to_string(), &text))?;
@@ -83,14 +83,14 @@ fn refuse_changes(plan: &Plan, arguments: &PlanArguments) -> Result<(), Exit> {
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
     let same = |target: &String| *target == plan.request.target || *target == plan.target.name;
     if !target.as_ref().is_none_or(same) {
-        given.push("another --target");
+        given.push("a different --target");
     }
     if given.is_empty() {
         return Ok(());
     }
     Err(refuse(format!(
-        "a recorded run is run again as it was, without {}; with changes it is a new run, for \
-         example of: {}",
+        "a recorded run is reproduced unchanged, so it does not accept {}. To change it, start a \
+         new run from this command: {}",
         given.join(" and "),
         plan.request.command(plan.seed)
     )))
@@ -115,7 +115,7 @@ fn find_nodes_again(plan: &mut Plan) -> Result<(), Exit> {
     let (before, names) = (plan.target.node_names(), now.node_names());
     if before != names {
         return Err(refuse(format!(
-            "{target} has the nodes {} now; the run had {}",
+            "cannot reproduce the run: {target} now has the nodes {}, but the run had {}",
             names.join(", "),
             before.join(", ")
         )));
@@ -131,7 +131,10 @@ pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
     pairs
         .map(|(number, (before, cut))| {
             let number = number + 1;
-            format!("cut {number} was `{}`; in the recorded run it was `{before}`", cut.name)
+            format!(
+                "note: partition {number} was `{}`, but `{before}` in the recorded run",
+                cut.name
+            )
         })
         .collect()
 }
@@ -205,7 +208,8 @@ mod tests {
         let told = differences(&["isolate n2 (primary)".into()], std::slice::from_ref(&cut));
         assert_eq!(
             told,
-            ["cut 1 was `isolate n1 (primary)`; in the recorded run it was `isolate n2 (primary)`"]
+            ["note: partition 1 was `isolate n1 (primary)`, but `isolate n2 (primary)` in the \
+                 recorded run"]
         );
         assert!(
             differences(std::slice::from_ref(&cut.name), std::slice::from_ref(&cut)).is_empty()

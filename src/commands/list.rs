@@ -10,7 +10,7 @@ use crate::exit::Exit;
 use crate::faults::{FAULTS, Fault};
 use crate::install::is_found;
 use crate::plan::expect::{FIGURES, Figure, Takes};
-use crate::plan::{CHECKS, CUTS, WORKLOADS, for_any_target};
+use crate::plan::{CHECKS, CUTS, WORKLOADS, for_any_target, is_listed};
 use crate::screen::{Screen, wrap, wrap_beside};
 
 /// One thing that there is.
@@ -28,29 +28,30 @@ struct Entry {
 
 /// Kinds of targets.
 const READY: &str = "ready to run";
-const MISSING: &str = "to be installed first, by `splitbrain targets install NAME`";
-const RUNS_ALREADY: &str =
-    "for a cluster that runs already, by `driver: NAME` in a file with its nodes";
-const LEFT_OUT: &str =
-    "left out of this build; `cargo build --release --features all-drivers` has it";
+const MISSING: &str = "not installed (run `splitbrain targets install NAME`)";
+const RUNS_ALREADY: &str = "for existing clusters only (use `driver: NAME` in a target file)";
+const LEFT_OUT: &str = "not in this build (use `cargo build --release --features all-drivers`)";
 
 /// Kinds of workloads.
-const ANY_TARGET: &str = "at any target that fits, by `--target NAME`";
-const OWN_TARGET: &str = "published findings, each at its own target; `--control` runs what passes";
+const ANY_TARGET: &str = "general workloads (choose a target with `--target NAME`)";
+const OWN_TARGET: &str =
+    "reproductions of published bugs (`--control` runs the passing configuration)";
 
 /// Kinds of checkers.
-const WORKLOAD_CHECK: &str = "checks of a run, as `check:` in a workload has them";
-const MODEL: &str = "models of a recorded history, for `splitbrain check --model`";
+const WORKLOAD_CHECK: &str = "checks of a run (`check:` in a workload)";
+const MODEL: &str = "models of a recorded history (`splitbrain check --model`)";
 
 /// Kinds of figures.
-const OF_A_PART: &str = "the worst of all nodes and operations, or of those in brackets: n2, majority, minority, reads, \
-     writes";
-const OF_ALL: &str = "of the whole run";
+const OF_A_PART: &str = "metrics of the worst node and operation (narrow them in parentheses to \
+                         a node, majority, minority, reads or writes)";
+const OF_ALL: &str = "metrics of the whole run";
 
 pub fn list(arguments: &ListArguments) -> Exit {
     let entries = match arguments.what {
         Listing::Targets => targets(),
-        Listing::Workloads => WORKLOADS.iter().map(workload).collect(),
+        Listing::Workloads => {
+            WORKLOADS.iter().filter(|(name, _)| is_listed(name)).map(workload).collect()
+        }
         Listing::Types => TYPES.iter().map(|kind| entry(kind.name, kind.about)).collect(),
         Listing::Faults => {
             let cuts = CUTS.iter().map(|(name, about)| entry(name, about));

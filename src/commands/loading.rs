@@ -34,7 +34,9 @@ pub fn planned(arguments: &PlanArguments) -> Result<Planned, Exit> {
     }
     if arguments.target.is_none() && splitbrain_targets::target(&arguments.workload).is_some() {
         let name = &arguments.workload;
-        return Err(refuse(format!("{name} is a target; accepted: `register --target {name}`")));
+        return Err(refuse(format!(
+            "`{name}` is a target, not a workload. Try `register --target {name}`"
+        )));
     }
     let request = Request {
         workload: arguments.workload.clone(),
@@ -62,7 +64,7 @@ pub fn attached_target(file: &str) -> Result<Target, Exit> {
         return Ok(target);
     }
     Err(refuse(format!(
-        "{file} is no cluster that runs already: that has `access:` and a map of `nodes:`"
+        "{file} does not describe an existing cluster: it needs `access:` and a map of `nodes:`"
     )))
 }
 
@@ -92,7 +94,7 @@ fn find_container(socket: Option<&Path>, name: &str) -> Result<(u32, Option<Ipv4
     let socket = socket.map_or_else(docker::default_socket, Path::to_path_buf);
     // On this thread alone: a run that enters the sandbox may not have others.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| format!("no runtime: {error}"))?;
+    let runtime = runtime.map_err(|error| format!("cannot start the async runtime: {error}"))?;
     let found = runtime.block_on(docker::find(&socket, name))?;
     Ok((found.process, found.ip))
 }
@@ -127,13 +129,13 @@ pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
     if missing.is_empty() {
         return Ok(());
     }
-    let mut text = format!("{} cannot be started here:", target.name);
+    let mut text = format!("cannot start {} on this host:", target.name);
     for Need { program, from, .. } in &missing {
         text += &format!("\n  {program} is missing: {from}");
     }
     if missing.iter().any(|need| !matches!(need.from, Origin::Install(_))) {
         let target = quoted(written);
-        text += &format!("\nthis installs what it needs: splitbrain targets install {target}");
+        text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
     }
     Err(refuse(text))
 }
@@ -145,23 +147,23 @@ pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
     if needs.clock
         && let Some(reason) = clock::refusal()
     {
-        return Err(refuse(format!("a node cannot have a clock of its own here: {reason}")));
+        return Err(refuse(format!("cannot inject clock skew on this host: {reason}")));
     }
     if needs.disk
         && let Err(error) = disk::is_allowed()
     {
         return Err(refuse(format!(
-            "power cuts and bad disks take /dev/fuse, which this user cannot open: {error}\n\
-             to allow it: sudo modprobe fuse && sudo chmod a+rw /dev/fuse; in a container, start it \
-             with --device /dev/fuse"
+            "power cuts and disk faults require /dev/fuse, which this user cannot open: \
+             {error}\nRun `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the \
+             container with `--device /dev/fuse`"
         )));
     }
     let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
     groups.transpose().map_err(|reason| {
         refuse(format!(
-            "a neighbour that takes memory needs control groups of our own, which cannot be had here: \
-             {reason}\nto have them: run it as root, or by `systemd-run --user --scope splitbrain ...`; \
-             in a container, /sys/fs/cgroup has to be writable"
+            "memory pressure requires cgroups, which splitbrain cannot create here: \
+             {reason}\nRun as root or with `systemd-run --user --scope splitbrain ...`. In a \
+             container, /sys/fs/cgroup must be writable"
         ))
     })
 }

@@ -42,7 +42,7 @@ fn now() -> String {
 /// Where a command waits for clusters and machines.
 fn runtime() -> Result<Runtime, Exit> {
     let runtime = Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| fault(format!("no runtime: {error}")))
+    runtime.map_err(|error| fault(format!("cannot start the async runtime: {error}")))
 }
 
 /// Prints what makes these runs, each given as the words of its command.

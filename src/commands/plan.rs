@@ -1,4 +1,4 @@
-//! `splitbrain plan`: the timeline and the exact rules; nothing is executed.
+//! `splitbrain plan`: prints the timeline and the firewall rules without starting anything.
 
 use splitbrain_checkers::history::Name;
 
@@ -34,7 +34,7 @@ pub fn plan(arguments: &PlanArguments) -> Exit {
 fn exact_rules(plan: &Plan, phase: &Phase) -> String {
     let rules = phase.cuts().map(|(partition, drawn)| rules_of(plan, partition, drawn));
     let note = outlook::without_sides(plan, phase)
-        .map(|_| format!("{} it: no two sides are cut off from each other\n", outlook::NO_VERDICT));
+        .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
     note.into_iter().chain(rules).collect()
 }
 
@@ -49,10 +49,10 @@ fn rules_of(plan: &Plan, partition: &Partition, drawn: &[Name]) -> String {
     };
     let mut text = match (partition, drawn) {
         (Partition::IsolatePrimary, _) => {
-            format!("waits for who leads then; if that is {}:\n", plan.target.nodes[0].name)
+            format!("depends on the leader at that time; if it is {}:\n", plan.target.nodes[0].name)
         }
         (Partition::IsolateReplica, [first, second]) => {
-            format!("waits for who leads then: {second} if that is {first}, else {first}:\n")
+            format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
         }
         _ => format!("{}:\n", cut.name),
     };

@@ -1,17 +1,22 @@
-//! Workloads that come with the program, and the targets that some of them bring along.
+//! The built-in workloads, and the targets that only the published findings use.
 
 use std::sync::LazyLock;
 
+use super::document;
+use super::fields::Reader;
+use super::source::Source;
+use super::workload::{self, Draft};
 use crate::data::TYPES;
 
 /// The workloads that come with the program: name and YAML text.
 pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     let of_types = TYPES.iter().map(|data_type| (data_type.name, data_type.workload));
-    of_types.chain(OTHERS.iter().copied()).collect()
+    of_types.chain(VARIANTS.iter().chain(OTHERS).copied()).collect()
 });
 
-/// Those that are not named after what they store.
-const OTHERS: &[(&str, &str)] = &[
+/// Fixed variants of `register` and `demo`, which recipes and scripts refer to by name. They are neither
+/// listed nor suggested, because built-in workloads adapt to the target.
+const VARIANTS: &[(&str, &str)] = &[
     ("register-without-cas", include_str!("../../workloads/register-without-cas.yaml")),
     ("register-without-primary", include_str!("../../workloads/register-without-primary.yaml")),
     (
@@ -21,6 +26,11 @@ const OTHERS: &[(&str, &str)] = &[
     ("register-replica-first", include_str!("../../workloads/register-replica-first.yaml")),
     ("register-light", include_str!("../../workloads/register-light.yaml")),
     ("register-many-keys", include_str!("../../workloads/register-many-keys.yaml")),
+    ("demo-without-cas", include_str!("../../workloads/demo-without-cas.yaml")),
+];
+
+/// Workloads that are not named after a data type.
+const OTHERS: &[(&str, &str)] = &[
     ("failover", include_str!("../../workloads/failover.yaml")),
     ("failover-three-times", include_str!("../../workloads/failover-three-times.yaml")),
     ("messages", include_str!("../../workloads/messages.yaml")),
@@ -40,7 +50,6 @@ const OTHERS: &[(&str, &str)] = &[
     ("session", include_str!("../../workloads/scenarios/session.yaml")),
     ("single", include_str!("../../workloads/single.yaml")),
     ("demo", include_str!("../../workloads/demo.yaml")),
-    ("demo-without-cas", include_str!("../../workloads/demo-without-cas.yaml")),
     ("pause", include_str!("../../workloads/pause.yaml")),
     ("kill", include_str!("../../workloads/kill.yaml")),
     ("power-cut", include_str!("../../workloads/power-cut.yaml")),
@@ -73,6 +82,19 @@ const OTHERS: &[(&str, &str)] = &[
 /// The built-in workloads that do not name a target themselves: those in a folder do.
 pub fn for_any_target() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     WORKLOADS.iter().filter(|(name, _)| !name.contains('/'))
+}
+
+/// Whether lists and suggestions show this name.
+pub fn is_listed(name: &str) -> bool {
+    VARIANTS.iter().all(|(variant, _)| *variant != name)
+}
+
+/// The built-in workload of that name, as it is written.
+pub fn read(name: &str, seed: u64) -> Option<Draft> {
+    let (_, text) = WORKLOADS.iter().find(|(known, _)| *known == name)?;
+    let source = Source::new(name, *text);
+    let root = document::parse(&source).expect("a built-in workload is YAML");
+    Some(workload::read(&Reader::new(&source), &root, name, seed))
 }
 
 /// Targets that workloads bring along: name and YAML text.

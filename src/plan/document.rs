@@ -47,10 +47,10 @@ impl Node {
     /// What a value is, for a sentence: `a list`.
     pub fn describe(&self) -> &'static str {
         match self.kind {
-            Kind::Null => "nothing",
+            Kind::Null => "empty",
             Kind::Bool(_) => "a boolean",
             Kind::Number(_) => "a number",
-            Kind::Text(_) => "a text",
+            Kind::Text(_) => "a string",
             Kind::List(_) => "a list",
             Kind::Map(_) => "a map",
         }
@@ -221,15 +221,15 @@ pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error) -> Mistak
     let place = Place::new(source, start..start + length);
     let curly = place.line_text().chars().find(|c| "“”„‘’‚".contains(*c));
     let accepted = if let Some(quote) = curly {
-        format!("straight quotes; `{quote}` is none to YAML")
+        format!("use straight quotes: YAML does not treat `{quote}` as a quote")
     } else if message.starts_with("tabs ") {
-        "spaces; YAML takes no tab before the first word of a line".to_string()
+        "use spaces: YAML does not allow tabs in indentation".to_string()
     } else {
-        "one valid YAML document; the cause may be a line earlier: a missing bracket, quote or \
-         colon, or the indentation"
+        "check this line and the one before for a missing bracket, quote or colon, or wrong \
+         indentation"
             .to_string()
     };
-    Mistake { place, message: format!("not readable as YAML: {message}"), accepted }
+    Mistake { place, message: format!("invalid YAML: {message}"), accepted }
 }
 
 /// The byte at a line and a column, both from 1, as far as the text reaches.

@@ -1,10 +1,10 @@
-//! How long a cut has to last until availability can be judged, as far as that follows from the
-//! plan: from its clients, their rate and the weights of the operations.
+//! How long a partition must last before availability can be judged, estimated from the plan's clients,
+//! rate and operation weights.
 //!
-//! Operations count that are due when failing over is over, and a time-out before the heal; each node
-//! needs [`ENOUGH_FOR_AVAILABLE`] of each class. A cut goes on until it has them, for at most
-//! [`STRETCH`] times as long as the workload says. What cannot be judged even so is refused, with
-//! changes that let it be judged.
+//! An operation counts if it is due after the failover allowance and at least one timeout before the heal.
+//! Each node needs [`ENOUGH_FOR_AVAILABLE`] of each class. A partition is extended until it has them, to at
+//! most three times its written length. If that cannot be enough, it keeps its written length and the run
+//! gets a [`warning`].
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,8 +14,9 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
 use splitbrain_checkers::history::Function;
 
-use super::model::{Check, Phase, Workload};
-use super::workload::MOST_WEIGHT;
+use super::model::{Check, Phase, Plan, Workload};
+use super::workload::{MOST_WEIGHT, running_time};
+use super::{built_in, scale};
 use crate::data::REGISTER;
 use crate::duration;
 
@@ -79,22 +80,68 @@ fn rarer_share(workload: &Workload) -> f64 {
     }
 }
 
-/// Lets every cut go on until it can be judged, if the workload asks for that: for three times what
-/// it needs, but no longer than three times what the workload says.
+/// If `available` is checked, lets each partition be extended until it can be judged: to three times the
+/// estimate, but at most to three times its written length. One that would still be too short is not
+/// extended.
 pub fn lengthen(workload: &mut Workload, failover_allowance: Duration) {
     let judges = workload.checks.contains(&Check::Available);
-    let needed = needed(workload, failover_allowance).filter(|_| workload.rate.is_some());
-    // With another fault in it a cut is not judged.
+    let least = needed(workload, failover_allowance);
+    let estimate = least.filter(|_| workload.rate.is_some());
+    // A partition that overlaps another fault is not judged.
     let is_judged =
         |phase: &&mut Phase| phase.node_faults().is_empty() && !phase.partitions().is_empty();
     for phase in workload.phases.iter_mut().filter(is_judged) {
         if let Phase::Faults { length, most, .. } = phase {
-            let stretch = if judges { STRETCH } else { 1 };
-            let stretched = length.saturating_mul(stretch).min(duration::LONGEST);
-            let ample = needed.map_or(stretched, |needed| whole(needed.saturating_mul(STRETCH)));
-            *most = ample.min(stretched).max(*length);
+            let stretched = length.saturating_mul(STRETCH).min(duration::LONGEST);
+            let ample = estimate.map_or(stretched, |it| whole(it.saturating_mul(STRETCH)));
+            *most = match judges && least.is_some_and(|least| least <= stretched) {
+                true => ample.min(stretched).max(*length),
+                false => *length,
+            };
         }
     }
+}
+
+/// The warning for a plan that checks `available` although a partition is too short for it, with the
+/// changes that would help. It is about the shortest partition.
+pub fn warning(plan: &Plan) -> Option<String> {
+    let (workload, allowance) = (&plan.workload, plan.target.failover_allowance);
+    if !workload.checks.contains(&Check::Available) {
+        return None;
+    }
+    let needed = needed(workload, allowance);
+    let short = workload.phases.iter().enumerate().filter(|(_, phase)| is_too_short(phase, needed));
+    let (number, phase) = short.min_by_key(|(_, phase)| phase.length())?;
+    let why = match needed {
+        Some(needed) => format!(
+            "a partition of {} is too short to judge it. At this load it must last {}, including {} \
+             for failover",
+            duration::format(phase.length()),
+            duration::format(needed),
+            duration::format(allowance),
+        ),
+        None => "the workload has too few reads to judge it".to_string(),
+    };
+    // The lengths of a scaled workload are set by `--time`, and a built-in one cannot be edited.
+    let is_scaled = plan.request.time.is_some();
+    let is_built_in = built_in::WORKLOADS.iter().any(|(name, _)| *name == plan.request.workload);
+    let time = needed
+        .filter(|_| is_scaled || is_built_in)
+        .and_then(|needed| least_time(&workload.phases, running_time(&workload.phases), needed));
+    let ways: Vec<String> = match time {
+        Some(time) => {
+            let time = time.max(scale::least_time(&workload.phases));
+            vec![format!("`--time {}`", duration::format(time))]
+        }
+        None => {
+            let way = |way: Vec<Change>| way.iter().map(Change::to_string).collect::<Vec<_>>();
+            advice(workload, number, allowance)
+                .into_iter()
+                .map(|it| way(it).join(" with "))
+                .collect()
+        }
+    };
+    Some(format!("`available` will be unknown: {why}. Use {}", ways.join(" or ")))
 }
 
 /// Rounded up to a second.

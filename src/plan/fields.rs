@@ -83,7 +83,7 @@ impl Reader {
     /// Takes note of a placeholder that was written without quotes.
     pub fn refuse_unquoted(&self, node: &Node, name: &str) {
         let message = format!("`{{{name}}}` without quotes is a map in YAML");
-        self.refuse(&node.bytes, message, format!("`\"{{{name}}}\"`"));
+        self.refuse(&node.bytes, message, format!("quote it: `\"{{{name}}}\"`"));
     }
 
     /// Takes note of a mistake, be it in another source.
@@ -95,9 +95,9 @@ impl Reader {
     fn refuse_kind(&self, node: &Node, what: &str, wanted: &str, example: &str) {
         let message = match node.kind {
             Kind::Null => format!("{what} has no value"),
-            _ => format!("{what} is {}, not {wanted}", node.describe()),
+            _ => format!("{what} must be {wanted}, not {}", node.describe()),
         };
-        self.refuse(&node.bytes, message, format!("`{example}`"));
+        self.refuse(&node.bytes, message, format!("a value such as `{example}`"));
     }
 
     /// The fields of a map; unknown fields and duplicates are mistakes. `head` is where a
@@ -125,12 +125,12 @@ impl Reader {
     pub fn entries<'a>(&self, node: &'a Node, what: &str, names: &[&str]) -> Option<&'a [Entry]> {
         let Kind::Map(entries) = &node.kind else {
             let accepted = match colon_without_space(node, names) {
-                Some((name, rest)) => format!("`{name}: {rest}`, with a space after the colon"),
+                Some((name, rest)) => format!("add a space after the colon: `{name}: {rest}`"),
                 None => format!("a map with {}", names.join(", ")),
             };
             let message = match self.source.text.trim().is_empty() {
-                true => "this file is empty".to_string(),
-                false => format!("{what} is {}, not a map", node.describe()),
+                true => "the file is empty".to_string(),
+                false => format!("{what} must be a map, not {}", node.describe()),
             };
             self.refuse(&node.bytes, message, accepted);
             return None;
@@ -139,8 +139,8 @@ impl Reader {
             if entries[..position].iter().any(|earlier| earlier.key == entry.key) {
                 self.refuse(
                     &entry.key_bytes,
-                    format!("`{}` is written twice in {what}", entry.key),
-                    "each key once; delete one of the two",
+                    format!("duplicate key `{}` in {what}", entry.key),
+                    "remove one of the two",
                 );
             }
         }
@@ -151,7 +151,11 @@ impl Reader {
     pub fn list<'a>(&self, node: &'a Node, what: &str, example: &str) -> Option<&'a [Node]> {
         match &node.kind {
             Kind::List(items) if items.is_empty() => {
-                self.refuse(&node.bytes, format!("{what} is empty"), format!("`{example}`"));
+                self.refuse(
+                    &node.bytes,
+                    format!("{what} is empty"),
+                    format!("a value such as `{example}`"),
+                );
                 None
             }
             Kind::List(items) => Some(items),
@@ -167,7 +171,11 @@ impl Reader {
     pub fn text(&self, node: &Node, what: &str, example: &str) -> Option<String> {
         match &node.kind {
             Kind::Text(text) if text.is_empty() => {
-                self.refuse(&node.bytes, format!("{what} is empty"), format!("`{example}`"));
+                self.refuse(
+                    &node.bytes,
+                    format!("{what} is empty"),
+                    format!("a value such as `{example}`"),
+                );
                 None
             }
             Kind::Text(text) => Some(text.clone()),
@@ -177,7 +185,7 @@ impl Reader {
             _ => {
                 match node.placeholder() {
                     Some(name) => self.refuse_unquoted(node, name),
-                    None => self.refuse_kind(node, what, "a text", example),
+                    None => self.refuse_kind(node, what, "a string", example),
                 }
                 None
             }
@@ -201,13 +209,17 @@ impl Reader {
         let whole = || number.as_f64().filter(whole).map(|number| number as u64);
         let problem = match number.as_u64().or_else(whole) {
             Some(count) if count <= most => return Some(count),
-            Some(_) => format!("{what} of {written} is too large"),
+            Some(_) => format!("{what} is too large: {written}"),
             None if number.as_f64().is_some_and(|number| number < 0.0) => {
-                format!("{what} of {written} is negative")
+                format!("{what} must not be negative: {written}")
             }
-            None => format!("{what} of {written} is not a whole number"),
+            None => format!("{what} must be a whole number, not {written}"),
         };
-        self.refuse(&node.bytes, problem, format!("a whole number up to {most}: `{example}`"));
+        self.refuse(
+            &node.bytes,
+            problem,
+            format!("a whole number up to {most}, such as `{example}`"),
+        );
         None
     }
 
@@ -254,8 +266,8 @@ impl<'a> Fields<'a> {
         if entry.is_none() && !self.entries.iter().any(is_misspelt) {
             self.reader.refuse(
                 &self.head,
-                format!("`{name}` is missing in {}", self.schema.what),
-                format!("`{name}: {}`", self.schema.example(name)),
+                format!("missing field `{name}` in {}", self.schema.what),
+                format!("add it, for example `{name}: {}`", self.schema.example(name)),
             );
         }
         entry

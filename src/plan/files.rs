@@ -11,7 +11,7 @@ use super::mistakes::Mistake;
 use super::names::nearest;
 use super::own_target::Named;
 use super::source::{Place, Source};
-use super::{Registry, Request};
+use super::{Registry, Request, is_listed};
 
 /// The command line as a source of its own, with the place of every argument.
 pub struct Arguments {
@@ -109,11 +109,12 @@ pub fn find(
             let what = kind.as_str();
             let message = match error.kind() {
                 std::io::ErrorKind::NotFound => {
-                    format!("no built-in {what} and no file `{written}`")
+                    format!("`{written}` is neither a built-in {what} nor a file")
                 }
-                _ => format!("the {what} `{written}` cannot be read: {error}"),
+                _ => format!("cannot read the {what} `{written}`: {error}"),
             };
-            let names: Vec<&str> = kind.built_in(registry).iter().map(|(name, _)| *name).collect();
+            let names = kind.built_in(registry).iter().map(|(name, _)| *name);
+            let names: Vec<&str> = names.filter(|name| is_listed(name)).collect();
             line.refuse(bytes, message, accepted(path, what, &names));
             None
         }),
@@ -126,9 +127,8 @@ fn not_utf8(written: &str, Unreadable { text, start }: Unreadable) -> Mistake {
     let end = start + char::REPLACEMENT_CHARACTER.len_utf8();
     Mistake {
         place: Place::new(&source, start..end),
-        message: "this character is not UTF-8".into(),
-        accepted: "the file saved as UTF-8, in an editor or with `iconv -f WINDOWS-1252 -t UTF-8`"
-            .into(),
+        message: "the file is not valid UTF-8".into(),
+        accepted: "save it as UTF-8, or convert it with `iconv -f WINDOWS-1252 -t UTF-8`".into(),
     }
 }
 
@@ -156,7 +156,9 @@ fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
     similar.extend(similar_file(path).map(|path| path.display().to_string()));
     let mut text = match similar.is_empty() {
         true => "the path of a YAML file".to_string(),
-        false => format!("did you mean `{}`? The path of a YAML file", similar.join("` or `")),
+        false => {
+            format!("did you mean `{}`? Expected the path of a YAML file", similar.join("` or `"))
+        }
     };
     if !built_in.is_empty() {
         text += &format!(", or a built-in {kind}: {}", built_in.join(", "));

@@ -10,11 +10,10 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Name};
 
+use super::expect;
 use super::model::{Check, Partition, Phase, Workload};
 use super::names::instead_of;
-use super::{enough, expect};
 use crate::data::{HOLD, REGISTER};
-use crate::duration;
 
 /// A part of a workload that a rule can point at.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,7 +63,6 @@ impl Subject {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Unclear {
     pub operations: bool,
-    pub clients: bool,
     pub phases: bool,
     pub checks: bool,
 }
@@ -127,8 +125,11 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
         if cluster.no_primary && partition.needs_primary() {
             problems.add(
                 Subject::Partition(phase, number),
-                format!("{} has no primary, and so no replicas", cluster.description),
-                "isolate: one, or the name of a node",
+                format!(
+                    "{} has no known leader, so `primary` and `replica` cannot be chosen",
+                    cluster.description
+                ),
+                "use `isolate: one` or a node name",
             );
         }
     }
@@ -137,7 +138,7 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
             faults::check((number, position), fault, phase.length(), cluster, &mut problems);
         }
     }
-    checks(workload, unclear, cluster, &mut problems);
+    checks(workload, unclear, &mut problems);
     for (number, expectation) in workload.expect.iter().enumerate() {
         for (message, accepted) in expect::unfit(expectation, workload, unclear, cluster) {
             problems.add(Subject::Expectation(number), message, accepted);
@@ -159,31 +160,31 @@ fn partitions(workload: &Workload) -> impl Iterator<Item = (usize, &Partition, u
 
 fn numbers(workload: &Workload, problems: &mut Problems) {
     for (subject, value, what) in [
-        (Subject::Keys, workload.keys == 0, "zero keys"),
-        (Subject::WritesPerKey, workload.writes_per_key == Some(0), "zero writes per key"),
-        (Subject::Clients, workload.clients == 0, "zero clients"),
+        (Subject::Keys, workload.keys == 0, "keys"),
+        (Subject::WritesPerKey, workload.writes_per_key == Some(0), "writes-per-key"),
+        (Subject::Clients, workload.clients == 0, "clients"),
     ] {
         if value {
-            problems.add(subject, format!("{what}: nothing would happen"), "at least `1`");
+            problems.add(subject, format!("`{what}` must not be zero"), "at least `1`");
         }
     }
     if workload.rate.is_some_and(|rate| rate <= 0.0 || !rate.is_finite()) {
-        let accepted = "more than `0/s`; leave `rate` out for as fast as it goes";
-        problems.add(Subject::Rate, "a rate of zero: nothing would happen", accepted);
+        let accepted = "use a rate per client such as `50/s`";
+        problems.add(Subject::Rate, "the rate must be greater than zero", accepted);
     }
     if workload.hold != HOLD && !workload.data_type.is_held() {
-        let message = format!("clients hold nothing of `type: {}`", workload.data_type.name);
-        problems.add(Subject::Hold, message, "`hold` with `type: lock`");
+        let message = format!("`type: {}` does not support `hold`", workload.data_type.name);
+        problems.add(Subject::Hold, message, "remove it: only `type: lock` does");
     }
     if workload.timeout.is_zero() {
-        let message = "a timeout of zero: no operation could be answered";
-        problems.add(Subject::Timeout, message, "more than zero: `1s`");
+        let message = "`timeout` must not be zero";
+        problems.add(Subject::Timeout, message, "a duration such as `1s`");
     }
 }
 
 fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &mut Problems) {
     if !unclear.operations && workload.operations.values().all(|weight| *weight == 0) {
-        let accepted = "at least one positive weight: `{ read: 5, write: 3 }`";
+        let accepted = "at least one positive weight, such as `{ read: 5, write: 3 }`";
         problems.add(Subject::Operations, "no operation has a positive weight", accepted);
     }
     let Some(able) = &cluster.operations else { return };
@@ -194,13 +195,19 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
             _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
             None => {
                 let message =
-                    format!("splitbrain drives no transactions of {who}, which `{kind}` takes");
-                problems.add(Subject::Type, message, "`register`, or a target with SQL: postgres");
+                    format!("{who} does not support the transactions that `type: {kind}` requires");
+                problems.add(
+                    Subject::Type,
+                    message,
+                    "use `type: register`, or a target with transactions such as postgres",
+                );
             }
             Some(_) if data_type.can_be_built_on(able) => {}
             Some(_) => {
-                let message = format!("{who} has neither a {kind} nor a cas to build it on");
-                let accepted = "`register`, or a target that has read, write and cas";
+                let message = format!(
+                    "{who} supports neither `type: {kind}` nor the compare-and-set to emulate it"
+                );
+                let accepted = "use `type: register`, or a target with read, write and cas";
                 problems.add(Subject::Type, message, accepted);
             }
         }
@@ -208,8 +215,12 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
     }
     if able.is_empty() {
         let types = cluster.types.iter().map(|name| format!("`type: {name}`, or "));
-        let message = format!("{} has no registers", cluster.description);
-        problems.add(Subject::Type, message, types.collect::<String>() + "another target");
+        let message = format!("{} does not support registers", cluster.description);
+        problems.add(
+            Subject::Type,
+            message,
+            format!("use {}another target", types.collect::<String>()),
+        );
         return;
     }
     for (function, weight) in &workload.operations {
@@ -221,8 +232,8 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
                 .collect();
             problems.add(
                 Subject::Operation(function.clone()),
-                format!("{} has no operation `{function}`", cluster.description),
-                format!("{} (or weight 0)", able.join(", ")),
+                format!("{} does not support `{function}`", cluster.description),
+                format!("remove it. The supported operations are: {}", able.join(", ")),
             );
         }
     }
@@ -235,16 +246,16 @@ fn restrictions(workload: &Workload, cluster: &Cluster, problems: &mut Problems)
     let removes = workload.operations.get(&remove).is_some_and(|weight| *weight > 0);
     if removes && data_type.is_grow_only(&cluster.types) {
         let message = format!("{target} has grow-only sets, which do not support `remove`");
-        problems.add(Subject::Operation(remove), message, "add, read");
+        problems.add(Subject::Operation(remove), message, "use only `add` and `read`");
     }
     if data_type.is_keyless(&cluster.types) {
         let name = data_type.name;
         let message = format!("{target} stores a single {name}: its requests have no `{{key}}`");
         if workload.keys > 1 {
-            problems.add(Subject::Keys, &*message, "`keys: 1`");
+            problems.add(Subject::Keys, &*message, "use `keys: 1`");
         }
         if workload.writes_per_key.is_some() {
-            problems.add(Subject::WritesPerKey, message, "a workload without `writes-per-key`");
+            problems.add(Subject::WritesPerKey, message, "remove `writes-per-key`");
         }
     }
 }
@@ -253,32 +264,40 @@ fn restrictions(workload: &Workload, cluster: &Cluster, problems: &mut Problems)
 fn sequence(workload: &Workload, problems: &mut Problems) {
     let phases = &workload.phases;
     if phases.iter().all(Phase::is_settle) {
-        let accepted = "at least one phase beside settle: `- healthy: 3s`";
-        problems.add(Subject::Phases, "no phase in which clients run", accepted);
+        let accepted = "add a phase before `settle`, such as `- healthy: 3s`";
+        problems.add(Subject::Phases, "the workload has no phase in which clients run", accepted);
     }
     for (number, phase) in phases.iter().enumerate() {
         let subject = Subject::Phase(number);
         if phase.length().is_zero() {
-            problems.add(subject.clone(), "a phase of zero length", "more than zero: `3s`");
+            problems.add(
+                subject.clone(),
+                "a phase must not have zero length",
+                "a duration such as `3s`",
+            );
         }
         if number + 1 < phases.len() && phase.is_settle() {
-            let message = "settle is not the last phase";
-            problems.add(subject, message, "settle once, at the end; `healthy: 3s` in between");
+            let message = "`settle` must be the last phase";
+            problems.add(
+                subject,
+                message,
+                "move it to the end, and use `healthy: 3s` between faults",
+            );
         } else if number + 1 == phases.len() && phase.is_fault() {
             problems.add(
                 subject,
                 match phase.partitions() {
-                    [] => "the run ends in a fault",
-                    _ => "the run ends with links cut",
+                    [] => "the run ends during a fault",
+                    _ => "the run ends during a partition",
                 },
-                "a phase after it that heals: `- settle: 10s` or `- healthy: 3s`",
+                "add a phase for recovery: `- settle: 10s` or `- healthy: 3s`",
             );
         }
     }
 }
 
 /// Whether each check can come to a verdict that means something.
-fn checks(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &mut Problems) {
+fn checks(workload: &Workload, unclear: Unclear, problems: &mut Problems) {
     let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
     let needed = workload.data_type.needed.iter();
     let missing: Vec<&str> =
@@ -287,7 +306,7 @@ fn checks(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &m
     let is_register = workload.data_type == &REGISTER;
     let observes = !is_register || weight(Function::Read) > 0 || weight(Function::Cas) > 0;
     if workload.checks.is_empty() && !unclear.checks {
-        problems.add(Subject::Checks, "nothing is checked", "`[linearizable]`");
+        problems.add(Subject::Checks, "the workload has no checks", "add `check: [linearizable]`");
     }
     for &check in &workload.checks {
         let mut needs = |met: bool, message: &str, accepted: &str| {
@@ -301,88 +320,53 @@ fn checks(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &m
         };
         if !unclear.operations && check != Check::Available {
             for name in &missing {
-                let message = format!("without {name}s would always hold");
-                needs(false, &message, &format!("a weight for `{name}`"));
+                let message = format!("cannot detect anything without `{name}` operations");
+                needs(false, &message, &format!("add a weight for `{name}`"));
             }
         }
         match check {
-            Check::Linearizable if !unclear.operations => {
-                needs(observes, "without reads would always hold", "a weight for `read` or `cas`")
-            }
+            Check::Linearizable if !unclear.operations => needs(
+                observes,
+                "cannot detect anything without reads",
+                "add a weight for `read` or `cas`",
+            ),
             Check::Convergent if !unclear.phases => needs(
                 workload.phases.iter().any(Phase::is_settle),
-                "reads every node while the cluster settles, and no phase does that",
-                "`- settle: 10s` as the last phase",
+                "requires a `settle` phase for its final reads",
+                "add `- settle: 10s` as the last phase",
             ),
             Check::Available if !unclear.phases => needs(
                 partitions(workload).next().is_some(),
-                "is about answers during a partition, and no phase has one",
-                "`- partition: { isolate: one }` with `for: 8s`, or the check left out",
+                "requires a partition",
+                "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
             ),
             Check::Durable if !unclear.phases => {
                 needs(
                     workload.phases.iter().any(Phase::is_settle),
-                    "reads what is left while the cluster settles, and no phase does that",
-                    "`- settle: 10s` as the last phase",
+                    "requires a `settle` phase for its final reads",
+                    "add `- settle: 10s` as the last phase",
                 );
                 needs(
                     workload.ends_nodes(),
-                    "is about nodes that end and come back, and no phase has one",
-                    "`- kill: all` with `for: 5s`, or the check left out",
+                    "requires a fault that stops nodes, such as a crash or a power cut",
+                    "add `- { kill: all, for: 5s }`, or remove the check",
                 );
             }
             _ => {}
         }
-        if check == Check::Available {
-            long_enough(workload, unclear, cluster, problems);
-            if let Some(fault) = workload.phases.iter().flat_map(Phase::node_faults).next() {
-                problems.add(
-                    Subject::Check(check),
-                    format!(
-                        "`available` judges cuts, and `{}` would be a second cause",
-                        fault.fault
-                    ),
-                    "the check left out, or a workload without it",
-                );
-            }
+        if check == Check::Available
+            && let Some(fault) = workload.phases.iter().flat_map(Phase::node_faults).next()
+        {
+            problems.add(
+                Subject::Check(check),
+                format!(
+                    "`available` cannot be combined with `{}`: it measures the effect of \
+                         partitions alone",
+                    fault.fault
+                ),
+                "remove the check or the fault",
+            );
         }
-    }
-}
-
-/// A cut that cannot be judged says nothing about availability, whatever the answers are.
-fn long_enough(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems: &mut Problems) {
-    let Some(allowance) = cluster.failover_allowance else { return };
-    let idle = workload.clients == 0 || workload.rate.is_some_and(|rate| rate <= 0.0);
-    if unclear.operations || unclear.clients || idle {
-        return;
-    }
-    let needed = enough::needed(workload, allowance);
-    for (number, phase) in workload.phases.iter().enumerate() {
-        if phase.length().is_zero() || !enough::is_too_short(phase, needed) {
-            continue;
-        }
-        let why = match needed {
-            Some(needed) => format!(
-                "it takes {}, of which {} may take {} to fail over",
-                duration::format(needed),
-                cluster.description,
-                duration::format(allowance)
-            ),
-            None => "there are hardly any reads beside cas and writes".to_string(),
-        };
-        let way = |changes: &Vec<enough::Change>| -> String {
-            changes.iter().map(enough::Change::to_string).collect::<Vec<_>>().join(" with ")
-        };
-        let ways = enough::advice(workload, number, allowance);
-        problems.add(
-            Subject::Phase(number),
-            format!(
-                "a cut of {}, or {} at most, says nothing about `available`: {why}",
-                duration::format(phase.length()),
-                duration::format(phase.longest()),
-            ),
-            ways.iter().map(way).collect::<Vec<_>>().join(" or "),
-        );
     }
 }
 

@@ -1,60 +1,79 @@
-//! The built-in workload for a target that cannot have the one that was asked for, which nobody can
-//! edit.
+//! Advice for a workload that the target does not support: a setting with which it does, or another
+//! built-in workload.
 
-use super::document;
-use super::enough;
+use std::collections::BTreeMap;
+
 use super::fields::Reader;
-use super::fit::{self, Cluster, Problem};
+use super::files::Arguments;
+use super::fit::{self, Cluster, Problem, Subject, Unclear};
 use super::model::Workload;
-use super::source::Source;
-use super::{for_any_target, workload};
+use super::recipe::Recipe;
+use super::registry::Registry;
+use super::{adapt, built_in};
 
-/// Why it does not fit, and the one that is most like it among those that do; `None` if none does.
-pub fn instead_of(
-    asked: &Workload,
-    problems: &[Problem],
-    cluster: &Cluster,
-) -> Option<(String, String)> {
-    let all = for_any_target().map(|(name, text)| built_in(name, text));
-    let fitting = all.filter(|workload| {
-        let mut workload = workload.clone();
-        if cluster.no_primary {
-            workload.isolate_any();
-        }
-        if let Some(allowance) = cluster.failover_allowance {
-            enough::lengthen(&mut workload, allowance);
-        }
-        fit::problems(&workload, fit::Unclear::default(), cluster).is_empty()
+/// Whether the target lacks the workload's data type or one of its operations.
+pub fn is_unsupported(problem: &Problem) -> bool {
+    matches!(problem.subject, Subject::Type | Subject::Operation(_))
+}
+
+/// Names the values of single settings with which the target supports the workload's data type and
+/// operations; `None` if there are none. The driver of `recipe` must not have been asked yet.
+pub fn other_settings(
+    workload: &Workload,
+    recipe: &Recipe,
+    settings: &BTreeMap<String, String>,
+    arguments: &Arguments,
+    registry: &Registry,
+) -> Option<String> {
+    let supports = |name: &str, value: &str| {
+        let (mut recipe, mut settings) = (recipe.clone(), settings.clone());
+        settings.insert(name.to_string(), value.to_string());
+        let errors = Reader::new(&arguments.source);
+        recipe.refuse_combinations(&errors, arguments, &settings);
+        recipe.ask_driver(&errors, registry, &settings);
+        let problems = fit::problems(workload, Unclear::default(), &recipe.cluster("", &settings));
+        errors.into_mistakes().is_empty() && !problems.iter().any(is_unsupported)
+    };
+    let option = |(name, values): (&String, &Vec<String>)| {
+        let values = values.iter().map(String::as_str).filter(|value| supports(name, value));
+        let values: Vec<&str> = values.collect();
+        (!values.is_empty()).then(|| format!("`--set {name}={}`", values.join("|")))
+    };
+    let options: Vec<String> = recipe.settings.iter().filter_map(option).collect();
+    (!options.is_empty()).then(|| format!("use {}, which supports it", options.join(" or ")))
+}
+
+/// Names the most similar built-in workload that the target supports; `None` if it supports none.
+pub fn other_workload(asked: &Workload, cluster: &Cluster) -> Option<String> {
+    let names = built_in::for_any_target().map(|(name, _)| *name);
+    let supported = names.filter(|name| built_in::is_listed(name)).filter_map(|name| {
+        let mut draft = built_in::read(name, 0)?;
+        adapt::to_target(&mut draft, cluster, true);
+        let workload = draft.workload;
+        fit::problems(&workload, Unclear::default(), cluster).is_empty().then_some(workload)
     });
-    // The first of the best.
-    let best =
-        fitting.reduce(|best, other| match likeness(asked, &other) > likeness(asked, &best) {
-            true => other,
-            false => best,
-        })?;
-    let target = &cluster.description;
-    let subject = format!("{target} ");
-    let reasons: Vec<String> =
-        problems.iter().map(|problem| problem.message.replacen(&subject, "it ", 1)).collect();
-    let message = format!("`{}` does not fit {target}: {}", asked.name, reasons.join("; "));
-    let name = target.split(' ').next().unwrap_or(target);
-    Some((message, format!("`{}`, which fits {name}", best.name)))
+    // Of equally similar ones the first.
+    let best = supported.min_by_key(|other| std::cmp::Reverse(similarity(asked, other)))?;
+    Some(format!("use the workload `{}`, which this target supports", best.name))
 }
 
-fn built_in(name: &str, text: &str) -> Workload {
-    let source = Source::new(name, text);
-    let root = document::parse(&source).expect("a built-in workload is YAML");
-    workload::read(&Reader::new(&source), &root, name, 0).workload
+/// One message for all problems of a built-in workload, whose text the user cannot edit.
+pub fn summary(workload: &Workload, problems: &[Problem]) -> String {
+    let mut reasons: Vec<&str> = Vec::new();
+    for problem in problems {
+        if !reasons.contains(&&*problem.message) {
+            reasons.push(&problem.message);
+        }
+    }
+    format!("cannot run `{}`: {}", workload.name, reasons.join("; "))
 }
 
-/// Whether two workloads have the same data type, and how many operations and cuts they have in common.
-fn likeness(one: &Workload, other: &Workload) -> (bool, usize) {
+/// Whether two workloads have the same data type, and how many operations and partitions they share.
+fn similarity(one: &Workload, other: &Workload) -> (bool, usize) {
     let operations =
         one.operations.keys().filter(|function| other.operations.contains_key(function));
-    let cuts = |workload: &Workload| {
-        workload.phases.iter().map(|phase| phase.partitions().to_vec()).collect::<Vec<_>>()
-    };
-    let others = cuts(other);
-    let cuts = cuts(one).into_iter().filter(|cut| !cut.is_empty() && others.contains(cut)).count();
-    (one.data_type == other.data_type, operations.count() + cuts)
+    let partitions = one.phases.iter().map(|phase| phase.partitions()).filter(|partitions| {
+        !partitions.is_empty() && other.phases.iter().any(|phase| phase.partitions() == *partitions)
+    });
+    (one.data_type == other.data_type, operations.count() + partitions.count())
 }

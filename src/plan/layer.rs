@@ -32,12 +32,16 @@ pub const LAYER: [Field; 20] = [
     ("sysctl", "{ net.ipv4.tcp_retries2: 4 }", Shape::Named(&Shape::Text)),
     ("files", "{ server.conf: \"port 80\" }", Shape::Named(&Shape::Text)),
     ("start", "exec server --data {data} --listen {ip}", Shape::Text),
-    ("recover", "command run at the first node when all have ended", Shape::Text),
+    (
+        "recover",
+        "command to run on the first node before a restart after all nodes have stopped",
+        Shape::Text,
+    ),
     ("beside", "{ agent: exec agent --of {ip} }", Shape::Named(&Shape::Text)),
     ("restart", "true", Shape::Boolean),
     ("in-turn", "true", Shape::Boolean),
     ("errors", "[\"panic:\"]", Shape::List(&Shape::Text)),
-    ("prepare", "command run once when every node has been started", Shape::Text),
+    ("prepare", "command to run once after all nodes have started", Shape::Text),
     ("listens", "9925", Shape::Count),
     ("ready", "{ http: \"http://{ip}:2379/health\", within: 30s }", Shape::Fields(&READY)),
     ("members", "{ remove: command, add: command, start: command }", Shape::Fields(&MEMBERS)),
@@ -247,7 +251,7 @@ fn beside(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<(Strin
     let read = |process: &Entry| {
         let letters = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
         if process.key.is_empty() || !process.key.chars().all(letters) {
-            let message = format!("`{}` cannot be the name of a process", process.key);
+            let message = format!("invalid process name `{}`", process.key);
             reader.refuse(&process.key_bytes, message, "letters, digits, `-` and `_`");
         }
         let what = format!("the command of `{}`", process.key);
@@ -260,7 +264,7 @@ fn beside(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<(Strin
 fn nodes(reader: &Reader, node: &Node) -> Option<usize> {
     let nodes = reader.count(node, "the number of nodes", MOST_NODES, "3")?;
     if nodes == 0 {
-        reader.refuse(&node.bytes, "a cluster of zero nodes", "at least `1`");
+        reader.refuse(&node.bytes, "a cluster needs at least one node", "at least `1`");
         return None;
     }
     Some(nodes as usize)
@@ -286,8 +290,8 @@ fn file_names(reader: &Reader, entry: &Entry) {
         if !inside || file.key.is_empty() {
             reader.refuse(
                 &file.key_bytes,
-                format!("the file `{}` is not inside the node's data folder", file.key),
-                "a relative path without `..`: `conf/server.conf`",
+                format!("the file `{}` is outside the node's data directory", file.key),
+                "a relative path without `..`, such as `conf/server.conf`",
             );
         }
     }
@@ -312,13 +316,13 @@ fn ready(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Probe> {
     let probe = match (fields.get("http"), fields.get("command")) {
         (Some(probe), None) | (None, Some(probe)) => probe,
         (Some(_), Some(second)) => {
-            let message = "`http` and `command` in one ready check";
-            reader.refuse(&second.key_bytes, message, "one of them");
+            let message = "`ready` cannot have both `http` and `command`";
+            reader.refuse(&second.key_bytes, message, "remove one of them");
             return None;
         }
         (None, None) => {
-            let message = "`ready` does not say how to ask";
-            reader.refuse(&entry.key_bytes, message, "`http: URL` or `command: COMMAND`");
+            let message = "`ready` has no probe";
+            reader.refuse(&entry.key_bytes, message, "add `http: URL` or `command: COMMAND`");
             return None;
         }
     };

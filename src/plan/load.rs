@@ -16,7 +16,7 @@ use super::opened::{Opened, Read, open, open_recipe, read_recipe};
 use super::recipe::Recipe;
 use super::registry::Registry;
 use super::request::Request;
-use super::{draw, enough, expect, fitting, gentle, other_faults, scale, workload};
+use super::{adapt, draw, enough, expect, fitting, gentle, other_faults, scale, workload};
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
 pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
@@ -34,9 +34,9 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
     {
         let (target, workload) = (&request.workload, &request.target);
         let message = format!(
-            "`{workload}` is a workload, `{target}` a target: they are the other way round"
+            "the arguments are swapped: `{workload}` is a workload and `{target}` is a target"
         );
-        line.refuse(&arguments.both(), message, format!("`{workload} --target {target}`"));
+        line.refuse(&arguments.both(), message, format!("use `{workload} --target {target}`"));
         return Err(Mistakes::new(line.into_mistakes()));
     }
     let workload = workload.filter(|file| file.is(Kind::Workload, &line, &arguments.workload));
@@ -65,33 +65,40 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
 
     let mut cluster = Cluster::default();
     let mut target = None;
+    let mut as_written = None;
     if let Some(Read { value: (name, recipe), reader }) = &mut recipe {
         let of_line = (&line, &arguments.named.set[..]);
         let of_workload = draft.as_ref().map(|read| (&read.reader, &own.set[..]));
         let settings = recipe.choose([of_line].into_iter().chain(of_workload));
         recipe.refuse_combinations(&line, &arguments, &settings);
+        as_written = Some((recipe.clone(), settings.clone()));
         recipe.ask_driver(reader, registry, &settings);
         cluster = recipe.cluster(name, &settings);
         target = recipe.resolve(name, settings);
     }
     let is_attached = recipe.as_ref().is_some_and(|read| read.value.1.attached.is_some());
     if let Some(Read { value: draft, reader }) = &mut draft {
-        let of_line = other_faults::put(&line, &arguments.fault, draft);
+        let leaderless = is_built_in && cluster.no_primary;
+        adapt::to_target(draft, &cluster, is_built_in);
+        let of_line = other_faults::put(&line, &arguments.fault, draft, leaderless);
+        if leaderless {
+            // Any other explicit request for the leader in `--fault` is rejected below.
+            draft.workload.isolate_any();
+        }
+        adapt::durability(draft, is_built_in, !arguments.fault.is_empty());
+        let written_phases = draft.workload.phases.clone();
         if let Some(nodes) = cluster.nodes.as_ref().filter(|_| is_attached) {
             gentle::make_gentle(&mut draft.workload, nodes.len(), cluster.failover_allowance);
         }
         if let Some((time, bytes)) = &arguments.time {
-            scale::scale(&line, time, bytes, draft, cluster.failover_allowance);
+            scale::scale(&line, time, bytes, draft, written_phases);
         }
         if let Some(allowance) = cluster.failover_allowance {
             enough::lengthen(&mut draft.workload, allowance);
         }
-        if is_built_in && cluster.no_primary {
-            draft.workload.isolate_any();
-        }
         for (bytes, several) in &draft.isolated_together {
             let accepted = fit::cuts::instead_of_isolating(several, &cluster);
-            reader.refuse(bytes, "`isolate` takes one node", accepted);
+            reader.refuse(bytes, "`isolate` takes only one node", accepted);
         }
         let mut problems = fit::problems(&draft.workload, draft.unclear, &cluster);
         // The same fault may stand in several phases.
@@ -105,13 +112,21 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             }
             bytes.is_none()
         });
-        if is_built_in
-            && !problems.is_empty()
-            && let Some((message, accepted)) =
-                fitting::instead_of(&draft.workload, &problems, &cluster)
-        {
-            line.refuse(&arguments.workload, message, accepted);
-            problems.clear();
+        let settings = as_written
+            .filter(|_| problems.iter().any(fitting::is_unsupported))
+            .and_then(|(recipe, settings)| {
+                fitting::other_settings(&draft.workload, &recipe, &settings, &arguments, registry)
+            });
+        if is_built_in && !problems.is_empty() {
+            let other = || fitting::other_workload(&draft.workload, &cluster);
+            if let Some(advice) = settings.or_else(other) {
+                let message = fitting::summary(&draft.workload, &problems);
+                line.refuse(&arguments.workload, message, advice);
+                problems.clear();
+            }
+        } else if let Some(advice) = settings {
+            let unsupported = problems.iter_mut().filter(|it| fitting::is_unsupported(it));
+            unsupported.for_each(|problem| problem.accepted = advice.clone());
         }
         for problem in problems {
             let place = draft.place(&problem.subject);
@@ -196,7 +211,7 @@ pub fn load_needs(target: &str, registry: &Registry) -> Result<Vec<Need>, Mistak
     let request = Request { target: target.to_string(), ..Request::default() };
     from_recipe(&request, registry, |line, arguments, _, (name, recipe)| {
         if recipe.attached.is_some() {
-            let message = format!("`{name}` has to run already: splitbrain does not install it");
+            let message = format!("cannot install `{name}`: it describes an existing cluster");
             line.refuse(&arguments.target, message, "a target that splitbrain starts");
         }
         Some(recipe.needs)

@@ -43,8 +43,8 @@ pub fn join(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
         if let Some(section) = own_section
             && section.value.entry(&entry.key).is_some()
         {
-            let message = format!("`{}` is in the section `{}`, too", entry.key, section.key);
-            reader.refuse(&entry.key_bytes, message, "it in one of the two places");
+            let message = format!("`{}` is also set in the section `{}`", entry.key, section.key);
+            reader.refuse(&entry.key_bytes, message, "remove one of the two");
         }
         entries.retain(|other| other.key != entry.key);
         entries.push(entry.clone());
@@ -102,10 +102,13 @@ pub fn written_in(section: &Json) -> Option<&str> {
 pub fn recall(driver: &str, section: &Json) -> Result<Json, String> {
     let Some(path) = written_in(section) else { return Ok(section.clone()) };
     let gone = |why: String| {
-        format!("the password is not in {path} any more: {why}; {{ env: NAME }} does not go stale")
+        format!(
+            "cannot read the password from {path}: {why}. Use `password: {{ env: NAME }}` to be \
+             independent of the file"
+        )
     };
     let bytes = std::fs::read(path).map_err(|error| gone(error.to_string()))?;
-    let text = decode(&bytes).map_err(|_| gone("it is not UTF-8".to_string()))?;
+    let text = decode(&bytes).map_err(|_| gone("the file is not valid UTF-8".to_string()))?;
     let source = Source::new(path, text);
     let root = document::parse(&source).map_err(|mistake| gone(mistake.message.clone()))?;
     let in_section = root.entry(driver).and_then(|entry| entry.value.entry(PASSWORD));
@@ -115,7 +118,7 @@ pub fn recall(driver: &str, section: &Json) -> Result<Json, String> {
         Some(Node { kind: Kind::Number(_) | Kind::Bool(_), bytes }) => {
             source.text[bytes.clone()].trim().to_string()
         }
-        _ => return Err(gone("there is no `password: TEXT`".to_string())),
+        _ => return Err(gone("it has no `password: TEXT`".to_string())),
     };
     let mut section = section.clone();
     section[PASSWORD] = Json::from(password);

@@ -14,10 +14,10 @@ use splitbrain_checkers::transactions::Model as Level;
 use super::behaviour::Behaviour;
 use super::document::{Entry, Kind, Node};
 use super::fields::{Fields, Reader, Schema};
-use super::for_any_target;
 use super::layer::boolean;
 use super::recipe::condition;
 use super::shape::Shape;
+use super::{for_any_target, is_listed};
 
 /// What a row is run with if it does not say.
 const DEFAULT_WORKLOAD: &str = "register";
@@ -33,11 +33,11 @@ pub const CLAIM: Schema = Schema {
     what: "`claim`",
     fields: &[
         ("verdict", "CP", VERDICTS),
-        ("says", "linearizable, refuses without a majority", Shape::Text),
+        ("says", "linearizable, unavailable without a majority", Shape::Text),
     ],
 };
 pub const ROW: Schema = Schema {
-    what: "a row of `matrix`",
+    what: "a `matrix` row",
     fields: &[
         ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
         ("expect", "CP", VERDICTS),
@@ -103,8 +103,13 @@ pub fn rows(reader: &Reader, entry: &Entry, settings: &BTreeMap<String, Vec<Stri
         if seen.insert((row.settings.clone(), row.workload.clone())) {
             rows.push(row);
         } else {
-            let message = "a row of `matrix` with the settings and the workload of an earlier one";
-            reader.refuse(&item.bytes, message, "each once; `expect` may be a list");
+            let message =
+                "duplicate `matrix` row: an earlier one has the same settings and workload";
+            reader.refuse(
+                &item.bytes,
+                message,
+                "remove one of them; `expect` may be a list of verdicts",
+            );
         }
     }
     rows
@@ -116,11 +121,11 @@ fn row(reader: &Reader, item: &Node, settings: &BTreeMap<String, Vec<String>>) -
     let expected = match (fields.get("promises"), fields.get("expect")) {
         (Some(_), None) => Some(Vec::new()),
         (Some(_), Some(expect)) => {
-            let message = "a row of `matrix` with `expect` and `promises`";
+            let message = "a `matrix` row cannot have both `expect` and `promises`";
             reader.refuse(
                 &expect.key_bytes,
                 message,
-                "a row for each: one is measured in cuts, one without",
+                "use two rows: `expect` is tested with partitions, `promises` without",
             );
             None
         }
@@ -134,7 +139,10 @@ fn row(reader: &Reader, item: &Node, settings: &BTreeMap<String, Vec<String>>) -
     };
     let workload = match fields.get("workload") {
         Some(entry) => {
-            let known: Vec<_> = for_any_target().map(|(name, _)| (*name, *name)).collect();
+            // An unlisted workload is accepted, but not suggested.
+            let is_offered = |name: &&str| is_listed(name) || entry.value.as_text() == Some(*name);
+            let names = for_any_target().map(|(name, _)| *name).filter(is_offered);
+            let known: Vec<_> = names.map(|name| (name, name)).collect();
             reader.word(&entry.value, "workload", &known)
         }
         None if promised.is_some() => Some(OF_ISOLATION),
@@ -170,8 +178,8 @@ fn one_value_each(
     let chosen = condition(reader, entry, settings)?;
     if let Kind::Map(entries) = &entry.value.kind {
         for entry in entries.iter().filter(|entry| matches!(entry.value.kind, Kind::List(_))) {
-            let message = format!("several values of `{}` in one row of `matrix`", entry.key);
-            reader.refuse(&entry.value.bytes, message, "one value; a row for each of the others");
+            let message = format!("a `matrix` row has several values for `{}`", entry.key);
+            reader.refuse(&entry.value.bytes, message, "use one row per value");
         }
     }
     let first = |(name, values): (String, Vec<String>)| Some((name, values.into_iter().next()?));
@@ -199,14 +207,14 @@ where
         match written.parse() {
             Ok(verdict) if !verdicts.contains(&verdict) => verdicts.push(verdict),
             Ok(verdict) => {
-                let message = format!("`{verdict}` is written twice in `{what}`");
-                reader.refuse(&item.bytes, message, "each once");
+                let message = format!("duplicate verdict `{verdict}` in `{what}`");
+                reader.refuse(&item.bytes, message, "remove one of the two");
             }
             Err(_) => {
                 let accepted = Verdict::ALL.map(word).into_iter();
                 let accepted = accepted.chain(others.iter().map(Behaviour::to_string));
-                let accepted = accepted.collect::<Vec<_>>().join(", ");
-                reader.refuse(&item.bytes, format!("`{written}` is not a verdict"), accepted);
+                let accepted = format!("one of: {}", accepted.collect::<Vec<_>>().join(", "));
+                reader.refuse(&item.bytes, format!("unknown verdict `{written}`"), accepted);
             }
         }
     }

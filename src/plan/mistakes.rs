@@ -1,5 +1,4 @@
-//! What is wrong with what the user wrote: all of it at once, each with its place and what would
-//! be accepted instead.
+//! Errors in the user's input. They are reported together, each with its position and a hint.
 
 use std::fmt;
 
@@ -10,13 +9,13 @@ use super::render;
 use super::source::Place;
 use crate::screen::Screen;
 
-/// One thing that does not fit.
+/// One error in a file or on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mistake {
     pub place: Place,
     /// What is wrong, without the place.
     pub message: String,
-    /// What would be accepted, and what to do.
+    /// The hint: an instruction ("add ...", "use ..."), or a phrase that follows "expected".
     pub accepted: String,
 }
 
@@ -52,8 +51,8 @@ impl Mistakes {
         let mut text: String =
             self.0.iter().map(|mistake| render::mistake(mistake, screen) + "\n").collect();
         text += &match self.len() {
-            1 => "1 mistake; nothing was started.\n".to_string(),
-            number => format!("{number} mistakes; nothing was started.\n"),
+            1 => "1 error; nothing was started.\n".to_string(),
+            number => format!("{number} errors; nothing was started.\n"),
         };
         text
     }
@@ -115,7 +114,7 @@ mod tests {
         ]);
         let messages: Vec<&str> = mistakes.iter().map(|m| m.message.as_str()).collect();
         assert_eq!(messages, ["sooner", "later", "second file"]);
-        assert!(mistakes.to_string().ends_with("3 mistakes; nothing was started.\n"));
+        assert!(mistakes.to_string().ends_with("3 errors; nothing was started.\n"));
     }
 
     #[test]

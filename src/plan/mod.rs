@@ -1,22 +1,23 @@
 //! A complete, validated, serialisable plan of a run.
 //!
-//! What the user wrote (workload YAML, target YAML, `--set`) is read into a tree that knows the
-//! place of every value, checked as a whole, and becomes a [`Plan`]. Whatever does not fit is
-//! refused here, all of it at once, before anything starts.
+//! The workload file, the target file and the command line are parsed into trees that keep the position
+//! of every value, validated together, and turned into a [`Plan`]. All errors are reported at once, before
+//! anything starts.
 //!
-//! - [`load`]: from a [`Request`] to a [`Plan`], or all [`Mistakes`]
-//! - [`stored`]: `plan.yaml`, written and read again
-//! - [`timeline`]: the plan as text for a person
+//! - [`load`]: turns a [`Request`] into a [`Plan`], or returns all [`Mistakes`]
+//! - [`stored`]: writes and reads `plan.yaml`
+//! - [`printed`]: the output of `splitbrain plan`
 //!
-//! Behind it: `files` finds what a name or path means, `document` is a YAML file as a tree with
-//! places, `workload` (with `phases`) and `recipe` (with `layer`, `needs` and `matrix`) read the
-//! two files, `fit` has the rules that hold between their parts, `target` fills in settings and
-//! placeholders.
+//! Internally, `files` resolves names and paths, `document` parses YAML, `workload` (with `phases`) and
+//! `recipe` (with `layer`, `needs` and `matrix`) read the two files, `adapt` adapts built-in workloads to
+//! the target, `fit` validates the combination, and `target` fills in settings and placeholders.
 
+mod adapt;
 mod again;
 mod attached;
 mod behaviour;
 mod built_in;
+mod descriptions;
 mod document;
 mod draw;
 mod encoding;
@@ -64,6 +65,7 @@ mod written;
 
 pub use again::as_recorded;
 pub use behaviour::Behaviour;
+pub(crate) use built_in::is_listed;
 pub use built_in::{OWN_TARGETS, WORKLOADS, for_any_target};
 pub use draw::dealt;
 pub use kinds::Kind;

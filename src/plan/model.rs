@@ -132,10 +132,10 @@ impl Workload {
         })
     }
 
-    /// What is run, without what the plan adds (draws, and how long a cut may last) and without what
-    /// is expected of it.
+    /// The workload without what planning adds (random choices, the maximum length of partitions)
+    /// and without `expect` and the wording of `promise`, which do not affect what is run.
     pub fn as_written(&self) -> Workload {
-        let mut workload = Workload { expect: Vec::new(), ..self.clone() };
+        let mut workload = Workload { expect: Vec::new(), promise: None, ..self.clone() };
         for phase in &mut workload.phases {
             if let Phase::Faults { drawn, nodes, length, most, .. } = phase {
                 drawn.clear();
@@ -149,13 +149,17 @@ impl Workload {
 
 /// The checks that a workload can ask for.
 pub const CHECKS: [(&str, &str); 4] = [
-    ("linearizable", "one order of all operations explains every answer, key by key"),
+    (
+        "linearizable",
+        "each key behaves like a single copy: operations take effect in real-time order",
+    ),
     (
         "convergent",
-        "after the heal all nodes agree, nothing acknowledged is lost, nothing is made up",
+        "after the faults all nodes agree, no acknowledged write is lost, and no value appears \
+         that was never written",
     ),
-    ("available", "which nodes answered which classes of operations while links were cut"),
-    ("durable", "no acknowledged write is lost by nodes that ended and were started again"),
+    ("available", "which nodes responded to reads and writes during partitions"),
+    ("durable", "no acknowledged write is missing from the final reads after a crash or power cut"),
 ];
 
 /// A check that the workload asks for.
@@ -229,7 +233,7 @@ impl<'de> Deserialize<'de> for Check {
                 common.map(|(_, check)| *check).or_else(model)
             }
         };
-        check.ok_or_else(|| serde::de::Error::custom(format!("there is no check `{name}`")))
+        check.ok_or_else(|| serde::de::Error::custom(format!("unknown check `{name}`")))
     }
 }
 

@@ -42,7 +42,8 @@ pub fn instead_of<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> S
     let known: Vec<&str> = known.into_iter().collect();
     let all = known.join(", ");
     match nearest(word, known.iter().copied()) {
-        Some(name) => format!("did you mean `{name}`? Accepted: {all}"),
+        Some(name) => format!("did you mean `{name}`? Expected one of: {all}"),
+        None if known.len() > 1 => format!("one of: {all}"),
         None => all,
     }
 }

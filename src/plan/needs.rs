@@ -34,7 +34,7 @@ pub enum Origin {
     Maven(MavenArtifacts),
     Npm(NpmPackage),
     Conda(CondaPackage),
-    /// Nothing that splitbrain can install: what the user has to do.
+    /// Nothing that splitbrain can install: installation instructions for the user.
     Install(String),
 }
 
@@ -95,10 +95,10 @@ impl fmt::Display for Origin {
         match self {
             Origin::Debian(package) => write!(f, "apt-get install {package}"),
             Origin::Go(go) => write!(f, "Go module {}@{}", go.module, go.version),
-            Origin::Maven(maven) => write!(f, "Maven's {}", maven.dependencies.join(", ")),
+            Origin::Maven(maven) => write!(f, "Maven artifacts {}", maven.dependencies.join(", ")),
             Origin::Npm(npm) => write!(f, "npm package {}@{}", npm.package, npm.version),
             Origin::Conda(conda) => {
-                write!(f, "conda-forge's {} {}", conda.package, conda.version)
+                write!(f, "conda-forge package {} {}", conda.package, conda.version)
             }
             Origin::Install(text) => f.write_str(text),
         }
@@ -107,7 +107,7 @@ impl fmt::Display for Origin {
 
 const SOURCES: [&str; 6] = ["debian", "go", "maven", "npm", "conda", "install"];
 pub const NEED: Schema = Schema {
-    what: "a needed program",
+    what: "an entry of `needs`",
     fields: &[
         ("program", "etcd", Shape::Text),
         ("or", "/opt/etcd/bin/etcd", Shape::Text),
@@ -133,7 +133,7 @@ pub const NEED: Schema = Schema {
             "{ package: store, version: 1.2.3, build: h8ca7601_0, checksum: \"sha256:...\" }",
             Shape::Fields(&CONDA),
         ),
-        ("install", "what the user has to do", Shape::Text),
+        ("install", "installation instructions for the user", Shape::Text),
     ],
 };
 const GO: Schema = Schema {
@@ -143,11 +143,11 @@ const GO: Schema = Schema {
         ("version", "v1.21.0", Shape::Text),
         ("package", "go.etcd.io/etcd/server/v3", Shape::Text),
         ("checksum", "\"h1:...\"", Shape::Text),
-        ("main", "the text of a main.go", Shape::Text),
+        ("main", "the contents of a main.go", Shape::Text),
     ],
 };
 const MAVEN: Schema = Schema {
-    what: "Maven's artifacts",
+    what: "`maven`",
     fields: &[
         (
             "dependencies",
@@ -168,7 +168,7 @@ const NPM: Schema = Schema {
     ],
 };
 const CONDA: Schema = Schema {
-    what: "a package of conda-forge",
+    what: "a conda-forge package",
     fields: &[
         ("package", "mongodb", Shape::Text),
         ("version", "8.0.23", Shape::Text),
@@ -189,12 +189,15 @@ fn need(reader: &Reader, item: &Node) -> Option<Need> {
     let program = text(reader, &fields, "program");
     let given: Vec<&Entry> = SOURCES.iter().filter_map(|name| fields.get(name)).collect();
     if given.is_empty() {
-        let message = "a needed program that comes from nowhere";
-        reader.refuse(&item.bytes, message, format!("one of: {}", SOURCES.join(", ")));
+        let message = "this entry of `needs` has no source to install the program from";
+        reader.refuse(&item.bytes, message, format!("add one of: {}", SOURCES.join(", ")));
     }
     for second in given.iter().skip(1) {
-        let message = format!("`{}` and `{}` for one program", given[0].key, second.key);
-        reader.refuse(&second.key_bytes, message, "one of them");
+        let message = format!(
+            "a program cannot have both `{}` and `{}` as its source",
+            given[0].key, second.key
+        );
+        reader.refuse(&second.key_bytes, message, "remove one of them");
     }
     let source = given.first()?;
     if let (Some(program), Some(entry)) = (&program, fields.get("program")) {
@@ -229,18 +232,20 @@ fn need(reader: &Reader, item: &Node) -> Option<Need> {
 fn check_place(reader: &Reader, node: &Node, program: &str, source: &str) {
     let inside = program.strip_prefix("{tools}/");
     let (fits, accepted) = match source {
-        "go" | "npm" | "conda" => (!program.contains(['/', '{']), "a name on PATH: `consul`"),
+        "go" | "npm" | "conda" => {
+            (!program.contains(['/', '{']), "a name on PATH, such as `consul`")
+        }
         "maven" => (
             inside.is_some_and(|path| !path.contains(['{', '}']) && !path.contains("..")),
-            "a folder of its own among the tools: `{tools}/lib/cassandra-5.0.6`",
+            "a directory under `{tools}`, such as `{tools}/lib/cassandra-5.0.6`",
         ),
         _ => (
             !inside.unwrap_or(program).contains(['{', '}']),
-            "a name on PATH, or a path; it may begin with `{tools}/`",
+            "a name on PATH, or a path, which may start with `{tools}/`",
         ),
     };
     if !fits {
-        let message = format!("`{program}` cannot be what `{source}` installs");
+        let message = format!("invalid `program` for the source `{source}`: `{program}`");
         reader.refuse(&node.bytes, message, accepted);
     }
 }
@@ -353,8 +358,12 @@ fn checked(
 fn form(reader: &Reader, node: &Node, written: &str, fits: bool, example: &str) -> Option<()> {
     debug_assert!(!matches!(node.kind, Kind::Map(_) | Kind::List(_)), "a text");
     if !fits {
-        let message = format!("`{written}` is not of the form that is wanted here");
-        reader.refuse(&node.bytes, message, format!("like `{}`", example.trim_matches('"')));
+        let message = format!("`{written}` has an invalid format");
+        reader.refuse(
+            &node.bytes,
+            message,
+            format!("a value such as `{}`", example.trim_matches('"')),
+        );
     }
     fits.then_some(())
 }

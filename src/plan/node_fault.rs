@@ -82,9 +82,9 @@ pub fn read(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Read> {
     // Unknown fields inside have been refused.
     for entry in inside.iter().filter(is_known).chain(fields.all().iter().filter(is_told)) {
         if !is_known(&entry) {
-            let message = format!("`{}` says nothing to `{}`", entry.key, known.name);
+            let message = format!("`{}` does not support `{}`", known.name, entry.key);
             let names: Vec<String> = schema.names().map(|name| format!("`{name}`")).collect();
-            reader.refuse(&entry.key_bytes, message, names.join(", "));
+            reader.refuse(&entry.key_bytes, message, format!("one of: {}", names.join(", ")));
             return None;
         }
         if entry.key == NODE.0 {
@@ -133,7 +133,7 @@ fn told(
 }
 
 fn refuse_twice(reader: &Reader, entry: &Entry) {
-    reader.refuse(&entry.key_bytes, "the nodes are named twice", "them once");
+    reader.refuse(&entry.key_bytes, "the fault specifies its nodes twice", "remove one of the two");
 }
 
 /// Which nodes a fault hits: a word, a node, or several.

@@ -50,7 +50,7 @@ impl Opened {
             let written = &reader.source.text[bytes.clone()];
             let message = format!("`{written}` is a {is}, not a {wanted}");
             let accepted =
-                format!("the path of a {wanted}, or a built-in one: `splitbrain list {wanted}s`");
+                format!("a {wanted} file or a built-in {wanted} (see `splitbrain list {wanted}s`)");
             reader.refuse(bytes, message, accepted);
         }
         self.kind == wanted

@@ -10,7 +10,7 @@ use super::names;
 use super::phases;
 use super::source::Source;
 use super::workload::Draft;
-use crate::faults::{self, FAULTS};
+use crate::faults::{self, Choice, FAULTS};
 
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
@@ -35,9 +35,10 @@ impl Places {
     }
 }
 
-/// Puts the faults that were written, all at once, into every phase that has one. Without a cut among
-/// them `available` is not asked for.
-pub fn put(line: &Reader, written: &Written, draft: &mut Draft) -> Places {
+/// Replaces the faults of every fault phase with all of those written. `available` is checked only if
+/// they are all partitions. With `leaderless`, a fault given by its bare name hits a random node where it
+/// would hit the leader.
+pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool) -> Places {
     let mut places = Places::default();
     let Some(((_, first), (_, last))) = written.first().zip(written.last()) else { return places };
     let mut read = Vec::new();
@@ -49,7 +50,13 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft) -> Places {
         read.push(fault);
     };
     for (text, bytes) in written {
-        if let Some(fault) = by_name(text.trim()) {
+        if let Some(mut fault) = by_name(text.trim()) {
+            if let phases::Read::Fault(read) = &mut fault
+                && leaderless
+                && read.fault.nodes.needs_primary()
+            {
+                read.fault.nodes = Choice::One;
+            }
             keep(fault, bytes);
             continue;
         }
@@ -73,8 +80,8 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft) -> Places {
         }
     }
     if !has_fault && !draft.unclear.phases {
-        let message = "the workload has no phase with a fault, so none is replaced";
-        line.refuse(&bytes, message, "`register`, or another workload with a fault");
+        let message = "`--fault` has nothing to replace: the workload has no fault phase";
+        line.refuse(&bytes, message, "use a workload with a fault phase, such as `register`");
     }
     if partitions.is_empty() || !nodes.is_empty() {
         draft.workload.checks.retain(|check| *check != Check::Available);

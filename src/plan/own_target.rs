@@ -39,8 +39,13 @@ pub fn read(reader: &Reader, fields: &Fields) -> OwnTargets {
     let control = fields.get("control").and_then(|entry| {
         let fields = reader.fields(&entry.value, &entry.key_bytes, &CONTROL)?;
         if fields.all().is_empty() {
-            let message = "a control that differs in nothing";
-            reader.refuse(&entry.key_bytes, message, "`control: { set: { NAME: VALUE } }`");
+            let message = "`control` is empty";
+            reader.refuse(
+                &entry.key_bytes,
+                message,
+                "add the settings with which the workload \
+                passes: `control: { set: { NAME: VALUE } }`",
+            );
         }
         Some(one(reader, &fields))
     });
@@ -71,34 +76,26 @@ impl OwnTargets {
         let asked = &arguments.named;
         match (&arguments.control, &self.control) {
             (Some(bytes), None) => {
-                let accepted = "a workload with `control:`: each of the published findings that \
-                                `splitbrain list workloads` names";
-                line.refuse(bytes, "the workload has no control", accepted);
+                let accepted = "remove `--control`, or use one of the `findings/` workloads (see \
+                                `splitbrain list workloads`)";
+                line.refuse(bytes, "the workload has no `control`", accepted);
             }
             (Some(bytes), Some(control)) => {
                 own.set = own.left_by(control);
                 own.set.extend(control.set.clone());
                 own.target = control.target.clone().or(own.target);
                 if own.is_of_another_than(asked) {
-                    let message = "the control is one of the workload's own target";
-                    line.refuse(
-                        bytes,
-                        message,
-                        "`--control` without `--target`, or the other way round",
-                    );
+                    let message = "`--control` applies only to the workload's own target";
+                    line.refuse(bytes, message, "remove `--control` or `--target`");
                 }
             }
             (None, _) => {}
         }
         if own.target.is_none() && asked.target.is_none() {
             let workload = &line.source.text[arguments.workload.clone()];
-            let accepted = "`--target NAME`, a built-in one (`splitbrain list targets`) or a YAML file; or \
-                            a published finding, which has its own (`splitbrain list workloads`)";
-            line.refuse(
-                &arguments.workload,
-                format!("`{workload}` has no target of its own"),
-                accepted,
-            );
+            let accepted = "add `--target` with a target file or a built-in target (see \
+                            `splitbrain list targets`)";
+            line.refuse(&arguments.workload, format!("no target given for `{workload}`"), accepted);
         }
         own.set = own.left_by(asked);
         own

@@ -13,33 +13,32 @@ use super::workload::{Draft, is_word};
 
 /// The partitions that a workload can ask for, with what each cuts.
 pub const CUTS: [(&str, &str); 12] = [
-    ("partition: { isolate: one }", "one node, chosen by the seed, against all others"),
-    ("partition: { isolate: primary }", "the node that leads at that moment against all others"),
-    ("partition: { isolate: replica }", "one that does not lead then, chosen by the seed"),
-    ("partition: { isolate: NODE }", "that node against all others"),
+    ("partition: { isolate: one }", "isolates a random node"),
+    ("partition: { isolate: primary }", "isolates the current leader"),
+    ("partition: { isolate: replica }", "isolates a random follower"),
+    ("partition: { isolate: NODE }", "isolates the named node"),
     (
         "partition: minority",
-        "the most nodes that leave a majority, chosen by the seed, together against the others",
+        "separates the largest possible minority, chosen at random, from the majority",
     ),
-    ("partition: { halves: random }", "two halves, chosen by the seed"),
-    ("partition: { groups: 3 }", "three groups of about the same size, chosen by the seed"),
-    ("partition: { groups: [[n1], [n2, n3]] }", "groups that cannot reach each other"),
+    ("partition: { halves: random }", "splits the cluster into two random halves"),
+    ("partition: { groups: 3 }", "splits the cluster into three random groups of similar size"),
+    ("partition: { groups: [[n1], [n2, n3]] }", "splits the cluster into the listed groups"),
     (
         "partition: { bridge: NODE }",
-        "two halves that share one node, which reaches both; no CP or AP can come of it",
+        "splits the cluster into two halves that both reach the named node (no CP or AP verdict)",
     ),
     (
         "partition: ring",
-        "from 4 nodes on: every node reaches only its two neighbours; no CP or AP can come of it",
+        "each node reaches only its two neighbours (needs 4 nodes, no CP or AP verdict)",
     ),
     (
         "partition: majorities-ring",
-        "from 4 nodes on: every node reaches a majority, and no two the same one; no CP or AP can \
-         come of it",
+        "each node reaches a different majority (needs 4 nodes, no CP or AP verdict)",
     ),
     (
         "partition: { one-way: { from: [n1], to: [n2] } }",
-        "packets in one direction are lost; no CP or AP can come of it",
+        "drops packets in one direction only (no CP or AP verdict)",
     ),
 ];
 
@@ -69,7 +68,7 @@ const PARTITION: Schema = Schema {
     ],
 };
 
-const PARTITIONS: &str = "{ isolate: one|primary|replica|NODE }, minority, \
+const PARTITIONS: &str = "one of: { isolate: one|primary|replica|NODE }, minority, \
                           { halves: random }, { groups: 3 }, { groups: [[n1], [n2, n3]] }, \
                           { bridge: NODE }, ring, majorities-ring, { one-way: { from: [n1], to: [n2] } }";
 
@@ -112,14 +111,18 @@ pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) -> Option<Placed>
     let Kind::Map(entries) = &node.kind else {
         let message = match &node.kind {
             Kind::Text(word) => format!("unknown partition `{word}`"),
-            _ => format!("a partition is {}", node.describe()),
+            _ => format!("a partition must be a name or a map, not {}", node.describe()),
         };
         reader.refuse(&node.bytes, message, PARTITIONS);
         return None;
     };
     let is_word = |entry: &&Entry| WORDS.iter().any(|(word, _)| entry.key == *word);
     if let Some(Entry { key, key_bytes, .. }) = entries.iter().find(is_word) {
-        reader.refuse(key_bytes, format!("`{key}` takes no value"), format!("`partition: {key}`"));
+        reader.refuse(
+            key_bytes,
+            format!("`{key}` takes no value"),
+            format!("use `partition: {key}`"),
+        );
         return None;
     }
     if let Some(several) = several_isolated(entries) {
@@ -130,14 +133,14 @@ pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) -> Option<Placed>
     match entries.iter().filter(|entry| is_shape(&entry.key)).collect::<Vec<_>>()[..] {
         [one] if entries.len() == 1 => shape(reader, one).map(placed),
         [] if entries.is_empty() => {
-            reader.refuse(&node.bytes, "an empty partition", PARTITIONS);
+            reader.refuse(&node.bytes, "the partition is empty", PARTITIONS);
             None
         }
         [_, second, ..] => {
             reader.refuse(
                 &second.key_bytes,
-                "two partitions in one",
-                "one of them; several at once are `faults: [{ partition: ... }, ...]`",
+                "`partition` takes only one kind of partition",
+                "use `faults: [{ partition: ... }, ...]` for simultaneous partitions",
             );
             None
         }
@@ -178,12 +181,13 @@ fn shape(reader: &Reader, entry: &Entry) -> Option<Located> {
             Some((Partition::IsolateNode(name), places))
         }
         "halves" if matches!(node.kind, Kind::List(_)) => {
-            let accepted = "`random`; those that you choose are `groups: [[n1], [n2, n3]]`";
-            reader.refuse(&node.bytes, "`halves` are drawn", accepted);
+            let accepted =
+                "use `halves: random`, or name the nodes with `groups: [[n1], [n2, n3]]`";
+            reader.refuse(&node.bytes, "`halves` does not take a list of nodes", accepted);
             None
         }
         "halves" => {
-            reader.word(node, "way to choose halves", &[("random", ())])?;
+            reader.word(node, "value of `halves`", &[("random", ())])?;
             Some((Partition::HalvesRandom, Vec::new()))
         }
         "groups" if matches!(node.kind, Kind::Number(_)) => {

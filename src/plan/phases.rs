@@ -4,6 +4,7 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use super::descriptions::{self, Descriptions};
 use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::fit::Subject;
@@ -20,7 +21,8 @@ const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } },
                           { partition: { one-way: { from: [n2], to: [n3] } } }]";
 
 /// What a workload holds several of, by name.
-pub static PARTS: [(&str, &LazyLock<Schema<'static>>); 2] = [("phase", &PHASE), ("fault", &FAULT)];
+pub static PARTS: [(&str, &LazyLock<Schema<'static>>, Descriptions); 2] =
+    [("phase", &PHASE, descriptions::PHASE), ("fault", &FAULT, descriptions::FAULT)];
 
 /// What a phase may hold.
 static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
@@ -95,14 +97,14 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
         && is_kind(word)
     {
         let example = PHASE.fields.iter().find(|(name, ..)| name == word).map_or("", |f| f.1);
-        let message = format!("the phase `{word}` says nothing more");
-        reader.refuse(&item.bytes, message, format!("`{word}: {example}`"));
+        let message = format!("the phase `{word}` has no value");
+        reader.refuse(&item.bytes, message, format!("add one, for example `{word}: {example}`"));
         return None;
     }
     if let Some(shape) = shape_beside(item) {
-        let message = format!("`{}` belongs in `partition`", shape.key);
+        let message = format!("`{}` must be inside `partition`", shape.key);
         let example = reader.source.text[shape.value.bytes.clone()].trim();
-        let accepted = format!("`partition: {{ {}: {example} }}`", shape.key);
+        let accepted = format!("use `partition: {{ {}: {example} }}`", shape.key);
         reader.refuse(&shape.key_bytes, message, accepted);
         return None;
     }
@@ -154,8 +156,12 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
     let is_own = |entry: &&Entry| entry.key == "for" || is_kind(&entry.key);
     let other = fields.all().iter().find(|entry| !is_own(entry));
     if let Some(other) = other {
-        let message = format!("`{}` says nothing to `{}`", other.key, kind.key);
-        reader.refuse(&other.key_bytes, message, "it beside a fault of nodes: `kill: one`");
+        let message = format!("`{}` does not support `{}`", kind.key, other.key);
+        reader.refuse(
+            &other.key_bytes,
+            message,
+            "remove it: only node faults such as `kill` take options",
+        );
     }
     other.is_none().then_some(())
 }
@@ -177,8 +183,8 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
             if first.key != second.key {
                 reader.refuse(
                     &second.key_bytes,
-                    format!("`{}` and `{}` in one {what}", first.key, second.key),
-                    format!("one of them; a {what} of its own begins with `- {}:`", second.key),
+                    format!("a {what} cannot have both `{}` and `{}`", first.key, second.key),
+                    format!("move it to a separate {what} that starts with `- {}:`", second.key),
                 );
             }
             None
@@ -186,11 +192,11 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
         [] => {
             // An unknown field has been refused as that.
             if fields.all().iter().all(|entry| entry.key == "for") {
-                let message = "a phase that does not say what happens in it";
+                let message = "the phase has no type";
                 reader.refuse(
                     &item.bytes,
                     message,
-                    format!("one of: {}", kinds().collect::<Vec<_>>().join(", ")),
+                    format!("add one of: {}", kinds().collect::<Vec<_>>().join(", ")),
                 );
             }
             None
@@ -204,8 +210,8 @@ fn own_length(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Duration
     if let Some(entry) = fields.get("for") {
         reader.refuse(
             &entry.key_bytes,
-            format!("`for` beside `{name}`"),
-            format!("the length at `{name}` itself: `{name}: {}`", fields.example(name)),
+            format!("`{name}` does not support `for`"),
+            format!("use the duration as its value: `{name}: {}`", fields.example(name)),
         );
         return None;
     }
@@ -217,8 +223,12 @@ fn fault_length(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Durati
     match fields.get("for") {
         Some(entry) => reader.duration(&entry.value, "for", "8s"),
         None => {
-            let message = format!("`for` is missing beside `{}`", kind.key);
-            reader.refuse(&kind.key_bytes, message, "how long the fault lasts: `for: 8s`");
+            let message = format!("missing field `for` next to `{}`", kind.key);
+            reader.refuse(
+                &kind.key_bytes,
+                message,
+                "add the duration of the fault, for example `for: 8s`",
+            );
             None
         }
     }
@@ -277,9 +287,12 @@ fn refuse_length_inside(reader: &Reader, node: &Node) -> bool {
             for entry in entries {
                 if entry.key == "for" {
                     let length = reader.source.text[entry.value.bytes.clone()].trim();
-                    let accepted =
-                        format!("`for: {length}` on a line of its own below `partition`");
-                    let message = "`for` belongs beside `partition`, not in it";
+                    let accepted = format!(
+                        "move `for: {length}` to the phase, at the same level as its `partition` \
+                         or `faults`"
+                    );
+                    let message =
+                        "a partition cannot have its own `for`: it lasts for the whole phase";
                     reader.refuse(&entry.key_bytes, message, accepted);
                     found = true;
                 }

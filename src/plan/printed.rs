@@ -1,6 +1,4 @@
-//! The plan as text for a person: what `splitbrain plan` prints.
-//!
-//! The rules of the firewall are shown exactly, and never broken.
+//! The output of `splitbrain plan`. Firewall rules are shown verbatim and never wrapped.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -80,16 +78,19 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
         let what = match phase {
             Phase::Healthy { .. } => "healthy".to_string(),
             Phase::Settle { .. } => {
-                "settle: no writes, every key is read at every node until all agree".to_string()
+                "settle: final reads of every key until all nodes agree".to_string()
             }
             Phase::Faults { nodes, .. } if !nodes.is_empty() => phase.faults_in_words(),
             Phase::Faults { partitions, .. } => {
                 let names: Vec<String> = partitions.iter().map(Partition::to_string).collect();
                 let longer = match phase.longest() > phase.length() {
-                    true => format!("; up to {}, until it can be judged", time(phase.longest())),
+                    true => format!(
+                        ", extended to at most {} if more operations are needed",
+                        time(phase.longest())
+                    ),
                     false => String::new(),
                 };
-                format!("partition: {}{longer}", names.join("; at once: "))
+                format!("partition: {}{longer}", names.join(" and "))
             }
         };
         let head = format!("{:>8}  {length:>9}  ", time(start));
@@ -109,7 +110,7 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
         total += &format!(" to {}", time(longest));
     }
     if start > running {
-        total += &format!(", then at most {} of settling", time(start - running));
+        total += &format!(", plus at most {} to settle", time(start - running));
     }
     page.put(&format!("{:>8}  {total}", "total"));
 }
@@ -120,19 +121,20 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
     let all = workload.clients * nodes;
     let number = workload.clients;
     let where_they_are = match target.clients {
-        Clients::Beside => format!("{number} beside each of {nodes} nodes, {all} in all"),
-        Clients::Outside => format!(
-            "{number} for each of {nodes} nodes, {all} in all, outside: they reach every node \
-             throughout"
-        ),
+        Clients::Beside => {
+            format!("{number} per node, {all} in total, partitioned together with their node")
+        }
+        Clients::Outside => {
+            format!("{number} per node, {all} in total, outside the cluster and never partitioned")
+        }
     };
     line(page, "clients", &where_they_are);
     let rate = match workload.rate {
         Some(rate) => {
             let all = (rate * all as f64 * 1e3).round() / 1e3;
-            format!("{rate}/s each, {all}/s in all (open loop)")
+            format!("{rate}/s per client, {all}/s in total (open loop)")
         }
-        None => "as fast as it goes (closed loop)".to_string(),
+        None => "unlimited (closed loop)".to_string(),
     };
     line(page, "rate", &rate);
     let sum: u64 = workload.operations.values().map(|weight| u64::from(*weight)).sum();
@@ -145,15 +147,19 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
         .collect();
     line(page, "operations", &shares.join(", "));
     let retire = match workload.writes_per_key {
-        Some(AUTO_WRITES_PER_KEY) => "; keys retire around each fault".to_string(),
-        Some(writes) => format!("; after {writes} writes a key retires for a fresh one"),
+        Some(AUTO_WRITES_PER_KEY) => ", replaced around each fault".to_string(),
+        Some(writes) => format!(", replaced after {writes} writes"),
         None => String::new(),
     };
-    line(page, "keys", &format!("{} in use{retire}", workload.keys));
+    line(page, "keys", &format!("{} active{retire}", workload.keys));
     if workload.hold != HOLD {
         line(page, "hold", &format!("a lock is held for {}", time(workload.hold)));
     }
-    line(page, "timeout", &format!("{}, then indeterminate", time(workload.timeout)));
+    line(
+        page,
+        "timeout",
+        &format!("{}, then the outcome is indeterminate", time(workload.timeout)),
+    );
     let checks: Vec<&str> = workload.checks.iter().map(|check| check.as_str()).collect();
     line(page, "checks", &checks.join(", "));
     let expected: Vec<String> = workload.expect.iter().map(Expectation::to_string).collect();
@@ -165,8 +171,12 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
 /// What belongs to the cluster as a whole.
 fn cluster(page: &mut Page, target: &Target) {
     let able: Vec<&str> = target.operations.iter().map(|function| function.as_str()).collect();
-    line(page, "cluster", &format!("{} nodes, operations {}", target.nodes.len(), able.join(", ")));
-    line(page, "failover", &format!("may take {}", time(target.failover_allowance)));
+    line(
+        page,
+        "cluster",
+        &format!("{} nodes, supported operations: {}", target.nodes.len(), able.join(", ")),
+    );
+    line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
     line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
     for need in &target.needs {
         line(page, "needs", &format!("{}: {}", need.program, need.from));
@@ -183,8 +193,10 @@ fn node_lines(page: &mut Page, node: &NodePlan) {
     line(page, &node.name, &node.address());
     let runs = match &node.site {
         Site::Sandbox(server) => return server_lines(page, server),
-        Site::Local { process: None } => "whoever listens there on this host".to_string(),
-        Site::Local { process: Some(process) } => format!("process {process} of this host"),
+        Site::Local { process: None } => {
+            "the local process that listens on this address".to_string()
+        }
+        Site::Local { process: Some(process) } => format!("local process {process}"),
         Site::Namespace { process } => format!("in the network namespace of process {process}"),
         Site::Docker { container, process, .. } => {
             format!("container {container}, process {process}")
@@ -208,10 +220,10 @@ fn server_lines(page: &mut Page, server: &Server) {
     }
     line(page, "  start", &server.start);
     if server.restart {
-        line(page, "  restart", "what ends by itself is started again");
+        line(page, "  restart", "processes that exit are restarted");
     }
     if !server.errors.is_empty() {
-        line(page, "  errors", &format!("lines of logs with `{}`", server.errors.join("` or `")));
+        line(page, "  errors", &format!("log lines containing `{}`", server.errors.join("` or `")));
     }
     pairs(page, "  environment", &server.environment);
     for (path, content) in &server.files {
@@ -220,7 +232,7 @@ fn server_lines(page: &mut Page, server: &Server) {
         line(page, "  file", &format!("{path}, {lines} line{plural}"));
     }
     let Some(ready) = &server.ready else {
-        return line(page, "  ready", "when clients have been answered");
+        return line(page, "  ready", "when clients get responses");
     };
     let probe = match &ready.probe {
         ReadyProbe::Http(url) => format!("GET {url}"),
@@ -228,7 +240,7 @@ fn server_lines(page: &mut Page, server: &Server) {
     };
     let contains = match ready.contains.is_empty() {
         true => String::new(),
-        false => format!(", answer with `{}`", ready.contains),
+        false => format!(", response contains `{}`", ready.contains),
     };
     line(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
 }

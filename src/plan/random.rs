@@ -57,8 +57,8 @@ pub fn read(
     let (each, rest) = (each?, rest?);
     let least = *rest.end() + *each.end() + *rest.start();
     if total < least {
-        let message = "no time for a fault and the rests around it";
-        let accepted = format!("`for: {}` or more", duration::format(least));
+        let message = "the `random` phase is too short for one fault and the rests around it";
+        let accepted = format!("use `for: {}` or more", duration::format(least));
         reader.refuse(&kind.key_bytes, message, accepted);
         return None;
     }
@@ -105,7 +105,7 @@ fn choices(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Choices> {
         return Some(cuts.map(|cut| (vec![cut], Vec::new())).into());
     }
     let Some(fault) = other_faults::by_name(word) else {
-        let message = format!("there is no fault `{word}`");
+        let message = format!("unknown fault `{word}`");
         reader.refuse(&item.bytes, message, other_faults::instead_of(word));
         return None;
     };
@@ -120,8 +120,12 @@ fn range(reader: &Reader, entry: &Entry, example: &str) -> Option<RangeInclusive
     let range =
         parse(&written).filter(|range| !range.end().is_zero() && range.start() <= range.end());
     if range.is_none() {
-        let message = format!("`{}` is no length of time, nor from one to another", written.trim());
-        reader.refuse(&entry.value.bytes, message, format!("`{example}`, or `5s`"));
+        let message = format!("`{}` is not a duration or a range of durations", written.trim());
+        reader.refuse(
+            &entry.value.bytes,
+            message,
+            format!("a range such as `{example}`, or a duration such as `5s`"),
+        );
     }
     range
 }

@@ -33,7 +33,7 @@ const NEEDS: Field = (
 
 pub const OTHERS: [Field; 13] = [
     ("driver", "http", Shape::Text),
-    ("about", "one line for the list of targets", Shape::Text),
+    ("about", "one-line description of the target", Shape::Text),
     ("access", "sandbox", Shape::Text),
     (
         "settings",
@@ -76,7 +76,7 @@ const LIST: Schema = Schema {
 };
 
 /// A target file as far as it could be read. It is complete if its reader has no mistakes.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Recipe {
     pub driver: String,
     /// Where `driver:` is written.
@@ -107,7 +107,7 @@ pub struct Recipe {
 }
 
 /// An entry of `when`.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct When {
     /// The values of each setting with which the entry counts.
     pub settings: Condition,
@@ -119,7 +119,7 @@ pub struct When {
 }
 
 /// A placeholder that is made of one piece per node.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct List {
     pub each: Template,
     pub join: String,
@@ -153,7 +153,7 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         fields.require(required);
     }
     if let Some(entry) = fields.get("about") {
-        reader.text(&entry.value, "about", "one line for the list of targets");
+        reader.text(&entry.value, "about", "one-line description of the target");
     }
     driver::read(reader, &fields, registry, &mut recipe);
     login::join(reader, &fields, registry, &mut recipe);
@@ -165,8 +165,8 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     if let (Some(entry), None, Some(true)) =
         (fields.get("in-turn"), fields.get("ready"), recipe.base.in_turn)
     {
-        let accepted = "`ready` with a check that tells when a node is ready";
-        reader.refuse(&entry.key_bytes, "`in-turn` without `ready`", accepted);
+        let accepted = "add a `ready` probe, so that each node can wait for the previous one";
+        reader.refuse(&entry.key_bytes, "`in-turn` requires `ready`", accepted);
     }
     if let Some(entry) = fields.get("when") {
         recipe.when = when(reader, entry, &recipe.settings, &names);
@@ -209,8 +209,8 @@ fn lists(reader: &Reader, fields: &Fields, recipe: &mut Recipe) -> Names {
             continue;
         }
         if names.settings.contains(&list.key) {
-            let message = format!("`{}` is a setting already", list.key);
-            reader.refuse(&list.key_bytes, message, "another name");
+            let message = format!("`{}` is already the name of a setting", list.key);
+            reader.refuse(&list.key_bytes, message, "choose another name");
             continue;
         }
         names.all.push(list.key.clone());
@@ -246,8 +246,8 @@ fn when(
         let requires = fields.get("requires").and_then(|entry| condition(reader, entry, settings));
         if fields.all().len() == 1 {
             let names: Vec<&str> = schema.names().filter(|name| *name != "setting").collect();
-            let accepted = format!("one of: {}", names.join(", "));
-            reader.refuse(&item.bytes, "an entry of `when` that changes nothing", accepted);
+            let accepted = format!("add one of: {}", names.join(", "));
+            reader.refuse(&item.bytes, "this entry of `when` changes nothing", accepted);
         }
         let layer = layer::read(reader, &fields, &names.all);
         let requires = requires.unwrap_or_default();

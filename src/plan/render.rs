@@ -1,4 +1,4 @@
-//! A mistake as a person sees it: message, the line with its neighbours, what would be accepted.
+//! Renders an error: the message, the offending line with its neighbours, and the hint.
 //!
 //! miette draws it. Lines of the file that are too long for the screen are shown around the
 //! place; line and column numbers are those of the file.
@@ -18,6 +18,9 @@ use crate::screen::Screen;
 
 /// Columns beside a line of the file: its number and the frame.
 const FRAME: usize = 10;
+/// A hint that starts with one of these words is a sentence. Any other names what was expected.
+const SENTENCE_STARTS: [&str; 10] =
+    ["add", "check", "choose", "did", "move", "quote", "remove", "replace", "save", "use"];
 
 /// The whole text of one mistake.
 pub fn mistake(mistake: &Mistake, screen: Screen) -> String {
@@ -53,8 +56,9 @@ impl std::error::Error for Shown<'_> {}
 impl Diagnostic for Shown<'_> {
     fn help<'a>(&'a self) -> Option<Box<dyn fmt::Display + 'a>> {
         let accepted = &self.mistake.accepted;
-        let question = accepted.starts_with("did you mean");
-        let prefix = if question { "" } else { "accepted: " };
+        let first = accepted.split_once(' ').map(|(first, _)| first);
+        let is_sentence = first.is_some_and(|word| SENTENCE_STARTS.contains(&word));
+        let prefix = if is_sentence { "" } else { "expected " };
         Some(Box::new(format!("{prefix}{accepted}")))
     }
 

@@ -3,72 +3,68 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use super::enough;
 use super::fields::Reader;
-use super::model::{Check, Phase};
+use super::model::Phase;
 use super::workload::{Draft, running_time};
 use crate::duration;
 
 /// No phase is shorter after it has been scaled.
 const SHORTEST_SCALED: Duration = Duration::from_secs(1);
 
-/// Applies `--time`. It may not be shorter than a fault of the workload, nor make a phase
-/// shorter than [`SHORTEST_SCALED`] or a cut too short to be judged.
+/// Applies `--time`, which may not be shorter than a partition of the workload, nor make a phase
+/// shorter than [`SHORTEST_SCALED`]. `written` are the phases before partitions were lengthened for an
+/// attached cluster; they are used if the lengthened ones do not fit.
 pub fn scale(
     line: &Reader,
     time: &str,
     bytes: &Range<usize>,
     draft: &mut Draft,
-    allowance: Option<Duration>,
+    written: Vec<Phase>,
 ) {
     let total = match duration::parse(time) {
         Ok(total) => total,
-        Err(error) => {
-            line.refuse(bytes, format!("--time: {error}"), error.accepted());
-            return;
-        }
+        Err(error) => return line.refuse(bytes, format!("--time: {error}"), error.accepted()),
     };
-    let written = running_time(&draft.workload.phases);
-    if draft.unclear.phases || written.is_zero() {
+    let phases = &mut draft.workload.phases;
+    if draft.unclear.phases || running_time(&written).is_zero() {
         return;
     }
-    let phases = &draft.workload.phases;
-    let running = || phases.iter().filter(|phase| !phase.is_settle()).map(Phase::length);
-    let faults = phases.iter().filter(|phase| !phase.partitions().is_empty()).map(Phase::length);
-    let shortest = running().min().unwrap_or_default();
-    // A phase of zero length is refused by the rules, whatever the factor.
-    let factor = SHORTEST_SCALED.as_secs_f64() / shortest.as_secs_f64().max(1e-3);
-    let least_seconds = (factor * written.as_secs_f64()).ceil();
-    let longest_fault = faults.max().unwrap_or_default();
-    let least = Duration::from_secs(least_seconds as u64).max(longest_fault);
+    if total < least_time(phases) {
+        *phases = written;
+    }
+    let least = least_time(phases);
+    if total < least {
+        let (partition, shortest) = (longest_partition(phases), shortest_phase(phases));
+        let message = match total < partition {
+            true => {
+                format!("`--time` is shorter than a partition of {}", duration::format(partition))
+            }
+            false => {
+                let shortest = duration::format(shortest);
+                format!("`--time` would shrink the shortest phase, {shortest}, to less than 1s")
+            }
+        };
+        line.refuse(bytes, message, format!("at least {}", duration::format(least)));
+    }
+    // After an error, the rest is validated as if the advice had been followed.
+    stretch(phases, total.max(least));
+}
 
-    let needed = allowance
-        .filter(|_| draft.workload.checks.contains(&Check::Available) && !draft.unclear.operations)
-        .and_then(|allowance| enough::needed(&draft.workload, allowance));
-    // With less, cuts can be judged only if they last longer than they have to.
-    let advised = needed
-        .and_then(|needed| enough::least_time(phases, written, needed))
-        .map_or(least, |time| time.max(least));
-    let mut scaled = draft.workload.clone();
-    stretch(&mut scaled.phases, total);
-    if let Some(allowance) = allowance {
-        enough::lengthen(&mut scaled, allowance);
-    }
-    let too_short = |phase: &&Phase| needed.is_some() && enough::is_too_short(phase, needed);
-    let short = duration::format(shortest);
-    let message = if total < longest_fault {
-        format!("a fault of {} is longer than the run", duration::format(longest_fault))
-    } else if total < least {
-        format!("the shortest phase, {short}, would be less than 1s")
-    } else if let Some(phase) = scaled.phases.iter().find(too_short) {
-        format!("a cut would be too short to be judged: {}", duration::format(phase.length()))
-    } else {
-        draft.workload = scaled;
-        return;
-    };
-    line.refuse(bytes, message, format!("at least {}", duration::format(advised)));
-    // The rest is checked as if that had been asked for.
-    stretch(&mut draft.workload.phases, advised);
+/// The shortest `--time` that these phases allow.
+pub fn least_time(phases: &[Phase]) -> Duration {
+    // A phase of zero length is rejected elsewhere, whatever the factor.
+    let factor = SHORTEST_SCALED.as_secs_f64() / shortest_phase(phases).as_secs_f64().max(1e-3);
+    let seconds = (factor * running_time(phases).as_secs_f64()).ceil();
+    Duration::from_secs(seconds as u64).max(longest_partition(phases))
+}
+
+fn shortest_phase(phases: &[Phase]) -> Duration {
+    phases.iter().filter(|phase| !phase.is_settle()).map(Phase::length).min().unwrap_or_default()
+}
+
+fn longest_partition(phases: &[Phase]) -> Duration {
+    let partitions = phases.iter().filter(|phase| !phase.partitions().is_empty());
+    partitions.map(Phase::length).max().unwrap_or_default()
 }
 
 /// Stretches or shrinks all phases but the settling, by the same factor and to the millisecond,

@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
+use super::descriptions::{self, describe};
 use super::fields::{Field, Schema};
 use super::kinds::Kind;
 use super::layer::LAYER;
@@ -77,9 +78,9 @@ pub fn schema(kind: Kind, drivers: &[&str]) -> Value {
         drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any)).collect();
     let mut schema = match kind {
         Kind::Workload => {
-            let mut schema = object(workload::FIELDS.iter());
-            for (name, part) in PARTS {
-                schema["definitions"][name] = object(part.fields.iter());
+            let mut schema = describe(object(workload::FIELDS.iter()), &[descriptions::WORKLOAD]);
+            for (name, part, descriptions) in PARTS {
+                schema["definitions"][name] = describe(object(part.fields.iter()), &[descriptions]);
             }
             schema
         }
@@ -89,12 +90,18 @@ pub fn schema(kind: Kind, drivers: &[&str]) -> Value {
                 { "required": ["access"], "properties": { "access": { "not": { "const": "sandbox" } } } },
                 { "required": ["nodes"], "properties": { "nodes": { "type": "object" } } },
             ] },
-            "then": object(attached::FIELDS.iter().chain(&sections)),
-            "else": object(recipe::OTHERS.iter().chain(&LAYER).chain(&sections)),
+            "then": describe(
+                object(attached::FIELDS.iter().chain(&sections)),
+                &[descriptions::TARGET, descriptions::ATTACHED],
+            ),
+            "else": describe(
+                object(recipe::OTHERS.iter().chain(&LAYER).chain(&sections)),
+                &[descriptions::TARGET, descriptions::RECIPE],
+            ),
         }),
     };
     schema["$schema"] = json!("http://json-schema.org/draft-07/schema#");
-    schema["title"] = json!(format!("A {} of splitbrain", kind.as_str()));
+    schema["title"] = json!(format!("splitbrain {}", kind.as_str()));
     schema
 }
 

@@ -8,7 +8,6 @@ use super::fit::{self, Cluster, Subject, Unclear};
 use super::mistakes::{Mistake, Mistakes};
 use super::model::Plan;
 use super::source::{Place, Source};
-use super::target::describe;
 
 /// The content of `plan.yaml`. [`parse`] reads back an equal plan.
 pub fn to_yaml(plan: &Plan) -> Result<String, serde_yaml::ser::Error> {
@@ -24,8 +23,8 @@ pub fn read(path: &Path) -> Result<Plan, Mistakes> {
             let source = Source::new("command line", format!("--plan {name}"));
             Err(Mistakes::from(Mistake {
                 place: Place::new(&source, 7..7 + name.len()),
-                message: format!("the plan `{name}` cannot be read: {error}"),
-                accepted: "the `plan.yaml` of an earlier run, in its folder of results".into(),
+                message: format!("cannot read the plan `{name}`: {error}"),
+                accepted: "the `plan.yaml` in the directory of a recorded run".into(),
             }))
         }
     }
@@ -37,14 +36,15 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
     let tree = document::parse(&source).map_err(|mistake| Mistakes::from(*mistake))?;
     let mut plan: Plan = serde_yaml::from_str(text).map_err(|error| {
         let mut mistake = document::does_not_parse(&source, &error);
-        mistake.message = mistake.message.replacen("not readable as YAML", "not a plan", 1);
-        mistake.accepted = "a `plan.yaml` as this version of splitbrain writes it".into();
+        mistake.message = mistake.message.replacen("invalid YAML", "invalid plan", 1);
+        mistake.accepted =
+            "a `plan.yaml` written by this or an earlier version of splitbrain".into();
         Mistakes::from(mistake)
     })?;
     let target = &plan.target;
     let nodes = target.node_names();
     let cluster = Cluster {
-        description: describe(&target.name, &target.settings),
+        description: target.name.clone(),
         nodes: Some(nodes.clone()),
         operations: Some(target.operations.clone()),
         types: target.types.clone(),
@@ -76,8 +76,8 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
             let steps = ["workload", "phases", &phase.to_string(), "faults", "drawn"];
             Err(Mistakes::from(mistake(
                 &steps.map(str::to_string),
-                "what was drawn does not fit the partitions".into(),
-                format!("{count} different nodes of the cluster for it, or no `drawn`"),
+                "`drawn` does not match the faults of this phase".into(),
+                format!("use {count} distinct nodes of the cluster, or remove `drawn`"),
             )))
         }
     }

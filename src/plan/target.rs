@@ -46,32 +46,39 @@ impl Recipe {
         };
         for (reader, argument, bytes) in chosen.into_iter().flat_map(each) {
             let Some((name, value)) = argument.split_once('=') else {
-                let message = format!("`--set {argument}` gives no value");
+                let message = format!("`--set {argument}` has no value");
                 reader.refuse(bytes, message, self.settings_accepted());
                 continue;
             };
             let (name, value) = (name.trim(), value.trim());
             if self.decided_at_start.iter().any(|decided| decided == name) {
-                let message = format!("`{name}` is decided when a cluster starts; this one runs");
+                let message = format!(
+                    "cannot set `{name}` on this cluster: it applies only to the built-in \
+                     recipe's start-up"
+                );
                 reader.refuse(bytes, message, self.settings_accepted());
                 continue;
             }
             let Some(known) = self.settings.get(name) else {
                 reader.refuse(
                     bytes,
-                    format!("the target has no setting `{name}`"),
+                    format!("unknown setting `{name}`"),
                     match self.settings.is_empty() {
-                        true => "no `--set`: the target has no settings".to_string(),
+                        true => self.settings_accepted(),
                         false => instead_of(name, self.settings.keys().map(String::as_str)),
                     },
                 );
                 continue;
             };
             if !known.iter().any(|known| known == value) {
-                let message = format!("the setting `{name}` has no value `{value}`");
+                let message = format!("unknown value `{value}` for the setting `{name}`");
                 reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
-                reader.refuse(bytes, format!("the setting `{name}` is chosen twice"), "once");
+                reader.refuse(
+                    bytes,
+                    format!("the setting `{name}` is given twice"),
+                    "remove one of the two",
+                );
             }
         }
         for (name, known) in &self.settings {
@@ -83,6 +90,9 @@ impl Recipe {
     }
 
     fn settings_accepted(&self) -> String {
+        if self.settings.is_empty() {
+            return "remove it: the target has no settings".to_string();
+        }
         self.settings
             .iter()
             .map(|(name, values)| format!("{name}={}", values.join("|")))
@@ -114,8 +124,8 @@ impl Recipe {
                 let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
                 line.refuse(
                     place.unwrap_or(&arguments.target),
-                    format!("{} does not go with {name}={value}", assignments(&cause, "=")),
-                    format!("--set {name}={}", accepted.join("|")),
+                    format!("{} cannot be combined with {name}={value}", assignments(&cause)),
+                    format!("use `--set {name}={}`", accepted.join("|")),
                 );
             }
         }
@@ -135,11 +145,22 @@ impl Recipe {
             })
     }
 
+    /// The target's name with the settings that are not the default: `etcd (read=serializable)`.
+    fn describe(&self, name: &str, settings: &BTreeMap<String, String>) -> String {
+        let default = |name: &String| self.settings.get(name).and_then(|values| values.first());
+        let mut changed = settings.clone();
+        changed.retain(|name, value| default(name) != Some(&*value));
+        match changed.is_empty() {
+            true => name.to_string(),
+            false => format!("{name} ({})", assignments(&changed)),
+        }
+    }
+
     /// What the rules need to know.
     pub fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
         let layer = self.effective(settings);
         Cluster {
-            description: describe(name, settings),
+            description: self.describe(name, settings),
             nodes: match &self.attached {
                 Some(attached) => {
                     Some(attached.nodes.iter().map(|node| node.name.clone()).collect())
@@ -294,16 +315,8 @@ fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
         .all(|(name, values)| settings.get(name).is_some_and(|value| values.contains(value)))
 }
 
-/// `etcd (read: serializable)`.
-pub fn describe(name: &str, settings: &BTreeMap<String, String>) -> String {
-    match settings.is_empty() {
-        true => name.to_string(),
-        false => format!("{name} ({})", assignments(settings, ": ")),
-    }
-}
-
-fn assignments(settings: &BTreeMap<String, String>, between: &str) -> String {
-    let each = |(name, value): (&String, &String)| format!("{name}{between}{value}");
+fn assignments(settings: &BTreeMap<String, String>) -> String {
+    let each = |(name, value): (&String, &String)| format!("{name}={value}");
     settings.iter().map(each).collect::<Vec<_>>().join(", ")
 }
 

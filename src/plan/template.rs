@@ -72,14 +72,14 @@ impl Template {
         scope: Scope,
         names: &[String],
     ) -> Option<Template> {
-        let text = reader.text(node, what, "a text, also with {placeholders}")?;
+        let text = reader.text(node, what, "a string, optionally with {placeholders}")?;
         let pieces = match split(&text) {
             Ok(pieces) => pieces,
             Err(part) => {
                 reader.refuse(
                     &find(reader, node, &part),
-                    format!("a brace in {what} that is no placeholder: `{part}`"),
-                    "`{NAME}` for a placeholder, `{{` and `}}` for the braces themselves",
+                    format!("invalid placeholder `{part}` in {what}"),
+                    "use `{NAME}` for a placeholder, and `{{` and `}}` for literal braces",
                 );
                 return None;
             }
@@ -95,7 +95,7 @@ impl Template {
                     &find(reader, node, &format!("{{{name}}}")),
                     format!("unknown placeholder `{{{name}}}` in {what}"),
                     instead_of(name, known.iter().copied())
-                        + &format!("; `{{{{{name}}}}}` for the braces themselves"),
+                        + &format!(". Use `{{{{{name}}}}}` for literal braces"),
                 );
                 complete = false;
             }

@@ -18,10 +18,10 @@ fn name(c: char) -> Option<&'static str> {
         '\u{3000}' => "an ideographic space",
         '\u{202f}' => "a narrow no-break space",
         '\u{200b}' => "a zero-width space",
-        '\u{200c}' | '\u{200d}' | '\u{2060}' => "a joiner of zero width",
+        '\u{200c}' | '\u{200d}' | '\u{2060}' => "a zero-width joiner",
         '\u{feff}' => "a byte order mark",
         '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-            "a mark for the direction of text"
+            "a text direction mark"
         }
         '\u{85}' | '\u{2028}' | '\u{2029}' => "an unusual line break",
         _ => return None,
@@ -45,14 +45,14 @@ pub fn mistake(source: &Arc<Source>, within: Range<usize>) -> Option<Mistake> {
     let start = within.start + at;
     let place = Place::new(source, start..start + c.len_utf8());
     let before = source.text[place.line_start()..start].split_whitespace().next_back();
-    let stands = before.map_or("begins the line".into(), |word| format!("stands behind `{word}`"));
+    let stands = before.map_or("at the start of the line".into(), |word| format!("after `{word}`"));
     let code = u32::from(c);
     Some(Mistake {
         place,
-        message: format!("{} (U+{code:04X}), which nobody sees, {stands}", name(c)?),
+        message: format!("invisible character {stands}: {} (U+{code:04X})", name(c)?),
         accepted: match c.is_whitespace() {
-            true => "an ordinary space in its place".into(),
-            false => "the same without it".into(),
+            true => "replace it with an ordinary space".into(),
+            false => "remove the character".into(),
         },
     })
 }

@@ -131,7 +131,7 @@ impl Draft {
             own_targets: OwnTargets::default(),
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
-            unclear: Unclear { operations: true, clients: true, phases: true, checks: true },
+            unclear: Unclear { operations: true, phases: true, checks: true },
             seed,
         }
     }
@@ -200,13 +200,13 @@ fn operations(reader: &Reader, entry: &Entry, draft: &mut Draft) {
         if !known.contains(&operation.key.as_str()) {
             reader.refuse(
                 &operation.key_bytes,
-                format!("unknown operation `{}` of a {}", operation.key, data_type.name),
+                format!("unknown operation `{}` for `type: {}`", operation.key, data_type.name),
                 instead_of(&operation.key, known.iter().copied()),
             );
             complete = false;
             continue;
         }
-        let what = format!("the weight of {}", operation.key);
+        let what = format!("the weight of `{}`", operation.key);
         let Some(weight) = reader.count(&operation.value, &what, MOST_WEIGHT.into(), "3") else {
             complete = false;
             continue;
@@ -240,13 +240,9 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             let clients = reader.count(&entry.value, "the number of clients", 10_000, "5");
             if let Some(clients) = clients {
                 draft.workload.clients = clients as usize;
-                draft.unclear.clients = false;
             }
         }
-        None => {
-            draft.workload.rate = Some(DEFAULT_CLIENTS.1);
-            draft.unclear.clients = false;
-        }
+        None => draft.workload.rate = Some(DEFAULT_CLIENTS.1),
     }
     if let Some(entry) = fields.get("rate") {
         draft.put(Subject::Rate, &entry.value.bytes);
@@ -277,7 +273,7 @@ fn rate(reader: &Reader, node: &Node) -> Option<f64> {
     let (message, number) = match number.parse::<f64>().map(|rate| rate / of_a_unit.unwrap_or(1.0))
     {
         Ok(rate) if rate.abs() < LEAST_RATE => {
-            ("a rate of zero: nothing would happen".to_string(), "50")
+            ("the rate must be greater than zero".to_string(), "50")
         }
         Ok(rate) if rate.abs() > MOST_RATE => (format!("rate `{written}` is too large"), "1000"),
         Ok(rate) if rate < 0.0 => (format!("rate `{written}` is negative"), &number[1..]),
@@ -285,9 +281,9 @@ fn rate(reader: &Reader, node: &Node) -> Option<f64> {
         Ok(rate) if unit.is_empty() && rate.is_finite() => {
             (format!("rate `{written}` has no unit"), number)
         }
-        _ => (format!("rate `{written}` is no rate"), "50"),
+        _ => (format!("invalid rate `{written}`"), "50"),
     };
-    let accepted = format!("`{number}/s`; leave `rate` out for as fast as it goes");
+    let accepted = format!("use a rate per client such as `{number}/s`");
     reader.refuse(&node.bytes, message, accepted);
     None
 }
@@ -301,8 +297,8 @@ fn transaction(reader: &Reader, entry: &Entry, draft: &mut Draft) {
         if let Some(written) = reader.text(&entry.value, name, example)
             && take(&written).is_none()
         {
-            let message = format!("{name}: `{written}` is not of the form that is wanted here");
-            reader.refuse(&entry.value.bytes, message, format!("like `{example}`"));
+            let message = format!("invalid `{name}`: `{written}`");
+            reader.refuse(&entry.value.bytes, message, format!("a value such as `{example}`"));
         }
     };
     let Transaction { length, reads_percent, appends_alone } = &mut draft.workload.transaction;
@@ -372,8 +368,8 @@ fn checks(reader: &Reader, entry: &Entry, draft: &mut Draft) {
             }
             Some(check) => reader.refuse(
                 &item.bytes,
-                format!("the check `{}` is written twice", check.as_str()),
-                "each check once",
+                format!("duplicate check `{}`", check.as_str()),
+                "remove one of the two",
             ),
             None => complete = false,
         }
@@ -386,8 +382,11 @@ fn isolation(reader: &Reader, item: &Node, data_type: &DataType) -> Option<Check
     let fields = reader.fields(item, &item.bytes, &ISOLATION)?;
     let entry = fields.require("isolation")?;
     if !data_type.functions().any(|f| f.as_str() == "txn") {
-        let message = format!("a {} has no transactions", data_type.name);
-        reader.refuse(&entry.key_bytes, message, "`type: list-append`, or the check left out");
+        let message = format!(
+            "`isolation` requires transactions, which `type: {}` does not have",
+            data_type.name
+        );
+        reader.refuse(&entry.key_bytes, message, "use `type: list-append`, or remove the check");
         return None;
     }
     let known = Isolation::ALL.map(|isolation| (isolation.name(), isolation));

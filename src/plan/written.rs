@@ -80,7 +80,9 @@ pub fn written(workload: &Workload, target: &str, set: &[String], about: &str) -
     }
     text += &format!("timeout: {}\n\nphases:\n", time(workload.timeout));
     workload.phases.iter().for_each(|phase| text += &written_phase(phase));
-    let checks = workload.checks.iter().map(|check| match check {
+    // A minimised schedule may have lost the faults that `durable` requires.
+    let applies = |check: &&Check| **check != Check::Durable || workload.ends_nodes();
+    let checks = workload.checks.iter().filter(applies).map(|check| match check {
         Check::Isolation(isolation) => format!("{{ isolation: {} }}", isolation.name()),
         _ => check.as_str().to_string(),
     });

@@ -2,6 +2,7 @@
 //!
 //! One binary, so that `--test-threads=1` keeps clusters from sharing the cores.
 
+mod advice;
 mod brokers;
 mod browser;
 mod bugs;

@@ -107,7 +107,7 @@ fn a_plan_shows_the_exact_rules_and_starts_nothing() {
 fn a_plan_fits_80_columns() {
     let mut planned = BTreeSet::new();
     let mut targets = entries(&["list", "targets", "--json"]);
-    targets.retain(|target| !target["kind"].as_str().unwrap().contains("runs already"));
+    targets.retain(|target| !target["kind"].as_str().unwrap().contains("existing clusters"));
     for name in names(&["list", "workloads", "--json"]) {
         for target in targets.iter().map(|target| target["name"].as_str().unwrap()) {
             // More nodes make more of the same lines.
@@ -262,9 +262,9 @@ fn arguments_of_a_check_say_what_they_want() {
     }
     for (arguments, part) in [
         (["--model", "registre"], "cas-register"),
-        (["--time-limit", "60"], "accepted: a unit: `60s`"),
+        (["--time-limit", "60"], "expected a unit: `60s`"),
         (["--time-limit", "soon"], "a number with a unit"),
-        (["--memory-limit", "4"], "accepted: `4GiB`"),
+        (["--memory-limit", "4"], "such as `4GiB`"),
         (["--initial", "[1"], "it ends too early"),
         (["--initial", "1 2"], "more than one value"),
     ] {
@@ -383,7 +383,7 @@ fn every_mistake_of_a_workload_is_named_at_once_and_nothing_is_started() {
         assert!(said.contains(mistake), "{mistake}: {said}");
     }
     assert!(said.contains("bad.yaml:3:"), "{said}");
-    assert!(said.contains("mistakes; nothing was started"), "{said}");
+    assert!(said.contains("errors; nothing was started"), "{said}");
     assert!(!scene.results().exists());
     scene.assert_nothing_is_left();
     let said = say(&["run", &file, "--target", "oracle"]);

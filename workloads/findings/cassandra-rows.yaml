@@ -1,15 +1,16 @@
 # yaml-language-server: $schema=../schema.json
-# Cassandra mixes two writes in one row when clients give them the same time, as those do that count in milliseconds,
-# while nothing is wrong (Kingsbury, Jepsen: Cassandra, 2013).
+# Cassandra mixes two writes in one row if they have the same timestamp, which
+# happens with millisecond timestamps. No faults are needed (Kingsbury, Jepsen:
+# Cassandra, 2013).
 target: cassandra
 set: { columns: 2, times: milliseconds }
 control: { set: { times: microseconds } }
 
 type: register
 operations: { read: 1, write: 1 }
-keys: 5                               # so few that writes meet in a row
+keys: 5                               # few keys, so that writes collide
 writes-per-key: 100
-clients: 4                            # beside each node, as fast as it goes
+clients: 4                            # per node, without a rate limit
 phases:
   - healthy: 10s
   - settle: 5s

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../schema.json
-# RabbitMQ loses messages that it has confirmed when a partition heals, if queues are mirrored and the smaller side
-# starts again; a quorum queue keeps them (Vanlightly, How to Lose Messages on a RabbitMQ
-# Cluster, 2018).
+# RabbitMQ with mirrored queues loses confirmed messages when a partition heals
+# and the minority restarts. A quorum queue keeps them (Vanlightly, How to Lose
+# Messages on a RabbitMQ Cluster, 2018).
 target: rabbitmq
 set: { queue: mirrored, partition-handling: autoheal }
 control: { set: { queue: quorum } }
 
 type: queue
-operations: { enqueue: 20, dequeue: 1 }      # the rest is taken out at the end
+operations: { enqueue: 20, dequeue: 1 }      # the queue is drained at the end
 writes-per-key: 100000
 clients: 3
 rate: 10/s
@@ -20,4 +20,4 @@ phases:
   - healthy: 10s
   - settle: 60s
 
-check: [total-queue]
+check: [at-least-once]

@@ -1,14 +1,15 @@
 # yaml-language-server: $schema=../schema.json
-# etcd's locks do not exclude: who cannot renew its lease loses the lock and is not told, as when its node stands
-# still for a moment (Jepsen, etcd 3.4.3, 2020).
+# etcd locks do not guarantee mutual exclusion. A client that cannot renew its
+# lease, for example because its node is paused, loses the lock without notice
+# (Jepsen, etcd 3.4.3, 2020).
 target: etcd
-set: { lease: 2 }                     # shorter than a lock is held, so it is kept alive
-control: { set: { lease: 10 } }       # longer than anything stands still here
+set: { lease: 2 }                     # shorter than `hold`, so it must be renewed
+control: { set: { lease: 10 } }       # longer than any pause below
 
 type: lock
 keys: 10
 hold: 6s
-clients: 5                            # beside each node, as fast as it goes
+clients: 5                            # per node, without a rate limit
 timeout: 1s
 
 phases:

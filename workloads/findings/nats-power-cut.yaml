@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../schema.json
-# NATS acknowledges messages before they are on any disk, and syncs them every two minutes: a power cut of all nodes
-# takes them (Jepsen, NATS 2.12.1, 2025).
+# NATS acknowledges messages immediately but syncs them to disk only every two
+# minutes, so a power cut on all nodes loses them (Jepsen, NATS 2.12.1, 2025).
 target: nats
-set: { sync-interval: 2m }            # its default
+set: { sync-interval: 2m }            # the default
 control: { set: { sync-interval: always } }
 
 type: register
 operations: { read: 1, write: 9 }
 keys: 50
-writes-per-key: 1                     # so whatever is lost is missed
+writes-per-key: 1                     # no overwrites, so every loss is visible
 clients: 2
 timeout: 1s
 

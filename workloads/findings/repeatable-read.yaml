@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
-# Transactions of MySQL and MariaDB at "repeatable read" contradict themselves and lose each other's updates, while
-# nothing is wrong (Jepsen, MySQL 8.0.34, 2023).
+# MySQL and MariaDB transactions at "repeatable read" show non-repeatable reads
+# and lost updates, without any faults (Jepsen, MySQL 8.0.34, 2023).
 target: mariadb
 set: { isolation: repeatable-read }
 control: { set: { isolation: serializable } }

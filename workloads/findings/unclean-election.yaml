@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
-# Kafka loses messages that all replicas in sync had, when that was the leader alone and one that was behind may lead
-# after it (Vanlightly, RabbitMQ vs Kafka, part 6, 2018).
+# Kafka loses messages acknowledged by all in-sync replicas if the leader was
+# the only one and a lagging replica is elected next (Vanlightly, RabbitMQ vs
+# Kafka, part 6, 2018).
 target: kafka
 set: { unclean-leader-election: true }
 control: { set: { unclean-leader-election: false, min-insync-replicas: 2 } }
@@ -15,7 +16,7 @@ timeout: 2s
 phases:
   - healthy: 4s
   - faults:
-      # No broker reaches another, but all of them reach the controller, n4.
+      # Brokers cannot reach each other, but all reach the controller, n4.
       - partition: { one-way: { from: [n1], to: [n2, n3] } }
       - partition: { one-way: { from: [n2], to: [n1, n3] } }
       - partition: { one-way: { from: [n3], to: [n1, n2] } }

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# A shopping cart. Does it forget, or bring back what was removed, when the network is cut?
+# Shopping cart: does a network partition lose added items or bring back removed
+# ones?
 # Holds: --target etcd. Breaks: --target redis
 type: set
-promise: what is put into the cart stays there, and what is removed stays away
+promise: added items stay in the cart and removed items stay out
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

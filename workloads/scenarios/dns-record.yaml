@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# A name gets another address. Is anybody sent to the old one after that?
+# DNS record: can a client still resolve the old address after an update?
 # Holds: --target dns --set read=primary. Breaks: --target dns
 type: register
-promise: a name leads to the address that it has now
+promise: a name resolves to its current address
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
-# Posts are answered. Does anybody see an answer and not what it answers?
+# Message feed: can a client see a reply without the post it replies to?
 # Holds: --target etcd. Breaks: --target reference --set mode=gossip-lww
 type: causal
-promise: whoever sees an answer sees what it answers
+promise: a reply is never visible without its post
 phases:
   - healthy: 4s
-  # Two sides that hear of each other only by way of one node.
+  # Two sides that are connected only through n2.
   - partition: { bridge: n2 }
     for: 10s
   - healthy: 4s

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Goods are sold as long as there are some. Is more sold than there is when the network is cut?
+# Inventory: does a network partition cause overselling?
 # Holds: --target etcd. Breaks: --target redis
 type: stock
-promise: no more is sold than there is
+promise: stock is never oversold
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# Whoever holds the lock of a job leads it. Do two ever lead one when the network is cut?
+# Leader election with locks: does a network partition give a job two leaders?
 # Holds: --target etcd. Breaks: --target redis
 type: lock
-keys: 30                              # jobs
-promise: there is one leader at a time
+keys: 30                              # one lock per job
+promise: each job has at most one leader
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

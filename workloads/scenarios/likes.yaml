@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Likes are counted. Is one lost, or counted twice, when the network is cut?
+# Like counter: does a network partition lose a like or count one twice?
 # Holds: --target etcd. Breaks: --target redis
 type: counter
-promise: every like counts, and once
+promise: every like is counted exactly once
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Orders get numbers. Do two ever get the same when the network is cut?
+# Order numbers: does a network partition give two orders the same number?
 # Holds: --target etcd. Breaks: --target redis
 type: ids
 promise: no two orders have the same number

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# A permission is taken away. Does anybody still have it a moment later?
+# Access control: can a revoked permission still be read as granted?
 # Holds: --target etcd. Breaks: --target etcd --set read=serializable
 type: register
-promise: whoever is refused from now on is let in nowhere
+promise: a revoked permission is denied on every node
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

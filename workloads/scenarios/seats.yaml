@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Seats are booked. Is one booked twice when the network is cut?
+# Seat reservations: does a network partition cause a double booking?
 # Holds: --target etcd. Breaks: --target redis
 type: names
 promise: no seat is booked twice

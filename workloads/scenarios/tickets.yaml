@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Tickets are put on sale and sold. Is one sold twice when the network is cut?
+# Ticket sales: does a network partition let a ticket be sold twice?
 # Holds: --target etcd. Breaks: --target redis
 type: queue
 promise: no ticket is sold twice

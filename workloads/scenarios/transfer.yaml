@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Two people move money between the same accounts at once. Is any lost or made, is an account overdrawn?
+# Concurrent bank transfers: is money lost or created, or an account overdrawn?
 # Holds: --target postgres --set isolation=serializable. Breaks: --target postgres
 type: bank
-promise: no money is lost or made
+promise: no money is lost or created
 phases:
   - healthy: 10s
   - partition: { isolate: primary }

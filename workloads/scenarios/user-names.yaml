@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# People choose user names that are free. Do two ever get the same when the network is cut?
+# User registration: does a network partition give two users the same name?
 # Holds: --target etcd. Breaks: --target redis
 type: names
-promise: nobody gets a user name that is taken
+promise: user names are unique
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=../schema.json
-# People draw money from the same account. Are they paid more than it held when the network is cut?
+# Withdrawals: does a network partition let clients withdraw more than the
+# balance?
 # Holds: --target etcd. Breaks: --target redis
 type: stock
-promise: nobody is paid what an account does not have
+promise: withdrawals never exceed the balance
 phases:
   - healthy: 4s
   - partition: { isolate: primary }

@@ -23,7 +23,7 @@ pub const FIELDS: [Field; 16] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
-    ("about", "one line for a person", Shape::Text),
+    ("about", "one-line description of the target", Shape::Text),
     ("clients", "outside", Shape::Word(|| words(&CLIENTS))),
     ("ssh", "{ user: admin, key: ~/.ssh/id_ed25519 }", Shape::Fields(&values::SSH)),
     ("docker", "{ socket: /var/run/docker.sock }", Shape::Fields(&nodes::DOCKER)),
@@ -80,7 +80,7 @@ pub fn is_attached(root: &Node) -> bool {
 pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
     let known: Vec<Field> = FIELDS.into_iter().chain(sections).collect();
-    let schema = Schema { what: "a target that runs already", fields: &known };
+    let schema = Schema { what: "an attached target", fields: &known };
     let head = root.bytes.start..root.bytes.start;
     let Some(fields) = reader.fields(root, &head, &schema) else {
         return Recipe::default();
@@ -142,8 +142,12 @@ fn attached(
         if let Some(entry) = fields.get(section)
             && access != its_access
         {
-            let message = format!("`{section}` without `access: {section}`");
-            reader.refuse(&entry.key_bytes, message, format!("`access: {section}`"));
+            let message = format!("the section `{section}:` requires `access: {section}`");
+            reader.refuse(
+                &entry.key_bytes,
+                message,
+                format!("use `access: {section}`, or remove the section"),
+            );
         }
     }
     let nodes = Nodes { reader, access, registry, fields };
@@ -155,8 +159,8 @@ fn clients(reader: &Reader, entry: &Entry, access: Access) -> Option<Clients> {
     if clients == Clients::Beside && matches!(access, Access::Local | Access::Ssh) {
         reader.refuse(
             &entry.value.bytes,
-            "clients can be beside a node only where it has a network namespace on this host",
-            "`outside`, or `access: namespace` or `docker`",
+            "`clients: beside` requires nodes with their own network namespace on this host",
+            "use `clients: outside`, `access: namespace` or `access: docker`",
         );
         return None;
     }

@@ -31,10 +31,14 @@ impl Nodes<'_> {
         let entry = self.fields.require("nodes")?;
         let entries = self.reader.entries(&entry.value, "nodes", &["NAME: ADDRESS:PORT"])?;
         if entries.is_empty() {
-            self.reader.refuse(&entry.value.bytes, "no node", "`{ n1: 127.0.0.1:7001, ... }`");
+            self.reader.refuse(
+                &entry.value.bytes,
+                "`nodes` is empty",
+                "a map such as `{ n1: 127.0.0.1:7001, ... }`",
+            );
         }
         if self.access == Access::Local && entries.len() > MOST_LOCAL_NODES {
-            let message = format!("{} nodes on one host", entries.len());
+            let message = format!("too many nodes on one host: {}", entries.len());
             let accepted = format!("at most {MOST_LOCAL_NODES} with `access: local`");
             self.reader.refuse(&entry.key_bytes, message, accepted);
         }
@@ -56,10 +60,10 @@ impl Nodes<'_> {
         };
         let Some(other) = earlier.iter().find(shared) else { return true };
         let (message, accepted) = match self.access {
-            Access::Local => ("address and port", "an address and port of its own for each node"),
+            Access::Local => ("address and port", "use a different port or address for each node"),
             _ => (
                 "address",
-                "an address of its own for each node, or `access: local` for processes that \
+                "use a different address for each node, or `access: local` for processes that \
                  share one",
             ),
         };
@@ -77,8 +81,8 @@ impl Nodes<'_> {
         {
             self.reader.refuse(
                 &entry.key_bytes,
-                format!("`{name}` cannot be the name of a node"),
-                "1 to 32 of a-z, 0-9 and -, beginning with a letter: `n1`",
+                format!("invalid node name `{name}`"),
+                "up to 32 characters from a-z, 0-9 and `-`, starting with a letter, such as `n1`",
             );
             return None;
         }
@@ -132,8 +136,10 @@ impl Nodes<'_> {
                     process_of(self.reader, &entry.value).map(|process| Site::Namespace { process })
                 }
                 None => {
-                    let message = "`process` is missing: whose network namespace is it?";
-                    let accepted = "`{ address: 10.0.0.1:2379, process: 4711 }`";
+                    let message = "missing field `process`, which identifies the node's \
+                                       network namespace";
+                    let accepted =
+                        "add its process ID: `{ address: 10.0.0.1:2379, process: 4711 }`";
                     self.reader.refuse(&entry.value.bytes, message, accepted);
                     None
                 }
@@ -166,8 +172,8 @@ impl Nodes<'_> {
                 let text = reader.text(written, "a node", example)?;
                 let parts = text.rsplit_once(':').map(|(name, port)| (name, port.parse::<u16>()));
                 let Some((name, Ok(port))) = parts else {
-                    let message = format!("`{text}` is no container with a port");
-                    reader.refuse(&written.bytes, message, format!("`{example}`"));
+                    let message = format!("`{text}` is not of the form CONTAINER:PORT");
+                    reader.refuse(&written.bytes, message, format!("a value such as `{example}`"));
                     return None;
                 };
                 (name.to_string(), port, None, written.bytes.clone())
@@ -190,13 +196,16 @@ impl Nodes<'_> {
         let (process, found_ip) = match found {
             Ok(found) => found,
             Err(reason) => {
-                refuse(reason, "the name of a container that runs: `docker ps`");
+                refuse(reason, "the name of a running container (see `docker ps`)");
                 return None;
             }
         };
         let Some(ip) = ip.or(found_ip) else {
             let message = format!("the container `{container}` has no IPv4 address of its own");
-            refuse(message, "`{ container: redis-1, port: 6379, ip: 172.18.0.2 }`");
+            refuse(
+                message,
+                "add its address: `{ container: redis-1, port: 6379, ip: 172.18.0.2 }`",
+            );
             return None;
         };
         let site = Site::Docker { container, process, socket };

@@ -80,17 +80,17 @@ pub(super) fn address_of(reader: &Reader, node: &Node) -> Option<(String, Socket
         reader.refuse(
             &node.bytes,
             message,
-            format!("IPv4 address or host name, and port: `{example}`"),
+            format!("an IPv4 address or host name with a port, such as `{example}`"),
         );
         None
     };
     let parts = text.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
     let Some((host, Ok(port))) = parts else {
-        return refuse(format!("`{text}` is no address with a port"));
+        return refuse(format!("`{text}` is not of the form HOST:PORT"));
     };
     let found = match (host, port).to_socket_addrs() {
         Ok(found) => found,
-        Err(error) => return refuse(format!("`{host}` is unknown here: {error}")),
+        Err(error) => return refuse(format!("cannot resolve `{host}`: {error}")),
     };
     let v4 = found.into_iter().find_map(|address| match address {
         SocketAddr::V4(address) => Some(address),
@@ -106,8 +106,8 @@ pub(super) fn ip_of(reader: &Reader, node: &Node) -> Option<Ipv4Addr> {
     let text = reader.text(node, "ip", "172.18.0.2")?;
     let ip = text.parse().ok();
     if ip.is_none() {
-        let message = format!("`{text}` is no IPv4 address");
-        reader.refuse(&node.bytes, message, "`172.18.0.2`");
+        let message = format!("`{text}` is not an IPv4 address");
+        reader.refuse(&node.bytes, message, "an address such as `172.18.0.2`");
     }
     ip
 }
@@ -122,7 +122,7 @@ pub(super) fn process_of(reader: &Reader, node: &Node) -> Option<u32> {
     let process = reader.count(node, "process", MOST_PROCESSES, "4711")?;
     if !std::path::Path::new(&format!("/proc/{process}")).exists() {
         let message = format!("there is no process {process} on this host");
-        reader.refuse(&node.bytes, message, "the id of a process that runs: `pgrep -a redis`");
+        reader.refuse(&node.bytes, message, "the ID of a running process (see `pgrep -a NAME`)");
         return None;
     }
     u32::try_from(process).ok()

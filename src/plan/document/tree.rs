@@ -32,7 +32,7 @@ impl<'de> Visitor<'de> for KindVisitor {
     type Value = Kind;
 
     fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        f.write_str("a text, number, boolean, list or map")
+        f.write_str("a string, number, boolean, list or map")
     }
 
     fn visit_unit<E>(self) -> Result<Kind, E> {

@@ -59,6 +59,6 @@ pub fn unquoted_start(place: &Place) -> Option<Mistake> {
     Some(Mistake {
         place: Place::new(&place.source, start..start + text.len()),
         message: format!("`{{{name}}}` without quotes is a map in YAML"),
-        accepted: format!("quotes around the whole text: `\"{text}\"`"),
+        accepted: format!("quote the whole string: `\"{text}\"`"),
     })
 }

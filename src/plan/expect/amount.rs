@@ -96,14 +96,14 @@ impl Unit {
         match self {
             Unit::Share => share(written).ok_or_else(|| {
                 let number = if decimal(written).is_some() { written } else { "99.9" };
-                let message = format!("`{written}` is no share");
+                let message = format!("`{written}` is not a percentage");
                 NotExpected::new(message, format!("a number with `%`: `{before}{number}%`"))
             }),
             Unit::Duration => duration::parse(written)
                 .map(Amount::from)
                 .map_err(|error| NotExpected::new(error.to_string(), error.accepted())),
             Unit::Count => written.replace('_', "").parse().map(Amount::count).map_err(|_| {
-                let message = format!("`{written}` is no whole number");
+                let message = format!("`{written}` is not a whole number");
                 NotExpected::new(message, format!("a number without a unit: `{before}0`"))
             }),
         }

@@ -73,7 +73,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Cut,
         worse: Less,
-        about: "operations that were answered while links were cut",
+        about: "share of operations that got a response during partitions",
         example: "available(n2,reads)>=99.9%",
     },
     Figure {
@@ -83,7 +83,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Cut,
         worse: Greater,
-        about: "from a cut until its larger side answers for good",
+        about: "time from a partition until its larger side responds steadily",
         example: "failover(writes)<5s",
     },
     Figure {
@@ -93,7 +93,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nodes(Class::Read),
         needs: Needs::Heal,
         worse: Greater,
-        about: "from a heal until every node answers reads for good",
+        about: "recovery time after a fault until every node serves reads steadily",
         example: "reads-back<1s",
     },
     Figure {
@@ -103,7 +103,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nodes(Class::Write),
         needs: Needs::Heal,
         worse: Greater,
-        about: "from a heal until every node answers writes for good",
+        about: "recovery time after a fault until every node serves writes steadily",
         example: "writes-back<2s",
     },
     Figure {
@@ -113,7 +113,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "the longest time without answers that no cut explains",
+        about: "longest outage that no partition explains",
         example: "outage<500ms",
     },
     Figure {
@@ -123,7 +123,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Less,
-        about: "the part of the whole run in which operations were answered",
+        about: "share of the run in which operations got responses",
         example: "uptime(writes)>=99.5%",
     },
     Figure {
@@ -133,7 +133,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "latency before the first cut that half of the answers kept to",
+        about: "median latency before the first partition",
         example: "p50(reads)<5ms",
     },
     Figure {
@@ -143,7 +143,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "the same of 95 % of the answers",
+        about: "95th percentile latency before the first partition",
         example: "p95(reads)<100ms",
     },
     Figure {
@@ -153,7 +153,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "the same of 99 % of the answers",
+        about: "99th percentile latency before the first partition",
         example: "p99(writes)<50ms",
     },
     Figure {
@@ -163,7 +163,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Linearizable,
         worse: Greater,
-        about: "reads that returned what had been overwritten before",
+        about: "share of reads that returned an already overwritten value",
         example: "stale<1%",
     },
     Figure {
@@ -173,7 +173,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Linearizable,
         worse: Greater,
-        about: "how long before, at most",
+        about: "longest time by which a read was stale",
         example: "stale-by<500ms",
     },
     Figure {
@@ -183,7 +183,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Linearizable,
         worse: Greater,
-        about: "how many writes a read missed, at most",
+        about: "most writes that a single read missed",
         example: "versions-behind<=1",
     },
     Figure {
@@ -193,7 +193,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Convergent,
         worse: Greater,
-        about: "from the last heal until all nodes held the same",
+        about: "time from the last heal until all nodes converged",
         example: "agreed<5s",
     },
     Figure {
@@ -203,7 +203,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Convergent,
         worse: Greater,
-        about: "acknowledged writes that were gone in the end",
+        about: "acknowledged writes missing from the final reads",
         example: "lost=0",
     },
     Figure {
@@ -213,7 +213,7 @@ pub const FIGURES: [Figure; 15] = [
         takes: Takes::Nothing,
         needs: Needs::Convergent,
         worse: Greater,
-        about: "values that nodes held in the end and nobody wrote",
+        about: "values in the final reads that no client wrote",
         example: "made-up=0",
     },
 ];

@@ -94,7 +94,7 @@ impl FromStr for Limit {
                 name,
                 Some(rest.strip_suffix(')').ok_or_else(|| {
                     NotExpected::new(
-                        format!("the bracket of `{before}` is not closed"),
+                        format!("unclosed parenthesis in `{before}`"),
                         format!("`{before}){}...`", comparison.sign),
                     )
                 })?),
@@ -123,25 +123,25 @@ fn without_comparison(written: &str, text: &str) -> NotExpected {
     let figure = FIGURES.iter().find(|figure| figure.name == name);
     if text.contains('(') && !text.contains(')') {
         // YAML takes it apart at the comma.
-        let message = format!("the bracket of `{written}` is not closed");
+        let message = format!("unclosed parenthesis in `{written}`");
         return NotExpected::new(
             message,
-            "in a list of YAML quotes: `['available(n2,reads)>=99%']`",
+            "quote the limit, because YAML splits a list at commas: `['available(n2,reads)>=99%']`",
         );
     }
     if let Some(figure) = figure {
         return NotExpected::new(
             format!("`{written}` has no limit"),
-            format!("`{}`", figure.example),
+            format!("a limit such as `{}`", figure.example),
         );
     }
     let names = words.iter().map(String::as_str).chain(FIGURES.iter().map(|figure| figure.name));
-    let meant =
-        nearest(name, names).map_or(String::new(), |name| format!("did you mean `{name}`? "));
+    let meant = nearest(name, names)
+        .map_or(String::new(), |name| format!("did you mean `{name}`? Expected "));
     NotExpected::new(
-        format!("`{written}` is neither a verdict nor a figure with a limit"),
+        format!("`{written}` is neither a verdict nor a limit"),
         format!(
-            "{meant}{}; or a limit like `lost=0` (`splitbrain list figures`)",
+            "{meant}a verdict ({}) or a limit such as `lost=0` (see `splitbrain list figures`)",
             words.join(", ")
         ),
     )
@@ -151,13 +151,12 @@ fn figure(name: &str) -> Result<&'static Figure, NotExpected> {
     FIGURES.iter().find(|figure| figure.name == name).ok_or_else(|| {
         let near = figures::near(name);
         let accepted = match near.as_slice() {
-            [] => "`splitbrain list figures` lists them".to_string(),
-            near => format!(
-                "did you mean `{}`? `splitbrain list figures` lists all",
-                near.join("` or `")
-            ),
+            [] => "one of the metrics in `splitbrain list figures`".to_string(),
+            near => {
+                format!("did you mean `{}`? See `splitbrain list figures`", near.join("` or `"))
+            }
         };
-        NotExpected::new(format!("there is no figure `{name}`"), accepted)
+        NotExpected::new(format!("unknown metric `{name}`"), accepted)
     })
 }
 
@@ -165,8 +164,11 @@ fn figure(name: &str) -> Result<&'static Figure, NotExpected> {
 fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
     let mut part = Part::default();
     if figure.takes == Takes::Nothing {
-        let message = format!("`{}` is of the whole run, not of `{written}`", figure.name);
-        return Err(NotExpected::new(message, format!("`{}`", figure.example)));
+        let message = format!(
+            "`{}` is a metric of the whole run and cannot be narrowed to `{written}`",
+            figure.name
+        );
+        return Err(NotExpected::new(message, format!("a limit such as `{}`", figure.example)));
     }
     for word in written.split(',') {
         let class = match word {
@@ -177,22 +179,23 @@ fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
         match (word, class) {
             (_, Some(class)) if figure.takes == Takes::NodesAndClasses => part.classes.push(class),
             (_, Some(_)) => {
-                let message = format!("`{}` is of one kind of operations already", figure.name);
-                return Err(NotExpected::new(
-                    message,
-                    "the names of nodes, `majority` or `minority`",
-                ));
+                let message = format!("`{}` cannot be narrowed to reads or writes", figure.name);
+                return Err(NotExpected::new(message, "node names, `majority` or `minority`"));
             }
             ("majority" | "minority", _) if figure.needs == Needs::Nothing => {
-                let message = format!("`{}` is not about cuts, so there is no {word}", figure.name);
-                return Err(NotExpected::new(message, "the names of nodes"));
+                let message =
+                    format!("`{}` is not measured per partition, so it has no {word}", figure.name);
+                return Err(NotExpected::new(message, "node names"));
             }
             ("majority", _) => part.side = Some(Side::Majority),
             ("minority", _) => part.side = Some(Side::Minority),
             ("", _) => {
                 let message =
-                    format!("nothing is named in the brackets of `{}({written})`", figure.name);
-                return Err(NotExpected::new(message, "`(n2,reads)`, or no brackets for all"));
+                    format!("empty item in the parentheses of `{}({written})`", figure.name);
+                return Err(NotExpected::new(
+                    message,
+                    "use a list such as `(n2,reads)`, or remove the parentheses",
+                ));
             }
             (node, _) => part.nodes.push(node.into()),
         }
@@ -216,7 +219,7 @@ fn sensible(
         possible.push(Equal);
     }
     let allowed = possible.iter().filter(|ordering| comparison.allows(**ordering)).count();
-    let example = || format!("`{}`", figure.example);
+    let example = || format!("a limit such as `{}`", figure.example);
     if allowed == possible.len() {
         return Err(NotExpected::new(format!("`{text}` always holds"), example()));
     }
@@ -264,10 +267,10 @@ mod tests {
             ("available>=99", "`available>=99%`"),
             ("available(n2>=99%", "`available(n2)>=...`"),
             ("available()>=99%", "(n2,reads)"),
-            ("available(n2", "quotes"),
-            ("writes-back(reads)<2s", "the names of nodes"),
+            ("available(n2", "quote the limit"),
+            ("writes-back(reads)<2s", "node names"),
             ("lost(n2)=0", "of the whole run"),
-            ("p99(majority)<1s", "not about cuts"),
+            ("p99(majority)<1s", "not measured per partition"),
             ("lost>=0", "always holds"),
             ("lost<0", "can never hold"),
             ("available<=100%", "always holds"),

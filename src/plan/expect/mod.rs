@@ -35,7 +35,7 @@ pub enum Expectation {
 
 /// Why a text is no expectation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{message}; accepted: {accepted}")]
+#[error("{message} (help: {accepted})")]
 pub struct NotExpected {
     pub message: String,
     pub accepted: String,

@@ -14,7 +14,6 @@ use crate::plan::mistakes::Mistakes;
 use crate::plan::model::{Check, Phase, Plan, Workload};
 use crate::plan::names::instead_of;
 use crate::plan::source::Source;
-use crate::plan::target::describe;
 use crate::plan::workload::Draft;
 
 /// What was written on the command line, with its places.
@@ -83,7 +82,7 @@ pub fn add_to_plan(plan: &mut Plan, written: &[String]) -> Result<(), Mistakes> 
     let line = Reader::new(&Source::new("command line", text));
     let target = &plan.target;
     let cluster = Cluster {
-        description: describe(&target.name, &target.settings),
+        description: target.name.clone(),
         nodes: Some(target.node_names()),
         ..Cluster::default()
     };
@@ -123,7 +122,7 @@ pub fn unfit(
     };
     for class in classes.iter().filter(|class| !unclear.operations && !asks(**class)) {
         let message = format!("`{limit}` cannot be measured: the workload has no {class}");
-        problems.push((message, format!("{class} among its operations, or another limit")));
+        problems.push((message, format!("add {class} to `operations`, or remove the limit")));
     }
     let is_cut = |phase: &Phase| !phase.partitions().is_empty();
     let goes_on = |pair: &[Phase]| pair[0].is_fault() && matches!(pair[1], Phase::Healthy { .. });
@@ -132,31 +131,31 @@ pub fn unfit(
         Needs::Nothing => return problems,
         Needs::Cut => (
             unclear.phases || workload.phases.iter().any(is_cut),
-            "no phase cuts links",
-            "`- partition: { isolate: one }` with `for: 8s` among the phases",
+            "the workload has no partition",
+            "add a phase such as `- { partition: { isolate: one }, for: 8s }`",
         ),
         Needs::Heal => (
             unclear.phases || workload.phases.windows(2).any(goes_on),
-            "clients do not go on after a fault",
-            "`- healthy: 5s` behind a partition",
+            "no `healthy` phase follows a fault",
+            "add `- healthy: 5s` after a fault",
         ),
         Needs::Linearizable => (
             unclear.checks || workload.checks.contains(&Check::Linearizable),
             "the workload does not check `linearizable`",
-            "`linearizable` among the checks",
+            "add `linearizable` to `check`",
         ),
         Needs::Convergent if is_loss && !workload.data_type.stores_data() => {
-            (false, "this type stores no data", "another `type`, or another limit")
+            (false, "this type stores no data", "use another `type`, or remove the limit")
         }
         Needs::Convergent if is_loss => (
             unclear.phases || workload.phases.iter().any(Phase::is_settle),
             "there are no final reads without a `settle` phase",
-            "`- settle: 10s` as the last phase",
+            "add `- settle: 10s` as the last phase",
         ),
         Needs::Convergent => (
             unclear.checks || workload.checks.contains(&Check::Convergent),
             "the workload does not check `convergent`",
-            "`convergent` among the checks",
+            "add `convergent` to `check`",
         ),
     };
     if !is_met {
@@ -173,9 +172,9 @@ fn without_cuts(kind: Kind, workload: &Workload) -> Vec<(String, String)> {
         return Vec::new();
     }
     let why = match of_nodes {
-        true => "CAP speaks of cuts alone, and nodes are hit as well".to_string(),
-        false => "this workload is judged by what was promised of its data".to_string(),
+        true => "CAP verdicts apply only to runs in which all faults are partitions".to_string(),
+        false => "this workload checks an invariant and gets no CAP verdict".to_string(),
     };
-    let message = format!("`{kind}` cannot be expected: {why}");
-    vec![(message, "limits: `writes-back<2s`, `lost=0`".into())]
+    let message = format!("cannot expect `{kind}`: {why}");
+    vec![(message, "remove it, or use a limit such as `writes-back<2s` or `lost=0`".into())]
 }

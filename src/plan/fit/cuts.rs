@@ -18,20 +18,22 @@ pub(super) fn check(
 ) {
     let subject = Subject::Partition(phase, number);
     let (least, why) = match partition {
-        Partition::Bridge(_) => (3, "a bridge is a node between two halves"),
+        Partition::Bridge(_) => (3, "it needs a node between two halves"),
         Partition::Ring | Partition::MajoritiesRing => {
-            (4, "in a smaller ring every node is a neighbour of every other")
+            (4, "in a smaller ring all nodes are neighbours")
         }
-        Partition::Minority => (3, "one of two nodes leaves no majority"),
-        _ => (2, "there is no link to cut"),
+        Partition::Minority => (3, "isolating a node would leave no majority"),
+        _ => (2, "there is nothing to partition"),
     };
     if nodes.len() < least {
         problems.add(
             subject,
-            format!("`{}` makes no sense with {}: {why}", keyword(partition), count(nodes)),
+            format!("`{}` is not possible with {}: {why}", keyword(partition), count(nodes)),
             match nodes.len() {
-                1 => "a cluster of more nodes, or a workload without partitions".to_string(),
-                _ => format!("at least {least} nodes, or another partition: `{{ isolate: one }}`"),
+                1 => "use more nodes, or a workload without partitions".to_string(),
+                _ => format!(
+                    "use at least {least} nodes, or another partition such as `{{ isolate: one }}`"
+                ),
             },
         );
         return;
@@ -46,7 +48,7 @@ pub(super) fn check(
         if !nodes.contains(name) {
             problems.add(
                 Subject::Node(phase, number, position),
-                format!("there is no node `{name}` in a cluster of {}", count(nodes)),
+                format!("unknown node `{name}` in a cluster of {}", count(nodes)),
                 instead_of(name, words.iter().copied().chain(nodes.iter().map(|node| &**node))),
             );
             known = false;
@@ -55,8 +57,8 @@ pub(super) fn check(
     match partition {
         Partition::GroupsRandom(count) if !(2..=nodes.len()).contains(count) => problems.add(
             Subject::Partition(phase, number),
-            format!("{} cannot be in {count} groups that cut links", self::count(nodes)),
-            format!("2 to {}", nodes.len()),
+            format!("cannot partition {} with `groups: {count}`", self::count(nodes)),
+            format!("2 to {} groups", nodes.len()),
         ),
         Partition::Groups(groups) if known => {
             groups_cover(phase, number, groups, nodes, problems);
@@ -75,14 +77,10 @@ pub fn instead_of_isolating(several: &[Name], cluster: &Cluster) -> String {
         .map(|node| &**node)
         .partition(|node| several.iter().any(|name| **name == **node));
     if cut_off.len() < 2 || others.is_empty() {
-        return "one node".to_string();
+        return "a single node".to_string();
     }
-    let number = match cut_off.len() {
-        2 => "two".to_string(),
-        more => more.to_string(),
-    };
     let (cut_off, others) = (cut_off.join(", "), others.join(", "));
-    format!("one node; for {number}: `groups: [[{cut_off}], [{others}]]`")
+    format!("use `groups: [[{cut_off}], [{others}]]` to isolate several nodes")
 }
 
 /// Every node has to be in exactly one of at least two groups.
@@ -98,7 +96,7 @@ fn groups_cover(
         if !seen.insert(name) {
             problems.add(
                 Subject::Node(phase, number, position),
-                format!("the groups name {name} twice"),
+                format!("{name} appears twice in `groups`"),
                 "every node in exactly one group",
             );
         }
@@ -108,15 +106,15 @@ fn groups_cover(
     if !missing.is_empty() {
         problems.add(
             Subject::Partition(phase, number),
-            format!("the groups leave out {}", missing.join(", ")),
+            format!("`groups` does not include {}", missing.join(", ")),
             "every node in exactly one group",
         );
     }
     if groups.len() < 2 {
         problems.add(
             Subject::Partition(phase, number),
-            "a single group cuts no link",
-            "at least two groups: `[[n1], [n2, n3]]`",
+            "a single group is not a partition",
+            "at least two groups, such as `[[n1], [n2, n3]]`",
         );
     }
 }
@@ -128,8 +126,8 @@ fn one_way(phase: usize, number: usize, from: &[Name], to: &[Name], problems: &m
         if !seen.insert(name) {
             problems.add(
                 Subject::Node(phase, number, position),
-                format!("`one-way` names {name} twice"),
-                "every node on one side at most: `{ from: [n1], to: [n2] }`",
+                format!("{name} appears twice in `one-way`"),
+                "each node on at most one side, such as `{ from: [n1], to: [n2] }`",
             );
         }
     }

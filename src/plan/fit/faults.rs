@@ -23,18 +23,14 @@ pub fn check(
     let name = &fault.fault;
     let Some(known) = faults::fault(name) else {
         let names = faults::FAULTS.iter().map(|fault| fault.name);
-        return problems.add(
-            subject,
-            format!("there is no fault `{name}`"),
-            instead_of(name, names),
-        );
+        return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
     if cluster.attached && known.mended_by() == MendedBy::Nobody {
         let message = format!(
-            "`{name}` is not done to a cluster that runs already: nothing would undo it if this \
-             program died"
+            "`{name}` is not supported on an existing cluster: nothing would revert it if \
+             splitbrain crashed"
         );
-        let accepted = "`partition:`, `pause:`, `kill:`, or a target that splitbrain starts itself";
+        let accepted = "use `partition`, `pause` or `kill`, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
     }
     let there = |nodes: &Vec<Name>| known.unfit_there(&fault.nodes, &fault.options, nodes);
@@ -45,32 +41,34 @@ pub fn check(
     }
     if cluster.forgets && known.leaves == Leaves::Ended {
         let target = &cluster.description;
-        let message = format!(
-            "{target} runs with its data in memory: `{name}` would lose them, whatever it promises"
-        );
-        problems.add(subject.clone(), message, "`pause:`, `partition:`, or another target");
+        let message =
+            format!("{target} keeps its data only in memory, so `{name}` always loses it");
+        problems.add(subject.clone(), message, "use `pause`, `partition` or another target");
     }
     let needs = known.needs(&fault.options);
     if needs.members && !cluster.members {
-        let message =
-            format!("the recipe of {} does not say how members come and go", cluster.description);
+        let message = format!("{} does not support membership changes", cluster.description);
         problems.add(
             subject.clone(),
             message,
-            "a recipe with `members`, as that of etcd; or another fault",
+            "add `members` to the target file (etcd has an example), or use another fault",
         );
     }
     if needs.names && !cluster.names {
         let target = &cluster.description;
-        let message =
-            format!("the nodes of {target} know each other's addresses: no name is looked up");
-        problems.add(subject.clone(), message, "a recipe with `names: true`; or `partition:`");
+        let message = format!(
+            "`{name}` has no effect on {target}: its nodes do not look each other up by name"
+        );
+        problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
     }
     if cluster.no_primary && fault.nodes.needs_primary() {
         problems.add(
             subject.clone(),
-            format!("{} has no primary, and so no replicas", cluster.description),
-            format!("`{name}: one`, or the name of a node"),
+            format!(
+                "{} has no known leader, so `primary` and `replica` cannot be chosen",
+                cluster.description
+            ),
+            format!("use `{name}: one` or a node name"),
         );
     }
     let Some(nodes) = &cluster.nodes else { return };
@@ -79,17 +77,21 @@ pub fn check(
         for node in names.iter().filter(|name| !nodes.contains(name)) {
             problems.add(
                 subject.clone(),
-                format!("there is no node `{node}` in a cluster of {}", count(nodes)),
+                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
                 instead_of(node, words().chain(nodes.iter().map(|node| &**node))),
             );
         }
         if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
-            problems.add(subject.clone(), format!("`{name}` names a node twice"), "each node once");
+            problems.add(
+                subject.clone(),
+                format!("`{name}` lists a node twice"),
+                "remove the duplicate",
+            );
         }
     } else if fault.nodes.pick(nodes, nodes.first()).is_empty() {
         let word = fault.nodes.word();
-        let message = format!("`{name}: {word}` hits nobody in a cluster of {}", count(nodes));
-        problems.add(subject.clone(), message, format!("`{name}: one`"));
+        let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
+        problems.add(subject.clone(), message, format!("use `{name}: one`"));
     }
     let drawn = NodeFault { drawn: nodes.clone(), ..fault.clone() };
     if let Some((last, _)) = drawn.turns(phase).last()
@@ -97,7 +99,8 @@ pub fn check(
         && !phase.is_zero()
     {
         let (last, phase) = (duration::format(*last), duration::format(phase));
-        let message = format!("`{name}` would begin after {last} in a phase of {phase}");
-        problems.add(subject, message, format!("more than {last} as its `for`"));
+        let message =
+            format!("`{name}` would start after {last}, but the phase lasts only {phase}");
+        problems.add(subject, message, format!("use a `for` longer than {last} for the phase"));
     }
 }

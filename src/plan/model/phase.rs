@@ -151,7 +151,7 @@ impl fmt::Display for NodeFault {
             write!(f, " ({})", self.options)?;
         }
         if !self.rolling.is_zero() {
-            write!(f, " one after the other, every {}", duration::format(self.rolling))?;
+            write!(f, " in turn, every {}", duration::format(self.rolling))?;
         }
         if !self.from.is_zero() {
             write!(f, " after {}", duration::format(self.from))?;
@@ -225,26 +225,24 @@ impl fmt::Display for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |names: &[Name]| names.join(" ");
         match self {
-            Partition::IsolateOne => f.write_str("isolate one node (chosen by the seed)"),
-            Partition::IsolatePrimary => f.write_str("isolate the primary of that moment"),
-            Partition::IsolateReplica => {
-                f.write_str("isolate a replica of that moment (chosen by the seed)")
-            }
+            Partition::IsolateOne => f.write_str("isolate a random node"),
+            Partition::IsolatePrimary => f.write_str("isolate the leader"),
+            Partition::IsolateReplica => f.write_str("isolate a random follower"),
             Partition::IsolateNode(node) => write!(f, "isolate {node}"),
-            Partition::Minority => f.write_str("isolate a minority (chosen by the seed)"),
-            Partition::HalvesRandom => f.write_str("two halves (chosen by the seed)"),
-            Partition::GroupsRandom(count) => write!(f, "{count} groups (chosen by the seed)"),
+            Partition::Minority => f.write_str("isolate a random minority"),
+            Partition::HalvesRandom => f.write_str("two random halves"),
+            Partition::GroupsRandom(count) => write!(f, "{count} random groups"),
             Partition::Groups(groups) => {
                 let groups: Vec<String> = groups.iter().map(|group| list(group)).collect();
                 write!(f, "groups {}", groups.join(" | "))
             }
-            Partition::Bridge(node) => write!(f, "two halves that share the bridge {node}"),
-            Partition::Ring => f.write_str("ring: every node reaches its two neighbours only"),
+            Partition::Bridge(node) => write!(f, "two halves bridged by {node}"),
+            Partition::Ring => f.write_str("ring (each node reaches only its neighbours)"),
             Partition::MajoritiesRing => {
-                f.write_str("majorities-ring: every node reaches a majority, each another one")
+                f.write_str("majorities-ring (each node reaches a different majority)")
             }
             Partition::OneWay { from, to } => {
-                write!(f, "one way: from {} to {} lost", list(from), list(to))
+                write!(f, "drop packets from {} to {}", list(from), list(to))
             }
         }
     }

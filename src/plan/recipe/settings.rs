@@ -19,12 +19,12 @@ pub fn read(reader: &Reader, entry: &Entry) -> BTreeMap<String, Vec<String>> {
         if !may_name(reader, setting) {
             continue;
         }
-        let what = format!("the values of the setting `{}`", setting.key);
+        let what = format!("the value list of the setting `{}`", setting.key);
         let values = texts(reader, &setting.value, &what, "[linearizable, serializable]");
         for (value, bytes) in &values {
             if value.contains(['{', '}', '=']) || value.contains(char::is_whitespace) {
-                let message = format!("`{value}` cannot be the value of a setting");
-                reader.refuse(bytes, message, "a word without blanks, braces and `=`");
+                let message = format!("invalid setting value `{value}`");
+                reader.refuse(bytes, message, "a word without spaces, braces or `=`");
             }
         }
         settings.insert(setting.key.clone(), values.into_iter().map(|(value, _)| value).collect());
@@ -37,13 +37,17 @@ pub fn may_name(reader: &Reader, entry: &Entry) -> bool {
     let name = &entry.key;
     let letters = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
     let problem = if is_reserved(name) {
-        format!("`{name}` is a placeholder already")
+        format!("`{name}` is a built-in placeholder")
     } else if name.is_empty() || !letters {
-        format!("`{name}` cannot be a placeholder")
+        format!("`{name}` is not a valid placeholder name")
     } else {
         return true;
     };
-    reader.refuse(&entry.key_bytes, problem, "another name of letters, digits, `-` and `_`");
+    reader.refuse(
+        &entry.key_bytes,
+        problem,
+        "choose another name made of letters, digits, `-` and `_`",
+    );
     false
 }
 
@@ -58,7 +62,11 @@ pub fn texts(
     for item in reader.list(node, what, example).unwrap_or(&[]) {
         let Some(text) = reader.text(item, what, example) else { continue };
         if texts.iter().any(|(earlier, _)| *earlier == text) {
-            reader.refuse(&item.bytes, format!("{what}: `{text}` is written twice"), "each once");
+            reader.refuse(
+                &item.bytes,
+                format!("duplicate `{text}` in {what}"),
+                "remove one of the two",
+            );
         } else {
             texts.push((text, item.bytes.clone()));
         }
@@ -75,7 +83,11 @@ pub fn condition(
     let mut condition = BTreeMap::new();
     let entries = reader.entries(&entry.value, &entry.key, &["NAME: VALUE"])?;
     if entries.is_empty() {
-        reader.refuse(&entry.value.bytes, "no setting", "`{ mode: single }`");
+        reader.refuse(
+            &entry.value.bytes,
+            "no setting is given",
+            "a map such as `{ mode: single }`",
+        );
     }
     for entry in entries {
         let Some(known) = settings.get(&entry.key) else {
@@ -94,7 +106,7 @@ pub fn condition(
         };
         for (value, bytes) in &values {
             if !known.contains(value) {
-                let message = format!("the setting `{}` has no value `{value}`", entry.key);
+                let message = format!("unknown value `{value}` for the setting `{}`", entry.key);
                 reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
             }
         }

@@ -105,7 +105,7 @@ fn a_target_that_runs_already_lends_its_requests_to_another_cluster() {
     assert_eq!((&*target.driver, target.nodes[0].port), ("http", Some(7009)));
     assert_eq!(target.driver_config["read"]["method"], "GET");
     let refused = load_needs("theirs", &registry(&targets)).unwrap_err().to_string();
-    assert!(refused.contains("`theirs` has to run already"), "{refused}");
+    assert!(refused.contains("cannot install `theirs`"), "{refused}");
 }
 
 #[test]
@@ -160,15 +160,22 @@ fn a_host_of_its_own_overrides_what_all_have() {
 
 /// A part, its replacement, line, column, and parts of the message and of what is accepted.
 const REFUSED: &[(&str, &str, usize, usize, &str, &str)] = &[
-    ("access: local\n", "", 1, 1, "`access` is missing", "`access: local`"),
+    ("access: local\n", "", 1, 1, "missing field `access`", "`access: local`"),
     ("access: local", "access: telnet", 2, 9, "unknown value of `access` `telnet`", "ssh"),
     ("driver: store", "driver: stor", 1, 9, "unknown driver or target `stor`", "store"),
-    ("127.0.0.1:7001", "127.0.0.1", 4, 7, "is no address with a port", "127.0.0.1:7001"),
-    ("127.0.0.1:7001", "127.0.0.1:70010", 4, 7, "is no address with a port", "port"),
+    ("127.0.0.1:7001", "127.0.0.1", 4, 7, "is not of the form HOST:PORT", "127.0.0.1:7001"),
+    ("127.0.0.1:7001", "127.0.0.1:70010", 4, 7, "is not of the form HOST:PORT", "port"),
     ("127.0.0.1:7001", "0.0.0.0:7001", 4, 7, "no IPv4 address to connect to", "IPv4"),
-    ("127.0.0.1:7001", "{ process: 1 }", 4, 3, "`address` is missing in a node", "address:"),
-    ("localhost:7002", "127.0.0.1:7001", 5, 7, "n1 and n2 have the same address and port", "own"),
-    ("  n1:", "  1:", 4, 3, "`1` cannot be the name of a node", "beginning with a letter"),
+    ("127.0.0.1:7001", "{ process: 1 }", 4, 3, "missing field `address` in a node", "address:"),
+    (
+        "localhost:7002",
+        "127.0.0.1:7001",
+        5,
+        7,
+        "n1 and n2 have the same address and port",
+        "different port",
+    ),
+    ("  n1:", "  1:", 4, 3, "invalid node name `1`", "starting with a letter"),
     (
         "127.0.0.1:7001",
         "{ address: 127.0.0.1:7001, pid: 1 }",
@@ -185,13 +192,20 @@ const REFUSED: &[(&str, &str, usize, usize, &str, &str)] = &[
         "there is no process 4194304",
         "pgrep",
     ),
-    ("access: local", "access: local\nclients: beside", 3, 10, "clients can be beside", "outside"),
+    (
+        "access: local",
+        "access: local\nclients: beside",
+        3,
+        10,
+        "`clients: beside` requires",
+        "outside",
+    ),
     (
         "access: local",
         "access: local\nssh: { user: a }",
         3,
         1,
-        "`ssh` without `access: ssh`",
+        "`ssh:` requires `access: ssh`",
         "ssh",
     ),
     ("access: local", "access: local\nstart: exec x", 3, 1, "unknown field `start`", "nodes"),
@@ -215,7 +229,7 @@ fn what_does_not_fit_is_refused_where_it_is_written() {
 #[test]
 fn a_process_is_needed_for_its_namespace_and_a_container_has_to_run() {
     let said = load(&with(LOCAL, "access: local", "access: namespace")).unwrap_err().to_string();
-    assert!(said.contains("whose network namespace is it?"), "{said}");
+    assert!(said.contains("missing field `process`"), "{said}");
     let docker = with(LOCAL, "access: local", "access: docker").replace("127.0.0.1:7001", "web:80");
     let said = load(&docker).unwrap_err().to_string();
     assert!(said.contains("there is no container `web`"), "{said}");
@@ -234,7 +248,7 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
             load_texts(&with(&workload, "partition: { isolate: one }", &phase), target, &[], None);
         let Err(mistakes) = loaded else { return true };
         let said = mistakes.to_string();
-        let refusal = format!("`{}` is not done to a cluster that runs already", fault.name);
+        let refusal = format!("`{}` is not supported on an existing cluster", fault.name);
         assert!(said.split_whitespace().collect::<Vec<_>>().join(" ").contains(&refusal), "{said}");
         false
     });

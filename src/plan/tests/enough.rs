@@ -1,4 +1,4 @@
-//! Cuts that cannot be judged are refused, with changes that help.
+//! Partitions that are too short to judge availability get a warning with changes that help.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,9 +6,9 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::enough::needed;
-use super::super::{Check, Phase};
-use super::{TARGET, WORKLOAD, good, load_texts, with};
+use super::super::enough::{needed, warning};
+use super::super::{Check, Phase, stored};
+use super::{TARGET, WORKLOAD, good, with};
 
 const ROUNDS: usize = 150;
 
@@ -38,7 +38,7 @@ fn written(values: &BTreeMap<&str, String>) -> String {
 #[test]
 fn every_advice_helps() {
     let mut random = ChaCha8Rng::seed_from_u64(3);
-    let mut refused = 0;
+    let mut warned = 0;
     for _ in 0..ROUNDS {
         let mut any = |most: i32| 10_f64.powf(random.random_range(0.0..f64::from(most)));
         let mut values: BTreeMap<&str, String> = BTreeMap::from([
@@ -55,12 +55,10 @@ fn every_advice_helps() {
             values.insert("read", "0".to_string());
         }
         let target = with(TARGET, "failover-allowance: 2s", &allowance);
-        let Err(mistakes) = load_texts(&written(&values), &target, &[], None) else { continue };
-        refused += 1;
-        assert_eq!(mistakes.len(), 1, "{mistakes}");
-        let mistake = mistakes.iter().next().expect("one mistake");
-        assert!(mistake.message.contains("says nothing about `available`"), "{mistakes}");
-        for way in mistake.accepted.split(" or ") {
+        let Some(warning) = warning(&good(&written(&values), &target, &[], None)) else { continue };
+        warned += 1;
+        let (_, ways) = warning.split_once(". Use ").expect("advice");
+        for way in ways.split(" or ") {
             let mut changed = values.clone();
             for change in way.split('`').skip(1).step_by(2) {
                 let (name, value) = change.split_once(": ").expect("a name and a value");
@@ -69,10 +67,10 @@ fn every_advice_helps() {
             let plan = good(&written(&changed), &target, &[], None);
             let needed = needed(&plan.workload, plan.target.failover_allowance);
             let length = plan.workload.phases[0].length();
-            assert!(needed.is_some_and(|needed| needed <= length), "{way}: {mistakes}");
+            assert!(needed.is_some_and(|needed| needed <= length), "{way}: {warning}");
         }
     }
-    assert!(refused > ROUNDS / 4 && refused < ROUNDS, "{refused} refused");
+    assert!(warned > ROUNDS / 4 && warned < ROUNDS, "{warned} warnings");
 }
 
 /// Eight seconds on a target that may take four to fail over: 375 writes where it takes 381.
@@ -97,16 +95,49 @@ fn a_cut_that_is_a_little_short_goes_on_until_it_can_be_judged() {
 fn the_time_that_is_advised_lets_every_cut_be_judged() {
     let second = "  - healthy: 1s\n  - partition: { isolate: n2 }\n    for: 12s\n  - settle";
     let workload = with(WORKLOAD, "  - settle", second);
-    let target = with(TARGET, "failover-allowance: 2s", "failover-allowance: 6s");
-    for time in ["1s", "10s", "12s"] {
-        let mistakes = load_texts(&workload, &target, &[], Some(time)).expect_err(time);
-        let mistake = mistakes.iter().next().expect("one mistake");
-        assert_eq!(mistakes.len(), 1, "{mistakes}");
-        let advised = mistake.accepted.strip_prefix("at least ").expect("a time");
+    let target = with(TARGET, "failover-allowance: 2s", "failover-allowance: 16s");
+    let workload = with(&workload, "rate: 50/s", "rate: 20/s");
+    for time in ["24s", "25s"] {
+        let warning = warning(&good(&workload, &target, &[], Some(time)));
+        let warning = warning.expect("a warning");
+        let (_, advised) = warning.trim_end_matches('`').split_once("`--time ").expect("a time");
         let plan = good(&workload, &target, &[], Some(advised));
         assert!(plan.workload.checks.contains(&Check::Available));
         let needed = needed(&plan.workload, plan.target.failover_allowance).expect("a length");
         let cuts = plan.workload.phases.iter().filter(|phase| !phase.partitions().is_empty());
-        assert!(cuts.map(Phase::length).all(|length| length >= needed), "{advised}: {mistakes}");
+        assert!(cuts.map(Phase::length).all(|length| length >= needed), "{warning}");
     }
+}
+
+#[test]
+fn a_partition_that_cannot_be_judged_runs_as_written_with_a_warning() {
+    for (part, instead, why) in [
+        ("for: 8s", "for: 2s", "a partition of 2s is too short"),
+        ("rate: 50/s", "rate: 2/s", "a partition of 8s is too short"),
+        ("read: 5,", "read: 0,", "too few reads"),
+        ("phases:", "expect: CP\ntimeout: 30s\nphases:", "a partition of 8s is too short"),
+    ] {
+        let workload = with(&with(WORKLOAD, "timeout: 1s\n", ""), part, instead);
+        let plan = good(&workload, TARGET, &[], None);
+        assert!(plan.workload.checks.contains(&Check::Available));
+        let phase = &plan.workload.phases[1];
+        assert_eq!(phase.longest(), phase.length(), "{instead}");
+        let told = warning(&plan).expect(instead);
+        assert!(told.starts_with("`available` will be unknown") && told.contains(why), "{told}");
+        let stored = stored::parse("plan.yaml", &stored::to_yaml(&plan).expect("YAML"));
+        assert_eq!(warning(&stored.expect("a plan")), Some(told));
+    }
+    assert_eq!(warning(&good(WORKLOAD, TARGET, &[], None)), None);
+}
+
+/// The default rate of an attached cluster lengthens partitions, which must not make `--time` invalid.
+#[test]
+fn time_is_validated_against_the_written_lengths() {
+    let target = "driver: http\naccess: local\noperations: [read, write, cas]\n\
+                  nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }\n\
+                  http: { read: { method: GET } }\n";
+    let workload = with(WORKLOAD, "rate: 50/s\n", "");
+    assert!(good(&workload, target, &[], None).workload.phases[1].length().as_secs() > 11);
+    let phases = good(&workload, target, &[], Some("11s")).workload.phases;
+    assert_eq!(phases[1].length(), Duration::from_secs(8));
 }

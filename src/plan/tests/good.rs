@@ -104,10 +104,10 @@ fn a_type_with_phases_is_a_workload() {
     let without_cas = with(TARGET, "[read, write, cas]", "[read, write]");
     let refused = load_texts("type: queue\nphases: [{ healthy: 3s }]\n", &without_cas, &[], None);
     let refused = refused.unwrap_err().to_string();
-    assert!(refused.contains("neither a queue nor a cas"), "{refused}");
+    assert!(refused.contains("t supports neither `type: queue` nor"), "{refused}");
     let refused = load_texts("type: bank\nphases: [{ healthy: 3s }]\n", TARGET, &[], None);
     let refused = refused.unwrap_err().to_string();
-    assert!(refused.contains("no transactions of t"), "{refused}");
+    assert!(refused.contains("t does not support the transactions"), "{refused}");
 }
 
 #[test]
@@ -124,15 +124,15 @@ fn faults_of_the_command_line_take_the_place_of_others() {
     let plan = load("register", &["kill: primary", "partition: { isolate: n1 }"]).unwrap();
     let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
     let words: Vec<String> = faults.map(Phase::faults_in_words).collect();
-    assert_eq!(words, ["isolate n1 and kill the primary of that moment"; 2]);
-    assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent]);
+    assert_eq!(words, vec![format!("isolate n1 and kill {}", Choice::Primary); 2]);
+    assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent, Check::Durable]);
     let refused = |workload, fault| load(workload, &[fault]).unwrap_err().to_string();
     for (workload, fault, expected) in [
-        ("register", "kill: n9", "there is no node `n9`"),
+        ("register", "kill: n9", "unknown node `n9`"),
         ("register", "kil: n1", "did you mean `kill`?"),
-        ("register", "kill: [", "not readable"),
-        ("register", "kill:n1", "`kill: n1`, with a space"),
-        ("single", "kill: one", "no phase with a fault"),
+        ("register", "kill: [", "invalid YAML"),
+        ("register", "kill:n1", "a space after the colon: `kill: n1`"),
+        ("single", "kill: one", "has no fault phase"),
     ] {
         let told = refused(workload, fault);
         assert!(told.contains(expected), "{fault}: {told}");
@@ -312,12 +312,12 @@ fn a_plan_that_is_written_is_read_back_equal() {
 fn a_plan_that_was_edited_is_checked_again() {
     let yaml = stored::to_yaml(&difficult()).expect("a plan is YAML");
     for (part, replacement, message) in [
-        ("  keys: 10\n", "  keys: 0\n", "zero keys"),
-        ("  keys: 10\n", "  keyz: 10\n", "not a plan: unknown field"),
+        ("  keys: 10\n", "  keys: 0\n", "`keys` must not be zero"),
+        ("  keys: 10\n", "  keyz: 10\n", "invalid plan: unknown field"),
         ("timeout: 1s\n", "timeout: 1\n", "`1` has no unit"),
-        ("isolate-one", "ring", "`ring` makes no sense with 3 nodes"),
-        ("  name: w\n", "  name: w: x\n", "not readable as YAML"),
-        ("      drawn:\n      - - n1\n", "      drawn:\n      - - n9\n", "drawn does not fit"),
+        ("isolate-one", "ring", "`ring` is not possible with 3 nodes"),
+        ("  name: w\n", "  name: w: x\n", "invalid YAML"),
+        ("      drawn:\n      - - n1\n", "      drawn:\n      - - n9\n", "`drawn` does not match"),
     ] {
         let edited = with(&yaml, part, replacement);
         let line = edited[..edited.find(replacement).expect("replaced")].matches('\n').count() + 1;
@@ -341,22 +341,21 @@ seed          7
 
    start     length  phase
       0s         3s  healthy
-      3s         8s  partition: isolate one node (chosen by the seed); up to
-                      24s, until it can be judged
+      3s         8s  partition: isolate a random node, extended to at most 24s
+                      if more operations are needed
         rules of [(IsolateOne, [\"n1\"])]
-     11s     <= 10s  settle: no writes, every key is read at every node until
-                      all agree
-   total  11s to 27s, then at most 10s of settling
+     11s     <= 10s  settle: final reads of every key until all nodes agree
+   total  11s to 27s, plus at most 10s to settle
 
-clients       3 beside each of 3 nodes, 9 in all
-rate          50/s each, 450/s in all (open loop)
+clients       3 per node, 9 in total, partitioned together with their node
+rate          50/s per client, 450/s in total (open loop)
 operations    read 50 %, write 30 %, cas 20 %
-keys          10 in use; after 50 writes a key retires for a fresh one
-timeout       1s, then indeterminate
+keys          10 active, replaced after 50 writes
+timeout       1s, then the outcome is indeterminate
 checks        linearizable, convergent, available
 
-cluster       3 nodes, operations read, write, cas
-failover      may take 2s
+cluster       3 nodes, supported operations: read, write, cas
+failover      up to 2s allowed
 ";
     let text = printed(&plan, 80, &rules);
     assert!(text.starts_with(expected), "{text}");
@@ -364,7 +363,7 @@ failover      may take 2s
 n3            10.77.0.3
   start       exec store --data {data} --peers
               n1=10.77.0.1,n2=10.77.0.2,n3=10.77.0.3
-  ready       GET http://10.77.0.3:80/health, answer with `ok`, within 30s
+  ready       GET http://10.77.0.3:80/health, response contains `ok`, within 30s
 ";
     assert!(text.ends_with(node), "{text}");
     for line in printed(&difficult(), 80, &|_| String::new()).lines() {

@@ -1,5 +1,6 @@
 //! Whole files through [`load`](super::load): what is refused and where, and what loads.
 
+mod adapt;
 mod attached;
 mod enough;
 mod good;

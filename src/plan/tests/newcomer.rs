@@ -69,7 +69,7 @@ fn placeholders_without_quotes_are_told_from_maps() {
 #[test]
 fn what_stands_in_the_place_of_the_other_gets_one_sentence() {
     let (message, accepted) = only(load_texts(TARGET, WORKLOAD, &[], None));
-    assert!(message.contains("w.yaml` a target: they are the other way round"), "{message}");
+    assert!(message.ends_with("w.yaml` is a target"), "{message}");
     assert!(accepted.contains("t.yaml --target "), "{accepted}");
     let (message, _) = only(load_texts(WORKLOAD, WORKLOAD, &[], None));
     assert!(message.contains("t.yaml` is a workload, not a target"), "{message}");
@@ -78,29 +78,31 @@ fn what_stands_in_the_place_of_the_other_gets_one_sentence() {
     let request =
         Request { workload: "store".into(), target: "register".into(), ..Request::default() };
     let (message, accepted) = only(load(&request, &registry(&[("store", TARGET)])));
-    assert!(message.starts_with("`register` is a workload, `store` a target"), "{message}");
-    assert_eq!(accepted, "`register --target store`");
+    assert!(message.ends_with("`register` is a workload and `store` is a target"), "{message}");
+    assert_eq!(accepted, "use `register --target store`");
 }
 
 #[test]
-fn a_built_in_workload_that_does_not_fit_leads_to_one_that_does() {
-    let without_cas = with(TARGET, "[read, write, cas]", "[read, write]");
-    let leaderless = with(&without_cas, "nodes: 3", "nodes: 3\nprimary: false");
-    for (target, set, fits) in [
-        (&without_cas, "mode=quorum", "register-without-cas"),
-        (&leaderless, "mode=quorum", "register-without-cas"),
-        (&TARGET.to_string(), "mode=single", "single"),
-    ] {
-        let request = Request {
-            workload: "register".into(),
-            target: "store".into(),
-            set: vec![set.into()],
-            ..Request::default()
-        };
-        let targets = [("store", &**target)];
-        let (message, accepted) = only(load(&request, &registry(&targets)));
-        assert!(message.starts_with("`register` does not fit store (mode: "), "{message}");
-        assert_eq!(accepted, format!("`{fits}`, which fits store"));
-        load(&Request { workload: fits.into(), ..request }, &registry(&targets)).expect("it fits");
-    }
+fn an_unsupported_built_in_workload_leads_to_a_supported_one() {
+    let request = Request {
+        workload: "register".into(),
+        target: "store".into(),
+        set: vec!["mode=single".into()],
+        ..Request::default()
+    };
+    let targets = [("store", TARGET)];
+    let (message, accepted) = only(load(&request, &registry(&targets)));
+    assert!(message.starts_with("cannot run `register`: "), "{message}");
+    assert_eq!(message.matches("`isolate`").count(), 1, "{message}");
+    assert_eq!(accepted, "use the workload `single`, which this target supports");
+    load(&Request { workload: "single".into(), ..request }, &registry(&targets)).expect("it fits");
+}
+
+#[test]
+fn an_unsupported_operation_leads_to_the_setting_that_supports_it() {
+    let when = "  - { setting: { read: serializable }, operations: [read, write] }\nlists:";
+    let target = with(TARGET, "lists:", when);
+    let (message, accepted) = only(load_texts(WORKLOAD, &target, &["read=serializable"], None));
+    assert!(message.starts_with("t (read=serializable) "), "{message}");
+    assert_eq!(accepted, "use `--set read=linearizable`, which supports it");
 }

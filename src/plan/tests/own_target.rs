@@ -62,14 +62,14 @@ fn a_target_may_lie_beside_the_workload() {
 #[test]
 fn what_makes_no_sense_is_refused_where_it_is_written() {
     for (own, target, control, expected) in [
-        ("", "", false, "has no target of its own"),
-        ("target: store\n", "", true, "the workload has no control"),
-        (OWN, "other", true, "the control is one of the workload's own target"),
-        ("target: store\ncontrol: {}\n", "", false, "a control that differs in nothing"),
-        ("target: stor\n", "", false, "no built-in target and no file"),
+        ("", "", false, "no target given"),
+        ("target: store\n", "", true, "the workload has no `control`"),
+        (OWN, "other", true, "applies only to the workload's own target"),
+        ("target: store\ncontrol: {}\n", "", false, "`control` is empty"),
+        ("target: stor\n", "", false, "neither a built-in target nor a file"),
         ("target: w.yaml\n", "", false, "is a workload, not a target"),
-        ("target: store\nset: { mod: single }\n", "", false, "has no setting `mod`"),
-        ("target: store\nset: single\n", "", false, "`set` is a text, not a map"),
+        ("target: store\nset: { mod: single }\n", "", false, "unknown setting `mod`"),
+        ("target: store\nset: single\n", "", false, "`set` must be a map, not a string"),
     ] {
         let mistakes = asked(own, target, &[], control).expect_err(expected);
         let mistake = mistakes.iter().next().expect("a mistake");

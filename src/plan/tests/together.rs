@@ -3,7 +3,7 @@
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::{Request, WORKLOADS, load};
+use super::super::{Request, WORKLOADS, is_listed, load};
 use super::{TARGET, WORKLOAD, load_texts, registry, with};
 
 const ROUNDS: usize = 300;
@@ -36,7 +36,7 @@ fn all_mistakes_of_both_files_and_the_command_line_in_one_go() {
     for place in expected {
         assert!(told.contains(&place), "{place:?} is missing:\n{mistakes}");
     }
-    assert!(mistakes.to_string().ends_with("8 mistakes; nothing was started.\n"), "{mistakes}");
+    assert!(mistakes.to_string().ends_with("8 errors; nothing was started.\n"), "{mistakes}");
 }
 
 #[test]
@@ -58,7 +58,8 @@ fn every_duplicate_key_of_a_file_is_told() {
 fn an_empty_file_and_one_without_a_map_are_refused() {
     for text in ["", "# nothing\n", "- a\n", "hello\n"] {
         let mistakes = load_texts(text, TARGET, &[], None).expect_err(text);
-        let message = if text.is_empty() { "this file is empty" } else { "a workload is" };
+        let message =
+            if text.is_empty() { "the file is empty" } else { "a workload must be a map" };
         assert!(mistakes.to_string().contains(message), "{mistakes}");
     }
 }
@@ -74,26 +75,28 @@ fn a_missing_file_is_named_with_what_is_near() {
     let mistakes = load(&request, &registry(&targets)).expect_err("both are missing");
     let rendered = mistakes.to_string();
     let beginning = "  \
-  × no built-in workload and no file `registr`
+  × `registr` is neither a built-in workload nor a file
    ╭─[command line:1:1]
  1 │ registr --target no/such/etdc.yaml
    · ───────
    ╰────
-  help: did you mean `register`? The path of a YAML file, or a built-in
-        workload: register, ";
+  help: did you mean `register`? Expected the path of a YAML file, or a
+        built-in workload: register, ";
     let end = "
-  × no built-in target and no file `no/such/etdc.yaml`
+  × `no/such/etdc.yaml` is neither a built-in target nor a file
    ╭─[command line:1:18]
  1 │ registr --target no/such/etdc.yaml
    ·                  ─────────────────
    ╰────
-  help: did you mean `etcd`? The path of a YAML file, or a built-in target:
-        etcd, redis
+  help: did you mean `etcd`? Expected the path of a YAML file, or a built-in
+        target: etcd, redis
 
-2 mistakes; nothing was started.
+2 errors; nothing was started.
 ";
     assert!(rendered.starts_with(beginning) && rendered.ends_with(end), "{rendered}");
-    assert!(WORKLOADS.iter().all(|(name, _)| rendered.contains(name)), "{rendered}");
+    for (name, _) in WORKLOADS.iter() {
+        assert_eq!(rendered.contains(name), is_listed(name), "{name}: {rendered}");
+    }
 }
 
 #[test]
@@ -113,9 +116,9 @@ fn one_rendered_mistake_of_a_built_in_target() {
     ·                                                                 ────
  15 │ http: { read: { method: GET } }
     ╰────
-  help: accepted: a number with a unit: `10s`, `250ms`, `1m30s`
+  help: expected a number with a unit, such as `10s`, `250ms` or `1m30s`
 
-1 mistake; nothing was started.
+1 error; nothing was started.
 ";
     assert_eq!(mistakes.to_string(), expected);
 }

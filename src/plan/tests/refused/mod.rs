@@ -23,20 +23,26 @@ const PHASES: &str = "\
 
 /// Targets that are good by themselves but do not fit the workload.
 const FITS: &[Case] = &[
-    ("[read, write, cas]", "[read, write]", 2, 34, "has no operation `cas`", "read, write"),
-    ("nodes: 3", "nodes: 1", 10, 5, "`isolate` makes no sense with one node", "without partitions"),
-    ("nodes: 3", "nodes: 3\nprimary: false", 10, 5, "has no primary, and so", "isolate: one"),
-    ("allowance: 2s", "allowance: 30s", 10, 5, "may take 30s to fail over", "`for: 37s`"),
+    ("[read, write, cas]", "[read, write]", 2, 34, "does not support `cas`", "read, write"),
+    (
+        "nodes: 3",
+        "nodes: 1",
+        10,
+        5,
+        "`isolate` is not possible with one node",
+        "without partitions",
+    ),
+    ("nodes: 3", "nodes: 3\nprimary: false", 10, 5, "has no known leader", "isolate: one"),
 ];
 
 /// `--set` or `--time`, a part of the message and of what is accepted.
 const ARGUMENTS: &[(&str, &str, &str)] = &[
-    ("--set raed=serializable", "no setting `raed`", "did you mean `read`?"),
-    ("--set read=serialisable", "`read` has no value `serialisable`", "`serializable`"),
-    ("--set read", "`--set read` gives no value", "read=linearizable|serializable"),
+    ("--set raed=serializable", "unknown setting `raed`", "did you mean `read`?"),
+    ("--set read=serialisable", "unknown value `serialisable` for", "`serializable`"),
+    ("--set read", "`--set read` has no value", "read=linearizable|serializable"),
     ("--time 30", "--time: `30` has no unit", "`30s`"),
     ("--time -30s", "`-30s` is negative", "`30s`"),
-    ("--time 7s", "a fault of 8s is longer than the run", "at least 13s"),
+    ("--time 7s", "`--time` is shorter than a partition of 8s", "at least 8s"),
 ];
 
 /// What is wrong with the answer to a case; empty if nothing is.
@@ -94,7 +100,7 @@ fn targets_that_do_not_fit_the_workload() {
 fn a_bridge_needs_three_nodes() {
     let workload = with(WORKLOAD, SHAPES, "{ bridge: n2 }");
     let target = with(TARGET, "nodes: 3", "nodes: 2");
-    let case = ("", "", 10, 5, "`bridge` makes no sense with 2 nodes", "at least 3 nodes");
+    let case = ("", "", 10, 5, "`bridge` is not possible with 2 nodes", "at least 3 nodes");
     check_all(&[case], "w.yaml", |_| load_texts(&workload, &target, &[], None));
 }
 
@@ -120,7 +126,7 @@ fn arguments_that_are_refused() {
 fn a_setting_chosen_twice_is_refused() {
     let set = ["mode=quorum", "mode=quorum"];
     let mistakes = load_texts(WORKLOAD, TARGET, &set, None).expect_err("twice");
-    assert!(mistakes.to_string().contains("the setting `mode` is chosen twice"), "{mistakes}");
+    assert!(mistakes.to_string().contains("the setting `mode` is given twice"), "{mistakes}");
 }
 
 #[test]
@@ -131,8 +137,8 @@ fn settings_that_do_not_go_together_are_refused() {
     let mistakes = load_texts(workload, &target, &["mode=single"], None).expect_err("refused");
     let mistake = mistakes.iter().next().expect("one mistake");
     assert_eq!(mistakes.len(), 1, "{mistakes}");
-    assert_eq!(mistake.message, "mode=single does not go with read=linearizable");
-    assert_eq!(mistake.accepted, "--set read=serializable");
+    assert_eq!(mistake.message, "mode=single cannot be combined with read=linearizable");
+    assert_eq!(mistake.accepted, "use `--set read=serializable`");
     assert_eq!(&mistake.place.source.text[mistake.place.bytes.clone()], "mode=single");
     let set = ["mode=single", "read=serializable"];
     load_texts(workload, &target, &set, None).expect("what is accepted is accepted");
@@ -166,9 +172,9 @@ fn members_come_and_go_only_where_the_recipe_says_how() {
     let workload = with(&workload, "convergent, available", "convergent");
     let members = TARGET.find("\nmembers:").expect("the target has members");
     let told = load_texts(&workload, &TARGET[..=members], &[], None).unwrap_err().to_string();
-    assert!(told.contains("the recipe of t"), "{told}");
+    assert!(told.contains("t does not support membership changes"), "{told}");
     for (wrong, expected) in [
-        ("member: { remove: n3, add: n2 }", "the nodes are named twice"),
+        ("member: { remove: n3, add: n2 }", "specifies its nodes twice"),
         ("member: { remove: all }", "nobody is left who could take them in again"),
     ] {
         let workload = with(&workload, "member: { remove: n3 }", wrong);

@@ -1,0 +1,120 @@
+//! Built-in workloads adapt to the target: they do without compare-and-set, a leader, `remove` or
+//! several keys where the target lacks them. In a workload file, only omitted fields adapt.
+
+use splitbrain_checkers::history::{Function, Name};
+
+use super::fields::Reader;
+use super::fit::{Cluster, Subject};
+use super::model::{Check, Partition, Phase, Plan, Workload};
+use super::source::Source;
+use super::workload::Draft;
+use super::{built_in, other_faults};
+use crate::faults::Choice;
+
+const REMOVE: &str = "remove";
+
+/// Replaces what the target does not support.
+pub fn to_target(draft: &mut Draft, cluster: &Cluster, is_built_in: bool) {
+    let may_change = |subject| is_built_in || !draft.places.contains_key(&subject);
+    let workload = &mut draft.workload;
+    if may_change(Subject::Operations) && workload.data_type.is_grow_only(&cluster.types) {
+        workload.operations.remove(&Function::from_name(REMOVE));
+    }
+    if may_change(Subject::Keys) && workload.data_type.is_keyless(&cluster.types) {
+        workload.keys = 1;
+        if may_change(Subject::WritesPerKey) {
+            workload.writes_per_key = None;
+        }
+    }
+    if !is_built_in {
+        return;
+    }
+    let supports = |function| cluster.operations.as_ref().map(|all| all.contains(&function));
+    if (supports(Function::Write), supports(Function::Cas)) == (Some(true), Some(false))
+        && let Some(weight) = workload.operations.remove(&Function::Cas)
+    {
+        // A cas counts as a write, so the ratio of reads to writes is kept.
+        *workload.operations.entry(Function::Write).or_default() += weight;
+    }
+    if let Some(nodes) = cluster.nodes.as_ref().filter(|nodes| !nodes.is_empty())
+        && cluster.no_primary
+    {
+        let node = &nodes[(draft.seed % nodes.len() as u64) as usize];
+        workload.phases.iter_mut().for_each(|phase| without_leader(phase, node));
+    }
+}
+
+/// Makes `durable` follow the final faults, which `--fault` may have `replaced` or the seed chosen. An
+/// explicit `check` in a workload file is kept.
+pub fn durability(draft: &mut Draft, is_built_in: bool, replaced: bool) {
+    if !is_built_in && draft.places.contains_key(&Subject::Checks) {
+        return;
+    }
+    let workload = &mut draft.workload;
+    if !workload.is_durable_by_default() {
+        workload.checks.retain(|check| *check != Check::Durable);
+    } else if replaced && !workload.checks.contains(&Check::Durable) {
+        workload.checks.push(Check::Durable);
+    }
+}
+
+/// Aims the faults that need a leader at a random node. Simultaneous ones were meant for the same
+/// node, so they all get `shared`.
+fn without_leader(phase: &mut Phase, shared: &Name) {
+    let (isolate, choice) = match faults_needing_leader(phase) {
+        0 | 1 => (Partition::IsolateOne, Choice::One),
+        _ => (Partition::IsolateNode(shared.clone()), Choice::Nodes(vec![shared.clone()])),
+    };
+    let Phase::Faults { partitions, nodes, .. } = phase else { return };
+    for partition in partitions.iter_mut().filter(|partition| partition.needs_primary()) {
+        *partition = isolate.clone();
+    }
+    for fault in nodes.iter_mut().filter(|fault| fault.nodes.needs_primary()) {
+        fault.nodes = choice.clone();
+    }
+}
+
+fn faults_needing_leader(phase: &Phase) -> usize {
+    let partitions = phase.partitions().iter().filter(|partition| partition.needs_primary());
+    let others = phase.node_faults().iter().filter(|fault| fault.nodes.needs_primary());
+    partitions.count() + others.count()
+}
+
+impl Plan {
+    /// One line that says how the built-in workload was adapted to the target; `None` if it was not.
+    ///
+    /// It is derived from the plan alone, so a stored plan gives the same line.
+    pub fn adaptation(&self) -> Option<String> {
+        let mut draft = built_in::read(&self.request.workload, self.seed)?;
+        let faults: Vec<_> = self.request.fault.iter().map(|text| (text.clone(), 0..0)).collect();
+        other_faults::put(&Reader::new(&Source::new("--fault", "")), &faults, &mut draft, false);
+        let uses_leader = |workload: &Workload| {
+            workload.phases.iter().any(|phase| faults_needing_leader(phase) > 0)
+        };
+        let (written, planned) = (&draft.workload, &self.workload);
+        let (mut reasons, mut uses) = (Vec::new(), Vec::new());
+        let is_dropped = |function| {
+            written.operations.contains_key(&function)
+                && !planned.operations.contains_key(&function)
+        };
+        if is_dropped(Function::from_name(REMOVE)) {
+            reasons.push("grow-only sets");
+            uses.push("no `remove`");
+        }
+        if written.keys > planned.keys && planned.data_type.is_keyless(&self.target.types) {
+            reasons.push("no keys");
+            uses.push("a single object");
+        }
+        if is_dropped(Function::Cas) {
+            reasons.push("no compare-and-set");
+            uses.push("`write` instead of `cas`");
+        }
+        if uses_leader(written) && !uses_leader(planned) {
+            reasons.push("no known leader");
+            uses.push("a random node instead of the leader");
+        }
+        let (target, workload) = (&self.target.name, &planned.name);
+        let (has, uses) = (reasons.join(" and "), uses.join(" and "));
+        (!reasons.is_empty()).then(|| format!("{target} has {has}, so `{workload}` uses {uses}"))
+    }
+}

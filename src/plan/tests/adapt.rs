@@ -1,0 +1,153 @@
+//! Built-in workloads adapt to the target; workload files and explicit faults do not.
+
+use std::collections::BTreeMap;
+
+use splitbrain_checkers::history::Function;
+
+use super::super::{Able, Check, Mistakes, Partition, Plan, Registry, Request, load, stored};
+use super::{TARGET, WORKLOAD, built_in, load_texts, registry, with};
+use crate::faults::Choice;
+
+fn without_cas() -> String {
+    with(TARGET, "[read, write, cas]", "[read, write]")
+}
+
+fn leaderless(target: &str) -> String {
+    with(target, "nodes: 3", "nodes: 3\nprimary: false")
+}
+
+fn plan(workload: &str, target: &str, faults: &[&str]) -> Result<Plan, Mistakes> {
+    let request = Request {
+        workload: workload.into(),
+        target: "store".into(),
+        fault: faults.iter().map(ToString::to_string).collect(),
+        ..Request::default()
+    };
+    load(&request, &registry(&[("store", target)]))
+}
+
+#[track_caller]
+fn good(workload: &str, target: &str, faults: &[&str]) -> Plan {
+    plan(workload, target, faults).unwrap_or_else(|errors| panic!("{workload}: {errors}"))
+}
+
+#[test]
+fn register_workloads_run_without_cas_and_without_a_leader() {
+    let target = leaderless(&without_cas());
+    for (name, uses_cas, uses_leader) in [
+        ("register", true, true),
+        ("kill", true, true),
+        ("pause", true, true),
+        ("clock-jump", true, true),
+        ("failover", true, true),
+        ("failover-three-times", true, true),
+        ("permissions", true, true),
+        ("power-cut", true, false),
+        ("hunt", true, false),
+        ("slow-links", true, false),
+        ("single", true, false),
+        ("inventory", false, true),
+        ("cost", false, false),
+        ("register-without-cas", false, false),
+    ] {
+        let plan = good(name, &target, &[]);
+        let line = plan.adaptation().unwrap_or_default();
+        let says = (line.contains("`write` instead of `cas`"), line.contains("a random node"));
+        assert_eq!(says, (uses_cas, uses_leader), "{name}: {line}");
+        let replayed = stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()).unwrap();
+        assert_eq!(replayed.adaptation(), plan.adaptation(), "{name}");
+        assert_eq!(good(name, TARGET, &[]).adaptation(), None, "{name}");
+    }
+}
+
+#[test]
+fn only_what_the_target_lacks_is_replaced() {
+    let plan = good("kill", &without_cas(), &[]);
+    let weights = BTreeMap::from([(Function::Read, 5), (Function::Write, 5)]);
+    assert_eq!(plan.workload.operations, weights);
+    assert_eq!(plan.workload.phases[1].node_faults()[0].nodes, Choice::Primary);
+    let line = "store has no compare-and-set, so `kill` uses `write` instead of `cas`";
+    assert_eq!(plan.adaptation().as_deref(), Some(line));
+
+    let workload = good("kill", &leaderless(TARGET), &[]).workload;
+    assert_eq!(workload.operations[&Function::Cas], 2);
+    assert_eq!(workload.phases[1].node_faults()[0].nodes, Choice::One);
+}
+
+#[test]
+fn simultaneous_faults_of_the_leader_still_hit_the_same_node() {
+    let phase = &good("clock-jump", &leaderless(TARGET), &[]).workload.phases[3];
+    let [Partition::IsolateNode(isolated)] = phase.partitions() else { panic!("{phase:?}") };
+    assert_eq!(phase.node_faults()[0].nodes, Choice::Nodes(vec![isolated.clone()]));
+}
+
+#[test]
+fn a_fault_on_the_command_line_is_adapted_only_if_it_names_no_node() {
+    let target = leaderless(&without_cas());
+    let line = |fault| good("register", &target, &[fault]).adaptation().expect(fault);
+    assert!(line("power-cut: all").ends_with("uses `write` instead of `cas`"));
+    assert!(line("kill").ends_with("a random node instead of the leader"));
+    let errors = plan("register", &target, &["kill: primary"]).unwrap_err().to_string();
+    assert!(errors.contains("`kill: one`"), "{errors}");
+}
+
+#[test]
+fn a_copy_of_a_built_in_workload_is_not_adapted() {
+    for target in [without_cas(), leaderless(TARGET)] {
+        assert!(load_texts(built_in("kill"), &target, &[], None).is_err(), "{target}");
+    }
+}
+
+/// Plans a built-in workload, or the text of a workload file.
+fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<Plan, Mistakes> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(file.path(), workload).unwrap();
+    let path = file.path().to_string_lossy().into_owned();
+    let request = Request {
+        workload: if workload.contains(':') { path } else { workload.into() },
+        target: "store".into(),
+        fault: faults.iter().map(ToString::to_string).collect(),
+        ..Request::default()
+    };
+    load(&request, registry)
+}
+
+#[test]
+fn durable_follows_the_faults_unless_a_file_lists_its_checks() {
+    let default = with(WORKLOAD, "check: [linearizable, convergent, available]\n", "");
+    let kills = with(&default, "partition: { isolate: one }", "kill: one");
+    for (workload, fault, expected) in [
+        ("register", "power-cut: all", true),
+        ("register", "pause: one", false),
+        ("kill", "pause: one", false),
+        (&default, "power-cut: all", true),
+        (&*kills, "pause: one", false),
+        (WORKLOAD, "power-cut: all", false),
+    ] {
+        let plan = plan_text(workload, &[fault], &registry(&[("store", TARGET)])).unwrap();
+        assert_eq!(plan.workload.checks.contains(&Check::Durable), expected, "{workload} {fault}");
+    }
+    for _ in 0..20 {
+        let workload = good("hunt", TARGET, &[]).workload;
+        assert_eq!(workload.checks.contains(&Check::Durable), workload.ends_nodes());
+    }
+}
+
+#[test]
+fn a_single_grow_only_set_changes_defaults_but_not_explicit_fields() {
+    let types = ["set", "grow-only-set", "keyless-set"].map(String::from).to_vec();
+    let able = Able { operations: Vec::new(), types, primary: true };
+    let registry =
+        Registry { check_section: &|_, _, _| Ok(able.clone()), ..registry(&[("store", TARGET)]) };
+    let file = "type: set\nphases: [{ healthy: 3s }, { settle: 3s }]\n";
+    for workload in ["set", file] {
+        let workload = plan_text(workload, &[], &registry).unwrap().workload;
+        assert_eq!((workload.keys, workload.writes_per_key), (1, None));
+        assert!(!workload.operations.contains_key(&Function::from_name("remove")));
+    }
+    let line = plan_text("set", &[], &registry).unwrap().adaptation().unwrap();
+    assert!(line.ends_with("uses no `remove` and a single object"), "{line}");
+    for field in ["keys: 2", "writes-per-key: 9", "operations: { add: 1, remove: 1, read: 1 }"] {
+        assert!(plan_text(&format!("{file}{field}"), &[], &registry).is_err(), "{field}");
+    }
+}
