@@ -1,5 +1,15 @@
-//! What faults do to the packets, disks and clocks of single nodes: each module works for an ordinary
-//! user in namespaces of its own, and knows nothing of workloads or databases.
+//! Fault injection for Linux processes, without root. These are the injectors of splitbrain, a test
+//! harness for distributed databases. They know nothing about workloads or databases and can be used on
+//! their own.
+//!
+//! | Module | Faults | Mechanism |
+//! | --- | --- | --- |
+//! | [`links`] | packet delay, jitter, loss, duplication, reordering, corruption, rate limits | NFQUEUE |
+//! | [`disk`] | power cuts, slow I/O, a full disk, I/O errors, bit flips | FUSE |
+//! | [`clock`] | wall-clock jumps, strobing and drift | seccomp, ptrace and a patched vDSO |
+//!
+//! The caller must be in a user namespace, with its own network namespaces for [`links`] and its own mount
+//! namespace for [`disk`]. Each module's page has an example and its limits.
 
 pub mod clock;
 pub mod disk;

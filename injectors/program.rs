@@ -6,8 +6,8 @@ use std::path::PathBuf;
 /// An ordinary user's PATH often lacks the folders of the system's programs.
 const SYSTEM_FOLDERS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
-/// The path of a program such as `ip` or `iptables`: from PATH, or else from the folders of
-/// system programs. If it is nowhere, the name as it is, whose start then fails as "not found".
+/// Looks up a program such as `ip` or `iptables` in PATH and then in the `sbin` directories. Returns
+/// the bare name if it is not found, so that spawning it fails with "not found".
 pub fn system_program(name: &str) -> PathBuf {
     let path = env::var_os("PATH").unwrap_or_default();
     let folders = env::split_paths(&path).chain(SYSTEM_FOLDERS.map(PathBuf::from));

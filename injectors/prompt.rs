@@ -24,8 +24,8 @@ struct Attributes {
     period: u64,
 }
 
-/// Asks for short slices for the calling thread, and for the processes that it starts from then
-/// on. Whether the kernel heeds it changes how promptly things happen, never what happens.
+/// Requests short scheduler time slices for the calling thread and the processes that it spawns. This
+/// only lowers wake-up latency. Kernels before 6.12 ignore it.
 pub fn ask_for_short_slices() {
     let thread = 0;
     let mut attributes = Attributes::default();

@@ -1,4 +1,5 @@
-//! Of which system calls the keeper is told: programs that begin, and waits until a time of the wall clock.
+//! The seccomp filter that reports to the keeper: `execve`, waits with a wall-clock deadline, and absolute
+//! timers.
 
 use libc::sock_filter;
 
@@ -42,10 +43,18 @@ pub fn filter() -> Vec<sock_filter> {
     let steps = [
         // A 32-bit program has other numbers. It is complained of when it begins.
         Load(ARCH),
-        Is(ARCHITECTURE, 0, 18),
+        Is(ARCHITECTURE, 0, 25),
         Load(NUMBER),
-        Is(libc::SYS_execve as u32, 17, 0),
-        Is(libc::SYS_execveat as u32, 16, 0),
+        Is(libc::SYS_execve as u32, 24, 0),
+        Is(libc::SYS_execveat as u32, 23, 0),
+        // The arguments do not show a timer's clock, so the keeper looks it up.
+        Is(libc::SYS_timerfd_settime as u32, 1, 0),
+        Is(libc::SYS_timer_settime as u32, 0, 5),
+        Load(argument(4)),
+        Is(MARK, 18, 0),
+        Load(argument(1)),
+        Mask(libc::TIMER_ABSTIME as u32),
+        Is(0, 15, 16),
         Is(libc::SYS_futex as u32, 0, 7),
         Load(argument(4)),
         Is(MARK, 12, 0),
@@ -129,5 +138,17 @@ mod tests {
         assert!(is_told(libc::SYS_clock_nanosleep, sleep(0, libc::TIMER_ABSTIME)));
         assert!(!is_told(libc::SYS_clock_nanosleep, sleep(0, 0)));
         assert!(!is_told(libc::SYS_clock_nanosleep, sleep(1, libc::TIMER_ABSTIME)));
+    }
+
+    #[test]
+    fn absolute_timers_are_reported_until_they_are_translated() {
+        let settime = |flags: i32, mark: u32| [3, flags as u64, 0x1000, 0, mark.into(), 0];
+        let (absolute, cancel) = (libc::TFD_TIMER_ABSTIME, libc::TFD_TIMER_CANCEL_ON_SET);
+        for call in [libc::SYS_timerfd_settime, libc::SYS_timer_settime] {
+            assert!(is_told(call, settime(absolute, 0)));
+            assert!(is_told(call, settime(absolute | cancel, 0)));
+            assert!(!is_told(call, settime(0, 0)));
+            assert!(!is_told(call, settime(absolute, MARK)));
+        }
     }
 }

@@ -16,9 +16,10 @@ use nix::sys::signalfd::{SfdFlags, SignalFd};
 use super::notice::{Answer, Listener, path, receive, send};
 use super::page::Page;
 use super::patch::patch;
-use super::tracee::{EVENT_STOP, Tracee};
+use super::time::Shift;
+use super::tracee::{Call, EVENT_STOP, Tracee};
 use super::vdso::Vdso;
-use super::wait;
+use super::{timer, wait};
 
 /// A clock as the keeper has it.
 struct Clock {
@@ -111,11 +112,15 @@ impl Keeper {
         // It waits for the answer, so nothing is lost between this and a new program.
         let seized = if call == libc::SYS_execve || call == libc::SYS_execveat {
             seize(&mut self.seized, tracee, &clock)
-        } else if clock.page.shift().is_none() {
-            Ok(())
         } else {
-            answer = Answer::Again;
-            seize(&mut self.seized, tracee, &clock).and_then(|()| interrupt(tracee))
+            let call = Call { number: call as u64, arguments: notice.data.args };
+            needs_translation(tracee, &call, clock.page.shift()).and_then(|is_needed| {
+                if !is_needed {
+                    return Ok(());
+                }
+                answer = Answer::Again;
+                seize(&mut self.seized, tracee, &clock).and_then(|()| interrupt(tracee))
+            })
         };
         if seized.is_err() {
             answer = Answer::Continue;
@@ -201,14 +206,22 @@ impl Keeper {
         let has_ended = error.raw_os_error() == Some(libc::ESRCH);
         let (Ok(name), false) = (name, has_ended) else { return };
         let hint = match error.kind() {
-            ErrorKind::PermissionDenied => ": is it being traced by strace or a debugger?",
+            ErrorKind::PermissionDenied => ". Is it running under strace or a debugger?",
             _ => "",
         };
         let text =
-            format!("{} (process {}) keeps the true clock: {error}{hint}", name.trim(), tracee.0);
+            format!("cannot skew the clock of {} (pid {}): {error}{hint}", name.trim(), tracee.0);
         // A harness that does not listen any more needs no complaints.
         let _ = send(self.harness.as_raw_fd(), text.as_bytes(), None, libc::MSG_DONTWAIT);
     }
+}
+
+/// Whether a wait or a timer that the filter reported has a deadline on a shifted clock.
+fn needs_translation(tracee: Tracee, call: &Call, shift: Shift) -> Result<bool> {
+    if shift.is_none() {
+        return Ok(false);
+    }
+    Ok(!timer::is_settime(call.number) || timer::translated(tracee, call, shift)?.is_some())
 }
 
 /// Traces a thread, unless we do already.

@@ -1,8 +1,8 @@
-//! A wall clock of its own for a program and all that it starts: it can jump, leap to and fro, and drift.
+//! Clock skew for a process tree: its wall clock can jump, strobe or drift.
 //!
-//! Works for any program that asks the C library or the vDSO for the time, statically linked ones and
-//! Go's included, while other programs and the machine keep the true time. Needs no root, but the
-//! capabilities of a user namespace of one's own.
+//! It applies to every program that reads the time through the C library or the vDSO, including statically
+//! linked and Go programs. Other processes and the host keep the true time. It requires the capabilities
+//! of a user namespace, but not root.
 //!
 //! ```no_run
 //! use std::os::unix::process::CommandExt;
@@ -19,18 +19,23 @@
 //! # Ok::<(), std::io::Error>(())
 //! ```
 //!
-//! # How
+//! # Implementation
 //!
-//! A keeper process is told of each program that begins, and puts code in the place of the vDSO's
-//! functions, which adds what the clock's file says. The kernel compares deadlines with the true clock,
-//! so waits until a time of the wall clock are translated; they follow a clock that is set meanwhile, as
-//! on a machine of its own.
+//! A seccomp filter reports each `execve` to a helper process, the keeper. The keeper uses ptrace to
+//! replace the vDSO's time functions with code that adds the offset stored in the clock's file.
 //!
-//! # What stays true
+//! The kernel compares absolute deadlines with the true clock, so the keeper translates those of `futex`,
+//! `clock_nanosleep`, `timerfd_settime` and `timer_settime`. A blocked `futex` or `clock_nanosleep`
+//! follows later changes of the clock, as it would on a real machine.
 //!
-//! The monotonic clock, times of files, `timerfd` and POSIX timers, `adjtimex`, and what a program reads
-//! by a system call of its own. A program without a 64-bit vDSO, or one that is being debugged, keeps the
-//! true clock: [`Clocks::complaints`] names it.
+//! # Limits
+//!
+//! - The monotonic clock, file timestamps, `adjtimex` and direct `clock_gettime` system calls are not
+//!   skewed.
+//! - A timer that is already armed keeps its remaining time when the clock changes, and
+//!   `TFD_TIMER_CANCEL_ON_SET` does not fire.
+//! - Programs without a 64-bit vDSO and programs under a debugger keep the true clock.
+//!   [`Clocks::complaints`] names them.
 
 mod entry;
 mod filter;
@@ -43,6 +48,7 @@ mod notice;
 mod page;
 mod patch;
 mod time;
+mod timer;
 mod tracee;
 mod vdso;
 mod wait;
@@ -68,29 +74,33 @@ use page::Page;
 use time::Shift;
 use vdso::Vdso;
 
-/// Why programs cannot have clocks of their own on this machine, if they cannot.
+/// Returns the reason if clock skew is not possible on this machine. Forks a short-lived child.
 pub fn refusal() -> Option<String> {
     let read = |path| std::fs::read_to_string(path).unwrap_or_default();
     let yama = "/proc/sys/kernel/yama/ptrace_scope";
     let filters = "/proc/sys/kernel/seccomp/actions_avail";
     if !machine::IS_KNOWN {
-        let processor = std::env::consts::ARCH;
-        Some(format!("that works on x86-64 and AArch64 only, and this program is for {processor}"))
+        Some(format!("only x86-64 and AArch64 are supported, not {}", std::env::consts::ARCH))
     } else if Vdso::ours().is_none() {
-        Some(
-            "the kernel gives programs no vDSO to read the clock from; was it booted with vdso=0?"
-                .into(),
-        )
+        Some("the kernel provides no vDSO. Was it booted with vdso=0?".into())
     } else if read(yama).trim() == "3" {
-        Some(format!("{yama} is 3, so that no process may change another until the next boot"))
+        Some(format!("{yama} is 3, which disables ptrace until the next boot"))
     } else if !read(filters).split_whitespace().any(|action| action == "user_notif") {
-        Some(format!("{filters} has no user_notif; Linux has it since 5.0"))
+        Some(format!("{filters} lacks user_notif, which requires Linux 5.0 or later"))
     } else {
-        None
+        let error = entry::try_filter().err()?;
+        let hint = match error.kind() {
+            ErrorKind::ResourceBusy => {
+                ". This process already has one, from a container runtime or from WSL2 with \
+                 `networkingMode=mirrored`"
+            }
+            _ => "",
+        };
+        Some(format!("cannot install a seccomp listener: {error}{hint}"))
     }
 }
 
-/// Gives out clocks.
+/// Creates clocks, and owns the connection to their keeper.
 #[derive(Debug, Clone)]
 pub struct Clocks {
     /// The keeper holds the other end.
@@ -101,7 +111,7 @@ impl Clocks {
     /// Starts the keeper, a process that lives until this one and all programs with a clock have ended.
     ///
     /// # Errors
-    /// The [`refusal`]; a system call's.
+    /// The reason from [`refusal`], or a failed system call.
     ///
     /// # Panics
     /// If the process has more than one thread.
@@ -110,7 +120,7 @@ impl Clocks {
         refusal().map_or(Ok(()), |reason| Err(refused(reason)))?;
         let vdso = Vdso::ours().ok_or(ErrorKind::Unsupported)?;
         let threads = std::fs::read_dir("/proc/self/task").map_or(1, Iterator::count);
-        assert_eq!(threads, 1, "clocks have to be started before a thread is");
+        assert_eq!(threads, 1, "Clocks::start must be called before any thread is spawned");
         let (domain, kind) = (AddressFamily::Unix, SockType::SeqPacket);
         let (ours, theirs) = socketpair(domain, kind, None, SockFlag::SOCK_CLOEXEC)?;
         // SAFETY: one thread, as checked.
@@ -118,7 +128,7 @@ impl Clocks {
             drop(ours);
             let kept = catch_unwind(AssertUnwindSafe(|| Keeper::new(theirs, vdso).keep()));
             if let Ok(Err(error)) = &kept {
-                eprintln!("the keeper of clocks: {error}");
+                eprintln!("the clock keeper process failed: {error}");
             }
             // SAFETY: ends the process without what the harness wanted done at its own end.
             unsafe { libc::_exit(i32::from(!matches!(kept, Ok(Ok(()))))) }
@@ -126,19 +136,18 @@ impl Clocks {
         Ok(Clocks { keeper: Arc::new(ours) })
     }
 
-    /// Makes a clock that is right so far. Its processes have to be able to read `file`, which must not
-    /// be there yet, under the same path.
+    /// Creates a clock without skew. `file` must not exist yet, and the clock's processes must be able
+    /// to read it at the same path.
     ///
     /// # Errors
-    /// If the file cannot be made.
+    /// If the file cannot be created.
     pub fn create(&self, file: &Path) -> io::Result<Clock> {
         let page = Page::create(file, patch::code())?;
         let hands = Arc::new(Hands { file: file.to_path_buf(), page, clocks: self.clone() });
         Ok(Clock { hands, strobe: Mutex::default() })
     }
 
-    /// Programs that should have had another clock and have kept the true one since this was last asked,
-    /// with the reason.
+    /// The programs whose clock could not be skewed since the last call, each with the reason.
     pub fn complaints(&self) -> Vec<String> {
         let mut complaints = Vec::new();
         loop {
@@ -150,7 +159,7 @@ impl Clocks {
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return complaints,
                 Ok(None) | Err(_) => {
-                    complaints.push("the process that keeps the clocks has ended".into());
+                    complaints.push("the clock keeper process has exited".into());
                     return complaints;
                 }
             }
@@ -158,7 +167,7 @@ impl Clocks {
     }
 }
 
-/// A wall clock for some programs.
+/// A wall clock that can be skewed.
 #[derive(Debug)]
 pub struct Clock {
     hands: Arc<Hands>,
@@ -166,7 +175,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// What a child process needs to be under this clock.
+    /// Returns the handle that puts a child process under this clock.
     pub fn entry(&self) -> Entry {
         Entry {
             filter: filter::filter().into(),
@@ -175,21 +184,20 @@ impl Clock {
         }
     }
 
-    /// Those among which it is.
+    /// The [`Clocks`] that created it.
     pub fn clocks(&self) -> &Clocks {
         &self.hands.clocks
     }
 
-    /// By how many nanoseconds it is ahead of the true clock now.
+    /// The current offset from the true clock in nanoseconds. Negative means behind.
     pub fn ahead(&self) -> i64 {
         self.hands.page.shift().ahead(time::truth())
     }
 
-    /// Sets it, for all programs that have it.
+    /// Sets the skew for all its processes.
     ///
     /// # Errors
-    /// If the keeper has ended, so that threads which wait by this clock do not hear of it; if a strobe
-    /// gets no thread.
+    /// If the keeper has exited, or the thread for a strobe cannot be spawned.
     pub fn set(&self, course: Course) -> io::Result<()> {
         let mut strobe = self.strobe.lock().unwrap_or_else(PoisonError::into_inner);
         // Ends the old one first.

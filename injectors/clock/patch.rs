@@ -144,9 +144,7 @@ fn base(tracee: Tracee) -> Result<u64> {
     let words: Vec<u64> = words.iter().map(|bytes| u64::from_ne_bytes(*bytes)).collect();
     let mut entries = words.chunks_exact(2);
     let entry = entries.find(|entry| entry[0] == libc::AT_SYSINFO_EHDR);
-    entry.map(|entry| entry[1]).ok_or_else(|| {
-        Error::other(
-            "it has no 64-bit vDSO, where programs find the clock: is it a 32-bit program?",
-        )
-    })
+    entry
+        .map(|entry| entry[1])
+        .ok_or_else(|| Error::other("it has no 64-bit vDSO. 32-bit programs are not supported"))
 }

@@ -11,8 +11,8 @@ pub fn truth() -> i64 {
     nanoseconds(&time)
 }
 
-/// By how many nanoseconds the wall clock of this process is ahead of the true one: the best of some
-/// readings, each with one of the true clock before and after it.
+/// The offset of this process's wall clock from the true clock, in nanoseconds. It is the most precise
+/// of five readings, each taken between two readings of the true clock.
 pub fn ahead() -> i64 {
     let reading = |_| {
         let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
@@ -31,17 +31,16 @@ fn nanoseconds(time: &libc::timespec) -> i64 {
 
 pub const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
-/// What a wall clock does from the moment on in which it is set.
+/// The skew of a wall clock, from the moment it is set.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Course {
-    /// Agrees with the machine's.
+    /// No skew.
     True,
-    /// Is ahead by so many nanoseconds, or behind if negative.
+    /// A fixed offset in nanoseconds. Negative means behind.
     Jump { by: i64 },
-    /// Leaps ahead by so many nanoseconds (back if negative) and returns, again and again, and stays
-    /// for `every` at each.
+    /// Alternates between an offset of `by` nanoseconds and none, switching after each `every`.
     Strobe { by: i64, every: Duration },
-    /// Gains so many microseconds in each second, or loses them if negative.
+    /// Gains this many microseconds per second, or loses them if negative.
     Drift { parts_per_million: f64 },
 }
 

@@ -9,10 +9,12 @@ use std::io::Result;
 use super::filter::{MARK, waits_by_wall_clock};
 use super::patch;
 use super::time::{NANOS_PER_SECOND, Shift};
+use super::timer;
 use super::tracee::{Call, Tracee};
 use super::vdso::Vdso;
 
 /// Words of the frame that `splitbrain_clock_again` expects, of which the first four are registers.
+/// For a timer, an `itimerspec` takes the place of the two deadlines.
 const TRUE_DEADLINE: u64 = 4 * 8;
 const OWN_DEADLINE: u64 = 6 * 8;
 const FRAME: u64 = 8 * 8;
@@ -39,8 +41,22 @@ pub fn repeat(tracee: Tracee, vdso: &Vdso, shift: Shift) -> Result<()> {
     if call.number == libc::SYS_restart_syscall as u64 {
         call.number = libc::SYS_futex as u64;
     }
-    let Some(place) = deadline(&call) else { return Ok(()) };
     let is_ours = call.arguments[4] == u64::from(MARK);
+    // Lets the thread repeat the call with one argument pointing to `words` in a new frame.
+    let redirect = |mut call: Call, place: usize, words: [u64; 4]| {
+        let (saved, unused) = registers.saved();
+        let frame = registers.stack() - unused - FRAME;
+        tracee.write(frame, &saved)?;
+        tracee.write(frame + TRUE_DEADLINE, &words)?;
+        call.arguments[4] = MARK.into();
+        call.arguments[place] = frame + TRUE_DEADLINE;
+        tracee.set_registers(registers.calling(again, call).with_stack(frame))
+    };
+    if timer::is_settime(call.number) && !is_ours {
+        let setting = timer::translated(tracee, &call, shift)?;
+        return setting.map_or(Ok(()), |setting| redirect(call, timer::SETTING, setting));
+    }
+    let Some(place) = deadline(&call) else { return Ok(()) };
     let mut time = [0i64; 2];
     let at = call.arguments[place];
     tracee.read(if is_ours { at - TRUE_DEADLINE + OWN_DEADLINE } else { at }, &mut time)?;
@@ -50,14 +66,7 @@ pub fn repeat(tracee: Tracee, vdso: &Vdso, shift: Shift) -> Result<()> {
         tracee.write(at, &until.map(|word| word as u64))?;
         return tracee.set_registers(registers.calling(again, call));
     }
-    let (saved, unused) = registers.saved();
-    let frame = registers.stack() - unused - FRAME;
-    tracee.write(frame, &saved)?;
-    tracee.write(frame + TRUE_DEADLINE, &until.map(|word| word as u64))?;
-    tracee.write(frame + OWN_DEADLINE, &time.map(|word| word as u64))?;
-    call.arguments[4] = MARK.into();
-    call.arguments[place] = frame + TRUE_DEADLINE;
-    tracee.set_registers(registers.calling(again, call).with_stack(frame))
+    redirect(call, place, [until[0], until[1], time[0], time[1]].map(|word| word as u64))
 }
 
 /// Which argument is a deadline on the wall clock, if one is.

@@ -1,7 +1,7 @@
 //! Names in folders, and files by their descriptors: neither changes when a folder is moved.
 
 use std::ffi::{OsStr, OsString};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::OpenOptionsExt;
@@ -35,4 +35,21 @@ pub fn path_of(file: &File) -> PathBuf {
 /// Holds on to what is there, be it a file, a folder or a symbolic link, without opening it.
 pub fn hold(path: &Path) -> io::Result<File> {
     File::options().read(true).custom_flags(libc::O_PATH | libc::O_NOFOLLOW).open(path)
+}
+
+/// Every regular file below `root/folder`, relative to `root`, sorted.
+pub fn files(root: &Path, folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(root.join(folder))? {
+        let entry = entry?;
+        let path = folder.join(entry.file_name());
+        let kind = entry.file_type()?;
+        if kind.is_dir() {
+            found.extend(files(root, &path)?);
+        } else if kind.is_file() {
+            found.push(path);
+        }
+    }
+    found.sort();
+    Ok(found)
 }

@@ -1,7 +1,7 @@
-//! Bits that are not what was written.
+//! Silent corruption: bit flips in written data.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -11,13 +11,16 @@ use nix::unistd::{Whence, lseek};
 use serde::{Deserialize, Serialize};
 
 use super::draw;
+use super::entry::files;
 
-/// A bit that has been flipped.
+/// A flipped bit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flip {
-    /// From the data folder.
+    /// Relative to the mount point.
     pub file: PathBuf,
+    /// Offset in the file.
     pub byte: u64,
+    /// 0 is the least significant bit.
     pub bit: u8,
 }
 
@@ -36,7 +39,7 @@ pub fn flip(root: &Path, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<
     }
     let length: u64 = written.iter().map(|(_, from, to)| to - from).sum();
     if length == 0 {
-        let missing = format!("nothing is written in any file `{pattern}`");
+        let missing = format!("cannot flip bits: no file that matches `{pattern}` contains data");
         return Err(io::Error::new(io::ErrorKind::NotFound, missing));
     }
     let mut chosen = BTreeSet::new();
@@ -63,23 +66,6 @@ pub fn flip(root: &Path, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<
         Ok(flip)
     };
     chosen.into_iter().map(flip).collect()
-}
-
-/// Every file in a folder under `root`, as a path from there, sorted.
-fn files(root: &Path, folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(root.join(folder))? {
-        let entry = entry?;
-        let path = folder.join(entry.file_name());
-        let kind = entry.file_type()?;
-        if kind.is_dir() {
-            found.extend(files(root, &path)?);
-        } else if kind.is_file() {
-            found.push(path);
-        }
-    }
-    found.sort();
-    Ok(found)
 }
 
 /// Where a file has been written to.

@@ -11,37 +11,44 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use fuser::{Errno, FileAttr, INodeNo, Owner};
 use nix::fcntl::AtFlags;
+use nix::libc;
 use nix::unistd::{Gid, Uid, fchownat};
 
 use super::entry::{Entry, hold, path_of};
 use super::store::Store;
 use super::trouble::{Call, Troubles};
 
-/// What the file system shares with whoever does something to it.
-#[derive(Debug)]
+/// Called with an error that is the disk's own, not an injected one.
+pub type OnFailure = Box<dyn Fn(&io::Error) + Send + Sync>;
+
+/// State shared by the file system and its [`Disk`](super::Disk).
 pub struct Shared {
     pub store: Store,
     pub troubles: Troubles,
     /// Whether the power is off: what is written is ignored, and nothing is synced.
     pub is_off: AtomicBool,
+    /// See [`Damage::was_written`](super::Damage::was_written).
+    pub was_written: AtomicBool,
+    on_failure: OnFailure,
     inodes: Mutex<HashMap<u64, Inode>>,
 }
 
 /// What the kernel knows by a number, which is the one that it has in the store; the root has 1.
 #[derive(Debug)]
 struct Inode {
+    /// One descriptor per inode: `O_PATH` at first, read-write once the file was opened.
     held: Arc<File>,
-    /// For reading and writing, once it was opened.
-    contents: Option<Arc<File>>,
+    is_open: bool,
     /// How often the kernel was told of it.
     lookups: u64,
 }
 
 impl Shared {
-    pub fn new(store: Store) -> Shared {
-        let root = Inode { held: Arc::clone(&store.root), contents: None, lookups: 1 };
+    pub fn new(store: Store, on_failure: OnFailure) -> Shared {
+        let root = Inode { held: Arc::clone(&store.root), is_open: false, lookups: 1 };
         let inodes = Mutex::new(HashMap::from([(INodeNo::ROOT.0, root)]));
-        Shared { store, troubles: Troubles::default(), is_off: AtomicBool::new(false), inodes }
+        let (is_off, was_written) = (AtomicBool::new(false), AtomicBool::new(false));
+        Shared { store, troubles: Troubles::default(), is_off, was_written, on_failure, inodes }
     }
 
     /// Every inode that the kernel may remember something of.
@@ -81,11 +88,11 @@ impl Shared {
     pub fn contents(&self, inode: INodeNo) -> io::Result<Arc<File>> {
         let mut inodes = self.inodes();
         let inode = inodes.get_mut(&inode.0).ok_or(nix::errno::Errno::ESTALE)?;
-        if let Some(contents) = &inode.contents {
-            return Ok(Arc::clone(contents));
+        if !inode.is_open {
+            let opened = File::options().read(true).write(true).open(path_of(&inode.held))?;
+            (inode.held, inode.is_open) = (Arc::new(opened), true);
         }
-        let contents = File::options().read(true).write(true).open(path_of(&inode.held))?;
-        Ok(Arc::clone(inode.contents.insert(Arc::new(contents))))
+        Ok(Arc::clone(&inode.held))
     }
 
     pub fn entry(&self, folder: INodeNo, name: &OsStr) -> io::Result<Entry> {
@@ -96,7 +103,7 @@ impl Shared {
     pub fn look(&self, entry: &Entry) -> io::Result<FileAttr> {
         let held = hold(&entry.path())?;
         let attributes = FileAttr::try_from(&held.metadata()?)?;
-        let inode = || Inode { held: Arc::new(held), contents: None, lookups: 0 };
+        let inode = || Inode { held: Arc::new(held), is_open: false, lookups: 0 };
         self.inodes().entry(attributes.ino.0).or_insert_with(inode).lookups += 1;
         Ok(attributes)
     }
@@ -115,12 +122,14 @@ impl Shared {
     ) -> io::Result<FileAttr> {
         let entry = self.entry(folder, name)?;
         self.store.make(entry.clone(), make)?;
+        self.was_written.store(true, Ordering::Relaxed);
         // Where the sandbox has one user only, everything is that user's.
         let _ = own(&hold(&entry.path())?, Some(owner.uid), Some(owner.gid));
         self.look(&entry)
     }
 
     pub fn write(&self, inode: INodeNo, from: u64, bytes: &[u8]) -> io::Result<usize> {
+        self.was_written.store(true, Ordering::Relaxed);
         if self.is_off.load(Ordering::SeqCst) {
             return Ok(bytes.len());
         }
@@ -129,12 +138,16 @@ impl Shared {
     }
 
     pub fn sync(&self, inode: Option<INodeNo>) -> io::Result<()> {
-        self.troubles.check(Call::Fsync)?;
+        if let Err(error) = self.troubles.check(Call::Fsync) {
+            if let Some(inode) = inode {
+                self.store.fail_sync(inode.0);
+            }
+            return Err(error);
+        }
         if self.is_off.load(Ordering::SeqCst) {
             return Err(nix::errno::Errno::EIO.into());
         }
-        self.store.sync(inode.map(|inode| inode.0));
-        Ok(())
+        self.store.sync(inode.map(|inode| inode.0))
     }
 
     pub fn set_length(&self, inode: INodeNo, length: u64) -> io::Result<()> {
@@ -145,6 +158,10 @@ impl Shared {
     /// The error for the kernel.
     pub fn failed(&self, error: io::Error) -> Errno {
         self.troubles.answered(&error);
+        // The program's own limits are enforced by the kernel, so these are always ours.
+        if matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE)) {
+            (self.on_failure)(&error);
+        }
         Errno::from(error)
     }
 }

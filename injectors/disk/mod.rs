@@ -1,5 +1,5 @@
-//! A disk that fails as disks do: it forgets what was not synced when the power goes, is slow or full,
-//! answers with errors, and flips bits.
+//! A simulated disk for fault injection: power cuts that discard unsynced data, slow I/O, a full disk,
+//! I/O errors and bit flips.
 //!
 //! ```no_run
 //! # use std::path::Path;
@@ -14,18 +14,33 @@
 //! # Ok(()) }
 //! ```
 //!
-//! It is a file system in user space, kept in memory, so it takes Linux, /dev/fuse, and a user and a mount
-//! namespace in which the caller may mount. A process that serves a disk must not use it: where it is
-//! killed meanwhile, it would wait for itself for good.
+//! The disk is a FUSE file system backed by tmpfs. It requires Linux, /dev/fuse, and user and mount
+//! namespaces in which the caller may mount. The process that serves a disk should not use it: if it is
+//! killed during a request, it waits for itself forever. It holds one file descriptor for every inode
+//! that the kernel has cached, so raise `RLIMIT_NOFILE`.
 //!
-//! Limits: `sync` and `syncfs` of the whole system do not get here, so nothing is on the disk by them, nor
-//! by the passing of time. Permissions, owners and times stay as they are in a power cut. There are no
-//! extended attributes, no nameless files (`O_TMPFILE`), and two names cannot be exchanged at once.
+//! # Durability model
+//!
+//! The model follows ext4 with its default options.
+//!
+//! - A file's contents are durable after that file is synced.
+//! - Directory changes are durable after any file or directory is synced.
+//! - A rename that replaces a file makes the contents of the renamed file durable (`auto_da_alloc`).
+//! - The blocks of a failed sync stay unsynced until they are written again, even if a later sync
+//!   succeeds. Reads return the new contents until the next power cut.
+//!
+//! # Limits
+//!
+//! - `sync` and `syncfs` never reach this file system, so they make nothing durable.
+//! - There is no background writeback, and no flush when a file is closed after truncation.
+//! - Permissions, owners and timestamps are not rolled back by a power cut.
+//! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
 
 mod changed;
 mod entry;
 mod flip;
 mod inodes;
+mod loss;
 mod memory;
 mod mounted;
 mod store;
@@ -46,13 +61,13 @@ use mounted::Mounted;
 use store::Store;
 
 pub use flip::Flip;
-pub use store::{Lost, Survivors};
+pub use loss::{Damage, Lost, LostFile, Survivors};
 pub use trouble::{Call, Trouble};
 
-/// Threads that answer the kernel.
+/// Threads that serve FUSE requests.
 const THREADS: usize = 2;
 
-/// A disk; unmounted when it is dropped.
+/// A mounted disk. Dropping it unmounts it.
 pub struct Disk {
     session: BackgroundSession,
     shared: Arc<Shared>,
@@ -60,7 +75,7 @@ pub struct Disk {
     memory: Memory,
 }
 
-/// Whether this user may have such a disk.
+/// Checks that this user may mount a disk.
 ///
 /// # Errors
 /// If /dev/fuse cannot be opened.
@@ -69,14 +84,27 @@ pub fn is_allowed() -> io::Result<()> {
 }
 
 impl Disk {
-    /// Mounts an empty disk at `folder`. `behind` is where its files are, a folder that nobody else uses.
+    /// Mounts an empty disk at `folder`. `behind` is an otherwise unused directory for its backing files.
     ///
     /// # Errors
     /// If /dev/fuse cannot be opened, or mounts are not allowed here.
     pub fn mount(folder: &Path, behind: &Path) -> io::Result<Disk> {
+        Disk::mount_monitored(folder, behind, |_| {})
+    }
+
+    /// Like [`Disk::mount`], but calls `on_failure` when the disk itself runs out of file descriptors.
+    /// That happens before the program receives the error, which is not the program's fault.
+    ///
+    /// # Errors
+    /// As for [`Disk::mount`].
+    pub fn mount_monitored(
+        folder: &Path,
+        behind: &Path,
+        on_failure: impl Fn(&io::Error) + Send + Sync + 'static,
+    ) -> io::Result<Disk> {
         is_allowed()?;
         let memory = Memory::mount(behind)?;
-        let shared = Arc::new(Shared::new(Store::new(behind)?));
+        let shared = Arc::new(Shared::new(Store::new(behind)?, Box::new(on_failure)));
         let mut config = Config::default();
         config.acl = SessionACL::All;
         config.n_threads = Some(THREADS);
@@ -90,30 +118,38 @@ impl Disk {
         Ok(Disk { session, shared, memory })
     }
 
-    /// Counts all that is there as synced.
+    /// Makes everything on the disk durable.
     pub fn sync(&self) {
         self.shared.store.sync_all();
+        self.shared.was_written.store(false, Ordering::Relaxed);
     }
 
-    /// Lets nothing more onto the disk, be it a sync that is under way. A power cut stops every program
-    /// in the same moment: stop them before, and kill them while the power is off.
+    /// Ignores all further writes and fails all syncs, including those in progress. A real power cut
+    /// stops every program at once, so pause the programs first and kill them while the power is off.
     pub fn power_off(&self) {
         self.shared.is_off.store(true, Ordering::SeqCst);
     }
 
-    /// Takes back what was not synced when the power went, except for a share of it: with 0 nothing
-    /// survives, in between sectors do one by one, and of what was done to names the oldest part. Nobody
-    /// may have a file open for writing.
+    /// Discards what was unsynced at the power cut, except for `survivors`. Sectors survive
+    /// independently (torn writes), directory changes oldest first. No file may be open for writing.
     ///
     /// # Errors
-    /// If a file behind the disk cannot be written.
+    /// If a backing file cannot be written.
     pub fn power_on(&self, survivors: Survivors) -> io::Result<Lost> {
-        // The kernel still holds what was written through shared memory: it is sent here, and ignored.
+        Ok(self.power_on_with_damage(survivors)?.lost)
+    }
+
+    /// Like [`Disk::power_on`], but also names the files that lost data.
+    ///
+    /// # Errors
+    /// If a backing file cannot be written.
+    pub fn power_on_with_damage(&self, survivors: Survivors) -> io::Result<Damage> {
+        // The kernel still holds dirty mapped pages. They are flushed here, and ignored.
         self.forget_contents();
         if self.shared.troubles.is_full() {
             self.memory.empty()?;
         }
-        let (lost, entries) = self.shared.store.take_back(survivors)?;
+        let (lost, files, entries) = self.shared.store.take_back(survivors)?;
         self.shared.is_off.store(false, Ordering::SeqCst);
         self.forget_contents();
         let notifier = self.session.notifier();
@@ -122,35 +158,35 @@ impl Disk {
             let _ = notifier.inval_entry(self.shared.number(&entry.folder)?, &entry.name);
         }
         self.apply_room()?;
-        Ok(lost)
+        Ok(Damage { lost, files, was_written: self.shared.was_written.load(Ordering::Relaxed) })
     }
 
-    /// Begins something that lasts until [`Disk::end`].
+    /// Starts a fault that lasts until [`Disk::end`].
     ///
     /// # Errors
     /// If the disk cannot be made full.
     pub fn begin(&self, trouble: Trouble) -> io::Result<()> {
         self.shared.troubles.add(trouble);
-        // Else reads would be answered from the kernel's memory.
+        // Otherwise reads would be served from the page cache.
         self.forget_contents();
         self.apply_room()
     }
 
-    /// Ends it; returns how often a program met it.
+    /// Ends a fault, releases the calls that it delays, and returns how many calls it hit.
     ///
     /// # Errors
-    /// If the disk cannot be given more room.
+    /// If the disk cannot be resized.
     pub fn end(&self, trouble: Trouble) -> io::Result<u64> {
         let met = self.shared.troubles.remove(trouble);
         self.apply_room()?;
         Ok(met)
     }
 
-    /// Flips so many bits, for good, in files that `pattern` names: `*.wal`, or with a slash a path from
-    /// the data folder. Only bytes that were written are hit.
+    /// Permanently flips `bits` bits in the files that match `pattern`. A pattern matches file names
+    /// (`*.wal`), or paths relative to the mount point if it contains a slash. Holes are skipped.
     ///
     /// # Errors
-    /// If nothing is written in any such file.
+    /// If no matching file contains data.
     pub fn flip(&self, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
         let flips = flip::flip(&path_of(&self.shared.store.root), pattern, bits, seed)?;
         self.forget_contents();

@@ -67,15 +67,12 @@ impl Mounted {
         Ok(listing)
     }
 
-    /// Answers when the disk has got round to it; meanwhile others are served.
-    fn wait_for_disk(&self, call: Call, answer: impl FnOnce(&Shared) + Send + 'static) {
-        let delay = self.shared.troubles.delay(call);
-        if delay.is_zero() {
-            return answer(&self.shared);
-        }
+    /// Responds after the delay of a slow disk, without blocking other requests.
+    fn wait_for_disk(&self, answer: impl FnOnce(&Shared) + Send + 'static) {
+        let Some(delay) = self.shared.troubles.delay() else { return answer(&self.shared) };
         let shared = Arc::clone(&self.shared);
         thread::spawn(move || {
-            thread::sleep(delay);
+            delay.wait();
             answer(&shared);
         });
     }
@@ -296,7 +293,7 @@ impl Filesystem for Mounted {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
-        self.wait_for_disk(Call::Read, move |shared| {
+        self.wait_for_disk(move |shared| {
             let read = || {
                 shared.troubles.check(Call::Read)?;
                 let mut bytes = vec![0; length as usize];
@@ -320,12 +317,13 @@ impl Filesystem for Mounted {
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        let written = self.shared.write(inode, from, bytes);
-        // Newer kernels ask for the sync as well; older ones only say so here.
-        let is_off = self.shared.is_off.load(Ordering::SeqCst);
-        if flags.0 & libc::O_DSYNC != 0 && written.is_ok() && !is_off {
-            self.shared.store.sync(Some(inode.0));
-        }
+        let written = self.shared.write(inode, from, bytes).and_then(|count| {
+            // Newer kernels also send an fsync request. Older ones only set this flag.
+            if flags.0 & libc::O_DSYNC != 0 && !self.shared.is_off.load(Ordering::SeqCst) {
+                self.shared.store.sync(Some(inode.0))?;
+            }
+            Ok(count)
+        });
         answer!(self.shared, reply, written, count => reply.written(count as u32));
     }
 
@@ -334,13 +332,13 @@ impl Filesystem for Mounted {
     }
 
     fn fsync(&self, _: &Request, inode: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.wait_for_disk(Call::Fsync, move |shared| {
+        self.wait_for_disk(move |shared| {
             answer!(shared, reply, shared.sync(Some(inode)), () => reply.ok());
         });
     }
 
     fn fsyncdir(&self, _: &Request, _: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.wait_for_disk(Call::Fsync, move |shared| {
+        self.wait_for_disk(move |shared| {
             answer!(shared, reply, shared.sync(None), () => reply.ok());
         });
     }

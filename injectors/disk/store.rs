@@ -1,26 +1,27 @@
-//! The files behind the data folder, and what of them would be lost if the power went now.
+//! The backing files of a disk, and which of their changes are not durable yet.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, fallocate};
-use serde::{Deserialize, Serialize};
 
 use super::changed::Changed;
-use super::draw;
-use super::entry::{Entry, hold};
+use super::entry::{Entry, files, hold, path_of};
+use super::loss::{Lost, LostFile, Survivors};
 
-/// Files that always have their newest state. What the disk has, where that differs, is remembered until
-/// it is synced: old sectors and lengths of each file, and old entries of folders.
+const KEEP_SIZE: FallocateFlags = FallocateFlags::FALLOC_FL_KEEP_SIZE;
+
+/// Files that always have their newest state. The durable state (old sectors, lengths and directory
+/// entries) is kept beside them until they are synced.
 ///
-/// A file's contents are on the disk once it is synced. Changes of entries come onto it in their order, all
-/// of them with every sync of whatever file or folder, as in a commit of ext4's journal.
+/// A file's contents are durable once it is synced. Directory changes become durable in order, all of
+/// them with any sync of any file or directory, as in a commit of the ext4 journal.
 #[derive(Debug)]
 pub struct Store {
     pub root: Arc<File>,
@@ -44,31 +45,6 @@ enum Change {
     Made(Entry),
     Removed { entry: Entry, kept: Entry },
     Moved { from: Entry, to: Entry, replaced: Option<Entry> },
-}
-
-/// What a power cut has undone.
-#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Lost {
-    /// Files whose newest contents were not on the disk.
-    pub files: u64,
-    /// Sectors of 512 bytes that were taken back, and those that stayed by chance.
-    pub sectors: u64,
-    pub survived: u64,
-    /// Entries of folders: what was made, removed or renamed.
-    pub entries: u64,
-}
-
-/// What stays although it was not synced: a share of it, the same for the same seed.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub struct Survivors {
-    pub share: f64,
-    pub seed: u64,
-}
-
-impl Survivors {
-    fn include(&self, file: u64, sector: u64) -> bool {
-        ((draw(&[self.seed, file, sector]) >> 11) as f64) < self.share * (1_u64 << 53) as f64
-    }
 }
 
 impl Store {
@@ -103,9 +79,10 @@ impl Store {
         Ok(())
     }
 
-    /// Replaces what has that name, if anything does.
+    /// Replaces the entry `to`, if there is one.
     pub fn rename(&self, from: Entry, to: Entry) -> io::Result<()> {
         let mut unsynced = self.unsynced();
+        let inode = fs::symlink_metadata(from.path())?.ino();
         let replaced = match fs::symlink_metadata(to.path()) {
             Ok(_) => Some(self.put_aside(&mut unsynced, &to)?),
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
@@ -116,8 +93,11 @@ impl Store {
                 .map_or(Ok(()), |kept| fs::rename(kept.path(), to.path()))
                 .and(Err(error));
         }
+        let replaces = replaced.is_some();
         unsynced.entries.push(Change::Moved { from, to, replaced });
-        Ok(())
+        // ext4 writes a file's data before it commits a rename that replaces another file
+        // (`auto_da_alloc`, on by default).
+        if replaces { unsynced.sync_contents(inode) } else { Ok(()) }
     }
 
     fn put_aside(&self, unsynced: &mut Unsynced, entry: &Entry) -> io::Result<Entry> {
@@ -139,16 +119,14 @@ impl Store {
         from: u64,
         bytes: &[u8],
     ) -> io::Result<usize> {
-        let mut unsynced = self.unsynced();
-        unsynced.changed(inode, file)?.overwrite(from..from + bytes.len() as u64)?;
-        file.write_at(bytes, from)
+        self.unsynced().changed(inode, file)?.write(from, bytes)
     }
 
     pub fn set_length(&self, inode: u64, file: &Arc<File>, length: u64) -> io::Result<()> {
         let mut unsynced = self.unsynced();
         let changed = unsynced.changed(inode, file)?;
         if length < file.metadata()?.len() {
-            changed.cut_off(length..u64::MAX)?;
+            changed.free(length..u64::MAX)?;
         }
         file.set_len(length)
     }
@@ -166,27 +144,44 @@ impl Store {
         let moves =
             FallocateFlags::FALLOC_FL_COLLAPSE_RANGE | FallocateFlags::FALLOC_FL_INSERT_RANGE;
         if mode.intersects(moves) {
-            changed.cut_off(from..u64::MAX)?;
-        } else if !(mode - FallocateFlags::FALLOC_FL_KEEP_SIZE).is_empty() {
-            changed.cut_off(from..from + length)?;
+            changed.free(from..u64::MAX)?;
+        } else if !(mode - KEEP_SIZE).is_empty() {
+            changed.free(from..from + length)?;
         }
-        fallocate(file, mode, from as i64, length as i64).map_err(io::Error::from)
+        let allocate = |mode| fallocate(file, mode, from as i64, length as i64);
+        if mode - KEEP_SIZE != FallocateFlags::FALLOC_FL_ZERO_RANGE {
+            return Ok(allocate(mode)?);
+        }
+        // tmpfs has no zero-range. Allocating first makes a full disk fail before data is zeroed.
+        allocate(KEEP_SIZE)?;
+        allocate(FallocateFlags::FALLOC_FL_PUNCH_HOLE | KEEP_SIZE)?;
+        Ok(allocate(mode & KEEP_SIZE)?)
     }
 
-    /// Brings onto the disk what a file has, if one is given, and all entries of folders.
-    pub fn sync(&self, inode: Option<u64>) {
+    /// Makes all directory changes durable, and the contents of the given file.
+    pub fn sync(&self, inode: Option<u64>) -> io::Result<()> {
         let mut unsynced = self.unsynced();
         if let Some(inode) = inode {
-            unsynced.files.remove(&inode);
+            unsynced.sync_contents(inode)?;
         }
         let entries = unsynced.entries.len();
         unsynced.keep_entries(entries);
+        Ok(())
     }
 
-    /// Brings everything onto the disk.
+    /// Records that a sync of this file failed.
+    pub fn fail_sync(&self, inode: u64) {
+        if let Some(changed) = self.unsynced().files.get_mut(&inode) {
+            changed.fail_sync();
+        }
+    }
+
+    /// Makes everything durable.
     pub fn sync_all(&self) {
-        self.unsynced().files.clear();
-        self.sync(None);
+        let mut unsynced = self.unsynced();
+        unsynced.files.clear();
+        let entries = unsynced.entries.len();
+        unsynced.keep_entries(entries);
     }
 
     /// Nobody has that file open any more.
@@ -194,16 +189,20 @@ impl Store {
         self.unsynced().forget_removed(inode);
     }
 
-    /// Takes back what is not on the disk; also returns the entries that have changed. Nobody may write
-    /// meanwhile.
-    pub fn take_back(&self, survivors: Survivors) -> io::Result<(Lost, Vec<Entry>)> {
+    /// Discards what is not durable. Also returns the files that lost data and the entries that
+    /// changed. Nothing may write meanwhile.
+    pub fn take_back(&self, survivors: Survivors) -> io::Result<(Lost, Vec<LostFile>, Vec<Entry>)> {
         let mut unsynced = self.unsynced();
-        let mut lost = Lost::default();
-        for (number, changed) in std::mem::take(&mut unsynced.files).into_values().enumerate() {
-            let sectors = changed.restore(|sector| survivors.include(number as u64, sector))?;
-            lost.files += u64::from(sectors.lost > 0);
+        let (mut lost, mut lost_bytes) = (Lost::default(), Vec::new());
+        let mut paths = self.paths()?;
+        for (number, (inode, changed)) in (0..).zip(std::mem::take(&mut unsynced.files)) {
+            let sectors = changed.restore(|sector| survivors.include(number, sector))?;
             lost.sectors += sectors.lost;
             lost.survived += sectors.survived;
+            if sectors.lost > 0 {
+                lost.files += 1;
+                lost_bytes.push((inode, sectors.lost_bytes));
+            }
         }
         let surviving = unsynced.entries.len() as f64 * survivors.share;
         unsynced.keep_entries(surviving as usize);
@@ -212,11 +211,36 @@ impl Store {
             lost.entries += 1;
             touched.extend(change.undo()?);
         }
-        Ok((lost, touched))
+        // A file whose removal was undone has a path only now.
+        for (inode, path) in self.paths()? {
+            paths.entry(inode).or_insert(path);
+        }
+        let named = |(inode, bytes)| Some(LostFile { path: paths.remove(&inode)?, bytes });
+        Ok((lost, lost_bytes.into_iter().filter_map(named).collect(), touched))
+    }
+
+    /// The path of every file, by inode.
+    fn paths(&self) -> io::Result<BTreeMap<u64, String>> {
+        let root = path_of(&self.root);
+        let mut paths = BTreeMap::new();
+        for file in files(&root, Path::new(""))? {
+            let inode = fs::symlink_metadata(root.join(&file))?.ino();
+            paths.insert(inode, file.to_string_lossy().into_owned());
+        }
+        Ok(paths)
     }
 }
 
 impl Unsynced {
+    fn sync_contents(&mut self, inode: u64) -> io::Result<()> {
+        let Some(changed) = self.files.get(&inode) else { return Ok(()) };
+        match changed.synced()? {
+            Some(rest) => self.files.insert(inode, rest),
+            None => self.files.remove(&inode),
+        };
+        Ok(())
+    }
+
     fn changed(&mut self, inode: u64, file: &Arc<File>) -> io::Result<&mut Changed> {
         use std::collections::btree_map::Entry::{Occupied, Vacant};
         match self.files.entry(inode) {

@@ -1,96 +1,121 @@
-//! What a disk does wrong, and how often that was met.
+//! Disk faults, and how many calls each one hit.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::Duration;
 
 use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
-/// Something that a disk does wrong for as long as it lasts.
+/// A disk fault that lasts from [`Disk::begin`](super::Disk::begin) to [`Disk::end`](super::Disk::end).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trouble {
-    /// There is no room for anything more.
+    /// Calls that need more space fail with `ENOSPC`.
     Full,
-    /// Whatever waits for the disk waits so much longer: reads of what is not in the kernel's memory,
-    /// and syncs. Other writes wait for no disk.
+    /// Syncs and reads that miss the page cache are delayed by this much, or until the fault ends.
+    /// Buffered writes are not delayed.
     Slow(Duration),
-    /// These calls fail with an input/output error.
+    /// These calls fail with `EIO`.
     Errors(Call),
 }
 
-/// What a program asks a disk for.
+/// A class of file system calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Call {
-    /// Of what is not in the kernel's memory.
+    /// Reads that miss the page cache.
     Read,
+    /// Writes, truncation and `fallocate`.
     Write,
     /// `fsync`, `fdatasync`, `msync`, and writes with `O_SYNC` or `O_DSYNC`.
     Fsync,
 }
 
-/// The troubles of a moment, with how often each was met.
+/// The faults that are in effect.
 #[derive(Debug, Default)]
-pub struct Troubles(RwLock<Vec<(Trouble, AtomicU64)>>);
+pub struct Troubles(RwLock<Vec<Arc<Active>>>);
+
+#[derive(Debug)]
+struct Active {
+    trouble: Trouble,
+    hits: AtomicU64,
+    is_over: Mutex<bool>,
+    ended: Condvar,
+}
+
+/// The slow-disk faults that one call has to wait for.
+pub struct Delay(Vec<Arc<Active>>);
+
+impl Delay {
+    /// Waits for each fault's delay in turn, but not past the end of that fault.
+    pub fn wait(self) {
+        for active in self.0 {
+            if let Trouble::Slow(delay) = active.trouble {
+                let is_over = active.is_over.lock().unwrap_or_else(PoisonError::into_inner);
+                drop(active.ended.wait_timeout_while(is_over, delay, |is_over| !*is_over));
+            }
+        }
+    }
+}
 
 impl Troubles {
     pub fn add(&self, trouble: Trouble) {
-        self.write().push((trouble, AtomicU64::new(0)));
+        let (hits, is_over, ended) = Default::default();
+        self.write().push(Arc::new(Active { trouble, hits, is_over, ended }));
     }
 
-    /// Ends one such trouble; returns how often it was met.
+    /// Ends one such fault, releases the calls that wait for it, and returns how many calls it hit.
     pub fn remove(&self, trouble: Trouble) -> u64 {
         let mut troubles = self.write();
-        let place = troubles.iter().position(|(other, _)| *other == trouble);
-        place.map_or(0, |place| troubles.remove(place).1.into_inner())
+        let place = troubles.iter().position(|active| active.trouble == trouble);
+        let Some(active) = place.map(|place| troubles.remove(place)) else { return 0 };
+        *active.is_over.lock().unwrap_or_else(PoisonError::into_inner) = true;
+        active.ended.notify_all();
+        active.hits.load(Ordering::Relaxed)
     }
 
     pub fn is_full(&self) -> bool {
-        self.read().iter().any(|(trouble, _)| *trouble == Trouble::Full)
+        self.read().iter().any(|active| active.trouble == Trouble::Full)
     }
 
-    /// How much longer a call takes.
-    pub fn delay(&self, call: Call) -> Duration {
-        let delay = |trouble| match trouble {
-            Trouble::Slow(delay) if call != Call::Write => Some(delay),
-            _ => None,
-        };
-        self.meet(delay).into_iter().sum()
+    /// The delay of a read or sync that starts now, if the disk is slow.
+    pub fn delay(&self) -> Option<Delay> {
+        let slow = self.hit(|trouble| matches!(trouble, Trouble::Slow(_)));
+        (!slow.is_empty()).then_some(Delay(slow))
     }
 
     /// # Errors
-    /// If the call is to fail.
+    /// `EIO` if such calls are to fail.
     pub fn check(&self, call: Call) -> io::Result<()> {
-        let failures = self.meet(|trouble| (trouble == Trouble::Errors(call)).then_some(()));
+        let failures = self.hit(|trouble| trouble == Trouble::Errors(call));
         if failures.is_empty() { Ok(()) } else { Err(Errno::EIO.into()) }
     }
 
-    /// An answer that a program gets: whether it was told that the disk is full.
+    /// Counts an `ENOSPC` that a program receives as a hit of a full disk.
     pub fn answered(&self, error: &io::Error) {
         if error.raw_os_error() == Some(Errno::ENOSPC as i32) {
-            self.meet(|trouble| (trouble == Trouble::Full).then_some(()));
+            self.hit(|trouble| trouble == Trouble::Full);
         }
     }
 
-    /// What those say that have something to say, which counts as met.
-    fn meet<T>(&self, effect: impl Fn(Trouble) -> Option<T>) -> Vec<T> {
+    /// Counts a hit for each fault that applies, and returns those faults.
+    fn hit(&self, applies: impl Fn(Trouble) -> bool) -> Vec<Arc<Active>> {
         let troubles = self.read();
-        let effects = troubles.iter().filter_map(|(trouble, met)| {
-            let effect = effect(*trouble)?;
-            met.fetch_add(1, Ordering::Relaxed);
-            Some(effect)
-        });
-        effects.collect()
+        let hit: Vec<_> =
+            troubles.iter().filter(|active| applies(active.trouble)).cloned().collect();
+        for active in &hit {
+            active.hits.fetch_add(1, Ordering::Relaxed);
+        }
+        hit
     }
 
-    fn read(&self) -> RwLockReadGuard<'_, Vec<(Trouble, AtomicU64)>> {
+    fn read(&self) -> RwLockReadGuard<'_, Vec<Arc<Active>>> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, Vec<(Trouble, AtomicU64)>> {
+    fn write(&self) -> RwLockWriteGuard<'_, Vec<Arc<Active>>> {
         self.0.write().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,5 +1,5 @@
-//! Slow and lossy links, without `tc` and without root: packets wait in a netfilter queue of the node that
-//! receives them, and one thread lets each go on when its time has come.
+//! Network delay, loss and other link faults, without `tc` or root. Packets are held in a netfilter queue
+//! (NFQUEUE) in the receiver's network namespace, and a worker thread releases each one when it is due.
 //!
 //! ```no_run
 //! use std::time::Duration;
@@ -11,15 +11,15 @@
 //! let links = Links::open(vec![node], vec![from_n2], 7)?;
 //! let far = Quality { delay: Duration::from_millis(50), ..Quality::default() };
 //! let layer = links.add(&[(0, far)])?;
-//! // ... what n2 sends takes 50 ms to n1 ...
+//! // ... packets from n2 to n1 take 50 ms ...
 //! let counted = links.remove(layer)?;
 //! links.close()?;
 //! # Ok(()) }
 //! ```
 //!
-//! Several layers may lie on a link: a packet goes through one after the other. If the thread or the whole
-//! process ends, nothing arrives on these links any more until their rules are gone; in a namespace that
-//! ends with the process, that is at once.
+//! A link can have several layers of faults, and a packet passes through them in order. If the worker
+//! thread or the process exits, these links drop all packets until their iptables rules are removed. Use
+//! network namespaces that are destroyed with the process.
 
 mod line;
 mod packet;
@@ -44,35 +44,36 @@ pub use quality::{BACKLOG, Counted, Flaky, OVERTAKEN, Quality};
 pub use rules::{CHAIN, RulesError};
 use worker::{Gate, Lines, Shared, Worker};
 
-/// A node whose links can be made worse.
+/// A node whose incoming links can be degraded.
 #[derive(Debug, Clone)]
 pub struct Receiver {
-    /// For messages.
+    /// Used in error messages.
     pub name: String,
+    /// Its network namespace.
     pub namespace: Arc<OwnedFd>,
 }
 
-/// What one receiver is sent by one other.
+/// The traffic from one sender to one receiver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
-    /// The receiver's position.
+    /// The receiver's index.
     pub to: usize,
     /// The sender's addresses.
     pub sources: Vec<IpAddr>,
 }
 
-/// Why links do not do what was asked.
+/// Why a link fault could not be applied or removed.
 #[derive(Debug, thiserror::Error)]
 pub enum LinksError {
-    #[error("no queue for packets on {node}: {error}{hint}")]
+    #[error("cannot open a netfilter queue on {node}: {error}{hint}")]
     Queue { node: String, error: io::Error, hint: &'static str },
     #[error("{node}: {error}")]
     Rules { node: String, error: RulesError },
-    #[error("what lets packets go on has failed: {0}")]
+    #[error("the packet queue worker failed: {0}")]
     Ended(String),
 }
 
-/// The links of some receivers.
+/// A set of links that can be degraded.
 #[derive(Debug)]
 pub struct Links {
     receivers: Vec<Receiver>,
@@ -90,33 +91,33 @@ struct Layers {
     links: BTreeMap<u64, Vec<usize>>,
 }
 
-/// Qualities that were added together.
+/// Link faults that were added together.
 #[must_use = "a layer lasts until it is removed"]
 #[derive(Debug)]
 pub struct Layer {
     number: u64,
-    /// When it took effect, on all links at one instant.
+    /// When it took effect. That is one instant for all its links.
     pub began: Instant,
     missed: u64,
 }
 
-/// What a layer did.
+/// The packet counts of a removed layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Done {
     /// By link, in the order in which they were added.
     pub links: Vec<(usize, Counted)>,
-    /// Packets that were lost meanwhile though nobody asked for it: the machine was too busy.
+    /// Packets that were dropped unintentionally because the machine was overloaded.
     pub missed: u64,
 }
 
 impl Links {
-    /// Makes queues in the receivers' namespaces. No packet goes through them yet.
+    /// Opens a queue in each receiver's namespace. No packet passes through them yet.
     ///
     /// # Errors
-    /// If the kernel has no such queues, or somebody else has ours.
+    /// If the kernel lacks nfnetlink_queue, or another program uses queue 77.
     ///
     /// # Panics
-    /// If a link leads to no receiver.
+    /// If a link's receiver index is out of range.
     pub fn open(
         receivers: Vec<Receiver>,
         links: Vec<Link>,
@@ -130,9 +131,9 @@ impl Links {
             let sources = sources.collect();
             inside(receiver, move || Gate::open(sources)).and_then(|gate| gate).map_err(|error| {
                 let hint = match error.raw_os_error() {
-                    Some(nix::libc::EBUSY) => "; another program has queue 77 there",
+                    Some(nix::libc::EBUSY) => ". Another program uses queue 77",
                     Some(nix::libc::EINVAL | nix::libc::EPROTONOSUPPORT) => {
-                        "; this kernel lacks nfnetlink_queue"
+                        ". This kernel lacks nfnetlink_queue"
                     }
                     _ => "",
                 };
@@ -153,10 +154,10 @@ impl Links {
         Ok(Links { receivers, links, seed, shared, thread, layers })
     }
 
-    /// Puts a quality on each of some links, by their position, on top of what is there.
+    /// Adds a layer: a quality for each of the given link indexes, on top of existing layers.
     ///
     /// # Errors
-    /// If rules were refused: some may be in effect, so that packets go through the queue.
+    /// If iptables rejected the rules. Some of them may be in effect.
     pub fn add(&self, qualities: &[(usize, Quality)]) -> Result<Layer, LinksError> {
         let mut layers = unpoisoned(&self.layers);
         let before = self.sources(&layers);
@@ -177,10 +178,10 @@ impl Links {
         Ok(Layer { number, began: self.shared.origin + began, missed })
     }
 
-    /// Takes a layer away. What is on its way then still arrives when it would have.
+    /// Removes a layer. Packets in flight keep their delay.
     ///
     /// # Errors
-    /// If the thread has ended before, or rules were refused: nothing may arrive on these links then.
+    /// If the worker has exited or iptables rejected the rules. The links may then drop all packets.
     pub fn remove(&self, layer: Layer) -> Result<Done, LinksError> {
         self.check()?;
         let mut layers = unpoisoned(&self.layers);
@@ -199,10 +200,10 @@ impl Links {
         Ok(Done { links, missed })
     }
 
-    /// Takes everything away, and waits until what was on its way has arrived.
+    /// Removes all layers and waits for the packets in flight.
     ///
     /// # Errors
-    /// If rules were refused, or what ended the thread before its time.
+    /// If iptables rejected the rules or the worker failed.
     pub fn close(self) -> Result<(), LinksError> {
         let mut layers = unpoisoned(&self.layers);
         let before = self.sources(&layers);
@@ -250,7 +251,7 @@ impl Links {
         if !has_ended {
             return Ok(());
         }
-        self.join().and(Err(LinksError::Ended("it has ended".into())))
+        self.join().and(Err(LinksError::Ended("its thread has exited".into())))
     }
 
     fn join(&self) -> Result<(), LinksError> {
@@ -262,7 +263,7 @@ impl Links {
     }
 }
 
-/// Nobody waits for what is on its way.
+/// Does not wait for packets in flight.
 impl Drop for Links {
     fn drop(&mut self) {
         self.shared.stopping.store(true, Ordering::Relaxed);

@@ -1,30 +1,30 @@
-//! What a link can be made to do to packets, and what it did.
+//! The parameters of a link fault, and its packet counts.
 
 use std::time::Duration;
 
-/// How good a link is, in one direction. The default leaves packets alone.
+/// The faults of one direction of a link. The default has none.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Quality {
-    /// How long each packet is on its way.
+    /// One-way delay.
     pub delay: Duration,
-    /// By how much the delay varies, up and down. Packets stay in their order.
+    /// The delay varies by up to this much in either direction. Packets stay in order.
     pub jitter: Duration,
-    /// The share of packets that never arrive, from 0 to 1.
+    /// The probability that a packet is dropped, from 0 to 1.
     pub loss: f64,
-    /// The share that arrives twice.
+    /// The probability that a packet is duplicated.
     pub duplicate: f64,
-    /// The share that is held back by [`OVERTAKEN`] more, so that later ones arrive before.
+    /// The probability that a packet is delayed by a further [`OVERTAKEN`], so that later ones pass it.
     pub reorder: f64,
-    /// The share in which one bit is wrong; who receives it sees that by its checksum.
+    /// The probability that one bit of a packet is flipped. The receiver's checksum detects it.
     pub corrupt: f64,
-    /// Bits per second. What would wait longer than [`BACKLOG`] for its turn is lost, as in a router.
+    /// Bits per second. Packets that would queue for longer than [`BACKLOG`] are dropped, as in a router.
     pub rate: Option<u64>,
-    /// Nothing arrives again and again.
+    /// The link goes down and up periodically.
     pub flaky: Option<Flaky>,
 }
 
 impl Quality {
-    /// How long a packet is on its way at most, if it arrives.
+    /// The maximum delay of a packet that is not dropped.
     pub fn longest(&self) -> Duration {
         let waits = self.rate.map_or(Duration::ZERO, backlog);
         let overtaken = if self.reorder > 0.0 { OVERTAKEN } else { Duration::ZERO };
@@ -32,7 +32,7 @@ impl Quality {
     }
 }
 
-/// A link that comes and goes, beginning with a time down.
+/// A flapping link. It starts down.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Flaky {
     pub up: Duration,
@@ -40,18 +40,18 @@ pub struct Flaky {
 }
 
 impl Flaky {
-    /// Whether it is down, so long after it began.
+    /// Whether the link is down at this time after the start of the fault.
     pub fn is_down(self, since: Duration) -> bool {
         let cycle = (self.up + self.down).as_nanos().max(1);
         since.as_nanos() % cycle < self.down.as_nanos()
     }
 }
 
-/// By how much a packet that is to be overtaken comes later.
+/// The extra delay of a reordered packet.
 pub const OVERTAKEN: Duration = Duration::from_millis(10);
 
-/// How long packets wait for a slow link before more of them are lost; on a very slow one as long as
-/// a connection needs to begin.
+/// The longest queueing delay of a rate-limited link. A very slow link queues for longer, so that an
+/// initial TCP window fits.
 pub const BACKLOG: Duration = Duration::from_millis(200);
 
 /// Bytes that may always wait: a window with which a connection begins.
@@ -67,15 +67,15 @@ pub(super) fn time_for(bytes: u64, bits_per_second: u64) -> Duration {
     Duration::from_secs_f64(bytes as f64 * 8.0 / bits_per_second.max(1) as f64)
 }
 
-/// What became of the packets of one link.
+/// The packet counts of one link.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counted {
     pub packets: u64,
-    /// Lost by chance.
+    /// Dropped by `loss`.
     pub lost: u64,
-    /// Lost while the link was down.
+    /// Dropped while a flaky link was down.
     pub down: u64,
-    /// Lost because too many waited for their turn.
+    /// Dropped because the queue of a rate-limited link was full.
     pub full: u64,
     pub duplicated: u64,
     pub reordered: u64,

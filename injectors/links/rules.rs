@@ -10,15 +10,15 @@ use super::packet::MARK;
 use super::queue::NUMBER;
 use crate::system_program;
 
-/// The chain that holds our rules.
+/// The iptables chain, in the `mangle` table, that sends packets to the queue.
 pub const CHAIN: &str = "SPLITBRAIN_LINKS";
 
-/// Why rules were not applied.
+/// Why the iptables rules were not applied.
 #[derive(Debug, thiserror::Error)]
 pub enum RulesError {
-    #[error("cannot run {0}: {1}; it is in the package iptables")]
+    #[error("cannot run {0}: {1}. Install the iptables package")]
     Start(&'static str, io::Error),
-    #[error("{0} refused the rules that lead packets into a queue: {1}")]
+    #[error("{0} rejected the NFQUEUE rules: {1}")]
     Refused(&'static str, String),
 }
 

@@ -16,6 +16,10 @@ use std::thread::{self, sleep};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use nix::sched::{CloneFlags, unshare};
+use nix::sys::signal::{SigEvent, SigSet, SigevNotify, Signal};
+use nix::sys::time::TimeSpec;
+use nix::sys::timer::{Expiration, Timer, TimerSetTimeFlags};
+use nix::sys::timerfd;
 use nix::sys::wait::{WaitStatus, wait};
 use nix::unistd::{ForkResult, fork, getegid, geteuid};
 use splitbrain_injectors::clock::{Clock, Clocks, Course, ahead, refusal};
@@ -33,13 +37,15 @@ struct Watchmaker<'a> {
 
 type Test = fn(&Watchmaker);
 
-const TESTS: [(&str, Test); 9] = [
+const TESTS: [(&str, Test); 11] = [
     ("every one of many programs that begin at once has it", at_once),
     ("it holds however a program comes about", however_it_begins),
     ("two clocks differ by exactly their shifts", two_clocks),
     ("a strobe leaps to and fro, and a drift grows", strobe_and_drift),
     ("a wait takes as long as it says", waits),
     ("a wait follows a clock that is set meanwhile", waits_follow),
+    ("an absolute timer expires by its own clock", timers),
+    ("a second seccomp listener is refused beforehand", second_listener),
     ("signals come through in a wait", signals),
     ("exit codes reach us", exit_codes),
     ("a program that keeps the true clock is named", complaints),
@@ -129,6 +135,20 @@ fn inside(what: &str, arguments: &[String]) {
             thread::spawn(last).join().unwrap();
         }
         "wait" => println!("{}", wait_until(&arguments[0], number(1))),
+        "timer" => println!("{}", wait_for_timer(&arguments[0], number(1) as i32)),
+        "refusal" => {
+            let code = (libc::BPF_RET | libc::BPF_K) as u16;
+            let mut allow = libc::sock_filter { code, jt: 0, jf: 0, k: libc::SECCOMP_RET_ALLOW };
+            let program = libc::sock_fprog { len: 1, filter: &raw mut allow };
+            let (mode, flags) =
+                (libc::SECCOMP_SET_MODE_FILTER, libc::SECCOMP_FILTER_FLAG_NEW_LISTENER);
+            // SAFETY: the program is valid for the call, and allows everything.
+            assert!(
+                unsafe { libc::syscall(libc::SYS_seccomp, mode, flags, &raw const program) } > 0
+            );
+            let reason = refusal().expect("a refusal");
+            assert!(reason.contains("already has one"), "{reason}");
+        }
         "signals" => {
             // SAFETY: `heard` only counts.
             unsafe {
@@ -173,6 +193,37 @@ fn wait_until(how: &str, nanoseconds: i64) -> i64 {
         }
     };
     assert_eq!(result, if how == "condition" { libc::ETIMEDOUT } else { 0 });
+    began.elapsed().as_nanos() as i64
+}
+
+/// Arms a timer for 500 ms from now on a clock, with an interval of 200 ms. Returns how long the first
+/// two expirations took.
+fn wait_for_timer(kind: &str, clock: i32) -> i64 {
+    let began = Instant::now();
+    let clock_id = nix::time::ClockId::from_raw(clock);
+    let first = clock_id.now().unwrap() + TimeSpec::from(Duration::from_millis(500));
+    let setting = Expiration::IntervalDelayed(first, Duration::from_millis(200).into());
+    let absolute = TimerSetTimeFlags::TFD_TIMER_ABSTIME;
+    if kind == "timerfd" {
+        let clock = match clock {
+            libc::CLOCK_REALTIME => timerfd::ClockId::CLOCK_REALTIME,
+            _ => timerfd::ClockId::CLOCK_MONOTONIC,
+        };
+        let timer = timerfd::TimerFd::new(clock, timerfd::TimerFlags::empty()).unwrap();
+        timer.set(setting, absolute).unwrap();
+        (0..2).for_each(|_| timer.wait().unwrap());
+        // An expiry of zero still disarms it.
+        timer.set(Expiration::OneShot(Duration::ZERO.into()), absolute).unwrap();
+        assert_eq!(timer.get().unwrap(), None);
+    } else {
+        let signals = SigSet::from(Signal::SIGALRM);
+        signals.thread_block().unwrap();
+        let event =
+            SigEvent::new(SigevNotify::SigevSignal { signal: Signal::SIGALRM, si_value: 0 });
+        let mut timer = Timer::new(clock_id, event).unwrap();
+        timer.set(setting, absolute).unwrap();
+        (0..2).for_each(|_| assert_eq!(signals.wait(), Ok(Signal::SIGALRM)));
+    }
     began.elapsed().as_nanos() as i64
 }
 
@@ -276,6 +327,27 @@ fn waits_follow(maker: &Watchmaker) {
     });
 }
 
+fn timers(maker: &Watchmaker) {
+    thread::scope(|scope| {
+        for by in [3 * SECOND, 0, -3 * SECOND] {
+            for kind in ["timerfd", "posix"] {
+                for id in [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC] {
+                    scope.spawn(move || {
+                        let clock = maker.clock(Course::Jump { by });
+                        let took = said(&clock, &["timer", kind, &id.to_string()])[0];
+                        assert_took(took, 7 * SECOND / 10);
+                    });
+                }
+            }
+        }
+    });
+}
+
+fn second_listener(_: &Watchmaker) {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    assert!(command.args(["--inside", "refusal"]).status().unwrap().success());
+}
+
 fn signals(maker: &Watchmaker) {
     let clock = maker.clock(Course::Jump { by: 5 * SECOND });
     let [took, heard] = said(&clock, &["signals", "500000000"])[..] else { panic!() };
@@ -315,6 +387,6 @@ fn complaints(maker: &Watchmaker) {
     assert!(child.wait().unwrap().success());
     let complaints = maker.clocks.complaints();
     let [complaint] = &complaints[..] else { panic!("{complaints:?}") };
-    assert!(complaint.contains("keeps the true clock"), "{complaint}");
+    assert!(complaint.contains("cannot skew the clock of"), "{complaint}");
     assert!(complaint.contains("debugger"), "{complaint}");
 }

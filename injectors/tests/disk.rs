@@ -1,4 +1,4 @@
-//! The disk as programs see it, through the kernel: takes /dev/fuse.
+//! The disk as programs see it, through the kernel. Requires /dev/fuse.
 
 mod model;
 
@@ -8,16 +8,22 @@ use std::io::{self, Write};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use model::Model;
 use nix::errno::Errno;
+use nix::fcntl::{FallocateFlags, fallocate};
 use nix::libc;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_injectors::disk::{Call, Disk, Lost, Survivors, Trouble};
 
 const NOTHING: Survivors = Survivors { share: 0.0, seed: 0 };
+
+/// Whether the disk has reported a failure of its own. Each test has its own process.
+static HAS_FAILED: AtomicBool = AtomicBool::new(false);
 
 fn cut_power(disk: &Disk, survivors: Survivors) -> Lost {
     disk.power_off();
@@ -30,7 +36,8 @@ fn with_disk(test: &str, body: impl FnOnce(&Disk, &Path)) {
     const INSIDE: &str = "SPLITBRAIN_TEST_FOLDER";
     if let Some(folder) = env::var_os(INSIDE) {
         let (data, behind) = (Path::new(&folder).join("data"), Path::new(&folder).join("behind"));
-        let disk = Disk::mount(&data, &behind).expect("a disk");
+        let on_failure = |_: &io::Error| HAS_FAILED.store(true, Ordering::SeqCst);
+        let disk = Disk::mount_monitored(&data, &behind, on_failure).expect("a disk");
         return body(&disk, &data);
     }
     let folder: PathBuf = env::temp_dir().join(format!("splitbrain-{test}-{}", std::process::id()));
@@ -54,9 +61,9 @@ fn what_was_synced_is_there_and_nothing_else() {
     with_disk("what_was_synced_is_there_and_nothing_else", |disk, folder| {
         let mut random = ChaCha8Rng::seed_from_u64(7);
         let mut model = Model::default();
-        for round in 0..60 {
+        for round in 0..120 {
             for _ in 0..40 {
-                model.step(folder, &mut random);
+                model.step(disk, folder, &mut random);
             }
             assert_eq!(model::read(folder), model.now(), "before power cut {round}");
             cut_power(disk, NOTHING);
@@ -249,6 +256,120 @@ fn as_many_bits_flip_as_asked_where_something_is_written() {
         assert_eq!(flipped, 3);
         assert_eq!(fs::read(folder.join("other")).unwrap(), b"x");
         let error = disk.flip("*.log", 3, 5).unwrap_err().to_string();
-        assert_eq!(error, "nothing is written in any file `*.log`");
+        assert_eq!(error, "cannot flip bits: no file that matches `*.log` contains data");
+    });
+}
+
+#[test]
+fn only_a_replacing_rename_keeps_unsynced_data() {
+    with_disk("only_a_replacing_rename_keeps_unsynced_data", |disk, folder| {
+        fs::write(folder.join("replaced"), "old").unwrap();
+        disk.sync();
+        for name in ["replaced", "fresh"] {
+            fs::write(folder.join("temporary"), "new").unwrap();
+            fs::rename(folder.join("temporary"), folder.join(name)).unwrap();
+        }
+        File::open(folder).unwrap().sync_all().unwrap();
+        cut_power(disk, NOTHING);
+        assert_eq!(fs::read(folder.join("replaced")).unwrap(), b"new");
+        assert_eq!(fs::read(folder.join("fresh")).unwrap(), b"");
+    });
+}
+
+#[test]
+fn zero_range_zeroes_and_extends_a_file() {
+    with_disk("zero_range_zeroes_and_extends_a_file", |disk, folder| {
+        let path = folder.join("file");
+        fs::write(&path, "abcdef").unwrap();
+        disk.sync();
+        let file = File::options().write(true).open(&path).unwrap();
+        let zero = FallocateFlags::FALLOC_FL_ZERO_RANGE;
+        fallocate(&file, zero | FallocateFlags::FALLOC_FL_KEEP_SIZE, 5, 100).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), b"abcde\0");
+        fallocate(&file, zero, 3, 5).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), b"abc\0\0\0\0\0");
+        drop(file);
+        cut_power(disk, NOTHING);
+        assert_eq!(fs::read(&path).unwrap(), b"abcdef");
+    });
+}
+
+#[test]
+fn retrying_a_failed_fsync_does_not_write_its_blocks() {
+    with_disk("retrying_a_failed_fsync_does_not_write_its_blocks", |disk, folder| {
+        let path = folder.join("file");
+        fs::write(&path, [b'a'; 8192]).unwrap();
+        disk.sync();
+        let file = File::options().write(true).open(&path).unwrap();
+        file.write_all_at(&[b'b'; 12_288], 0).unwrap();
+        disk.begin(Trouble::Errors(Call::Fsync)).unwrap();
+        file.sync_data().unwrap_err();
+        disk.end(Trouble::Errors(Call::Fsync)).unwrap();
+        // One byte makes its whole block dirty again.
+        file.write_all_at(b"b", 5_000).unwrap();
+        file.sync_data().unwrap();
+        drop(file);
+        assert!(fs::read(&path).unwrap() == [b'b'; 12_288]);
+        cut_power(disk, Survivors { share: 1.0, seed: 1 });
+        assert!(fs::read(&path).unwrap() == [[b'a'; 4096], [b'b'; 4096], [0; 4096]].concat());
+    });
+}
+
+#[test]
+fn a_waiting_sync_is_released_when_the_fault_ends() {
+    with_disk("a_waiting_sync_is_released_when_the_fault_ends", |disk, folder| {
+        let slow = Trouble::Slow(Duration::from_secs(60));
+        let file = File::create(folder.join("file")).unwrap();
+        disk.begin(slow).unwrap();
+        let began = Instant::now();
+        let sync = std::thread::spawn(move || file.sync_all());
+        std::thread::sleep(Duration::from_secs(1));
+        assert!(!sync.is_finished());
+        assert_eq!(disk.end(slow).unwrap(), 1);
+        sync.join().unwrap().unwrap();
+        assert!(began.elapsed() < Duration::from_secs(30));
+    });
+}
+
+#[test]
+fn a_power_cut_names_the_files_that_lost_data() {
+    with_disk("a_power_cut_names_the_files_that_lost_data", |disk, folder| {
+        let damage = || {
+            disk.power_off();
+            disk.power_on_with_damage(NOTHING).unwrap()
+        };
+        fs::create_dir(folder.join("wal")).unwrap();
+        for name in ["wal/log", "removed", "untouched"] {
+            fs::write(folder.join(name), "old").unwrap();
+        }
+        disk.sync();
+        assert!(!damage().was_written);
+        for name in ["wal/log", "removed"] {
+            let mut file = File::options().append(true).open(folder.join(name)).unwrap();
+            file.write_all(&[b'x'; 1_000]).unwrap();
+        }
+        fs::remove_file(folder.join("removed")).unwrap();
+        fs::write(folder.join("created"), "12345").unwrap();
+        let damage = damage();
+        let mut files: Vec<_> = damage.files.iter().map(|file| (&*file.path, file.bytes)).collect();
+        files.sort();
+        assert_eq!(files, [("created", 5), ("removed", 1_000), ("wal/log", 1_000)]);
+        assert!(damage.was_written);
+    });
+}
+
+#[test]
+fn a_file_costs_one_descriptor_and_running_out_is_reported() {
+    with_disk("a_file_costs_one_descriptor_and_running_out_is_reported", |_, folder| {
+        let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
+        // The writer has its own descriptors, so only the disk can run out.
+        let write = |files: u32| {
+            let script = format!("for i in $(seq {files}); do echo x > $0/$i || exit 1; done");
+            Command::new("sh").args(["-c", &script]).arg(folder).status().unwrap().success()
+        };
+        setrlimit(Resource::RLIMIT_NOFILE, 200, hard).unwrap();
+        assert!(write(150) && !HAS_FAILED.load(Ordering::SeqCst));
+        assert!(!write(250) && HAS_FAILED.load(Ordering::SeqCst));
+        setrlimit(Resource::RLIMIT_NOFILE, hard, hard).unwrap();
     });
 }

@@ -1,12 +1,16 @@
-//! What a disk has to have after a power cut, the simple way: whole copies of what was synced.
+//! An oracle for the disk's state after a power cut: it keeps full copies of what was synced.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use nix::fcntl::{FallocateFlags, fallocate};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
+use splitbrain_injectors::disk::{Call, Disk, Trouble};
+
+const BLOCK: usize = 4096;
 
 /// By path, what a file contains; nothing for a folder.
 pub type Tree = BTreeMap<PathBuf, Option<Vec<u8>>>;
@@ -17,7 +21,17 @@ pub struct Model {
     contents: BTreeMap<u32, Vec<u8>>,
     synced_names: Names,
     synced_contents: BTreeMap<u32, Vec<u8>>,
+    writeback: BTreeMap<u32, Writeback>,
     last_file: u32,
+}
+
+/// What the next successful sync of a file does.
+#[derive(Default)]
+struct Writeback {
+    /// The synced contents after truncation and zeroing, which a sync commits as metadata.
+    base: Vec<u8>,
+    /// The blocks that it writes.
+    dirty: BTreeSet<usize>,
 }
 
 /// By path, the number of a file; nothing for a folder.
@@ -33,10 +47,29 @@ impl Model {
     pub fn cut_power(&mut self) {
         self.names.clone_from(&self.synced_names);
         self.contents.clone_from(&self.synced_contents);
+        self.writeback.clear();
+    }
+
+    fn writeback(&mut self, file: u32) -> &mut Writeback {
+        let base = self.synced_contents.get(&file).cloned().unwrap_or_default();
+        self.writeback.entry(file).or_insert(Writeback { base, dirty: BTreeSet::new() })
+    }
+
+    fn sync_contents(&mut self, file: u32) {
+        let Writeback { mut base, dirty } = std::mem::take(self.writeback(file));
+        self.writeback.remove(&file);
+        let contents = self.contents.get(&file).cloned().unwrap_or_default();
+        base.resize(contents.len(), 0);
+        for (block, (old, new)) in base.chunks_mut(BLOCK).zip(contents.chunks(BLOCK)).enumerate() {
+            if dirty.contains(&block) {
+                old.copy_from_slice(new);
+            }
+        }
+        self.synced_contents.insert(file, base);
     }
 
     /// Does something to the folder and to the model.
-    pub fn step(&mut self, root: &Path, random: &mut ChaCha8Rng) {
+    pub fn step(&mut self, disk: &Disk, root: &Path, random: &mut ChaCha8Rng) {
         const FOLDERS: [&str; 4] = ["", "d", "e", "d/f"];
         const NAMES: [&str; 4] = ["d", "e", "f", "g"];
         let mut draw =
@@ -44,7 +77,7 @@ impl Model {
         let (path, other) = (draw(), draw());
         let file = self.names.get(&path).copied().flatten();
         let at = random.random_range(0..20_000_u64);
-        match random.random_range(0..20) {
+        match random.random_range(0..27) {
             0..8 => {
                 let bytes = vec![random.random_range(1..=255); random.random_range(1..9_000)];
                 let options = File::options().create(true).truncate(false).write(true).clone();
@@ -59,11 +92,13 @@ impl Model {
                 let (from, to) = (at as usize, at as usize + bytes.len());
                 contents.resize(contents.len().max(to), 0);
                 contents[from..to].copy_from_slice(&bytes);
+                self.writeback(file).dirty.extend(from / BLOCK..to.div_ceil(BLOCK));
             }
             8..10 => {
                 let Some(file) = file else { return };
                 File::options().write(true).open(root.join(path)).unwrap().set_len(at).unwrap();
                 self.contents.entry(file).or_default().resize(at as usize, 0);
+                self.writeback(file).base.truncate(at as usize);
             }
             10..12 => {
                 if fs::create_dir(root.join(&path)).is_ok() {
@@ -92,7 +127,9 @@ impl Model {
                 if file.is_some() && self.names.get(&other) == Some(&file) {
                     return;
                 }
-                self.names.remove(&other);
+                if let (Some(_), Some(file)) = (self.names.remove(&other), file) {
+                    self.sync_contents(file);
+                }
                 let moved: Vec<PathBuf> =
                     self.names.keys().filter(|name| name.starts_with(&path)).cloned().collect();
                 for name in moved {
@@ -107,11 +144,31 @@ impl Model {
                     self.names.insert(other, file);
                 }
             }
-            18 => {
+            18..20 => {
+                let Some(file) = file else { return };
+                let length = random.random_range(1..9_000);
+                let opened = File::options().write(true).open(root.join(path)).unwrap();
+                fallocate(&opened, FallocateFlags::FALLOC_FL_ZERO_RANGE, at as i64, length)
+                    .unwrap();
+                let (from, to) = (at as usize, at as usize + length as usize);
+                let zero = |bytes: &mut Vec<u8>| {
+                    bytes.resize(bytes.len().max(to), 0);
+                    bytes[from..to].fill(0);
+                };
+                zero(self.contents.entry(file).or_default());
+                zero(&mut self.writeback(file).base);
+            }
+            20..23 => {
+                let Some(file) = file else { return };
+                disk.begin(Trouble::Errors(Call::Fsync)).unwrap();
+                File::open(root.join(path)).unwrap().sync_data().unwrap_err();
+                disk.end(Trouble::Errors(Call::Fsync)).unwrap();
+                self.writeback(file).dirty.clear();
+            }
+            23..26 => {
                 let Some(file) = file else { return };
                 File::open(root.join(path)).unwrap().sync_data().unwrap();
-                self.synced_contents
-                    .insert(file, self.contents.get(&file).cloned().unwrap_or_default());
+                self.sync_contents(file);
                 self.synced_names.clone_from(&self.names);
             }
             _ => {
