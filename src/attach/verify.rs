@@ -206,9 +206,9 @@ mod tests {
     fn rules_that_dropped_nothing_are_no_proof() {
         let mut scene = Scene::new();
         scene.dropped.insert(link("n1", "n3"), 0);
-        assert_eq!(scene.reason(), "the rule that cuts n1 -> n3 dropped no packet");
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 dropped no packets");
         scene.dropped.remove(&link("n1", "n3"));
-        assert_eq!(scene.reason(), "the rule that cuts n1 -> n3 is not there");
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 is missing");
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! `splitbrain clock`: says by how many nanoseconds the wall clock is ahead of the machine's, at once and
-//! whenever that has changed, until somebody ends it.
+//! `splitbrain clock`: the clock probe. Prints the wall clock's offset from the host's in nanoseconds, at
+//! the start and after each change, until it is killed.
 
 use std::io::{Write, stdout};
 use std::thread::sleep;

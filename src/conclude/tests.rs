@@ -23,6 +23,8 @@ struct Recording {
     apart: &'static [&'static str],
     unverified: bool,
     fault: Option<&'static str>,
+    /// The fault's `effect`, as JSON.
+    effect: Option<&'static str>,
     promise: Option<&'static str>,
     expect: Option<&'static str>,
     log: &'static str,
@@ -127,9 +129,12 @@ impl Recording {
             },
         }));
         save("partitions.jsonl", (!self.apart.is_empty()).then_some(partition).as_slice());
-        let fault = self
+        let mut fault = self
             .fault
             .map(|it| window(json!({"fault": it, "name": format!("{it} n3"), "nodes": ["n3"]})));
+        if let (Some(fault), Some(effect)) = (&mut fault, self.effect) {
+            fault["effect"] = serde_json::from_str(effect).unwrap();
+        }
         save("faults.jsonl", fault.as_slice());
         for node in NODES {
             fs::create_dir_all(folder.nodes().join(node)).unwrap();
@@ -200,6 +205,14 @@ fn an_unverified_partition_prevents_a_pass() {
         let (said, _) = run.is(Unknown);
         assert!(said.contains("could not be verified: probes crossed it"), "{said}");
     }
+}
+
+#[test]
+fn a_fault_without_an_effect_prevents_a_pass() {
+    with("power-cut").is(Pass);
+    let effect = Some(r#"{"unverified": {"reason": "no-disk-write"}}"#);
+    let (said, _) = Recording { effect, ..with("power-cut") }.is(Unknown);
+    assert!(said.contains("\"power-cut n3\" could not be verified: nothing was written"), "{said}");
 }
 
 #[test]

@@ -1,30 +1,32 @@
-//! Which nodes a fault hits: one word for all faults.
+//! Node selection, the same for all faults.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
-/// Nodes as a workload asks for them. Those that the seed chooses are the first of an order that is
-/// drawn when the plan is made.
+pub(super) const ALL_NODES: &str = "all nodes";
+
+/// The nodes that a workload selects for a fault. Random nodes are the first of an order that the seed
+/// determines when the plan is made.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Choice {
     One,
-    /// The node that leads when the fault begins.
+    /// The leader at the start of the fault.
     Primary,
-    /// One that does not lead then.
+    /// One node that is not the leader at that time.
     Replica,
-    /// The most that leave a majority.
+    /// The largest minority.
     Minority,
-    /// The fewest that leave none.
+    /// The smallest majority.
     Majority,
     All,
     Nodes(Vec<Name>),
 }
 
 impl Choice {
-    /// Every choice that is a word.
+    /// Every choice that has a keyword.
     pub const WORDS: [(&'static str, Choice); 6] = [
         ("one", Choice::One),
         ("primary", Choice::Primary),
@@ -34,18 +36,18 @@ impl Choice {
         ("all", Choice::All),
     ];
 
-    /// How it is written, if that is a word.
+    /// The keyword, or an empty string for a list of nodes.
     pub fn word(&self) -> &'static str {
         Choice::WORDS.iter().find(|(_, choice)| choice == self).map_or("", |(word, _)| word)
     }
 
-    /// Whether it has to be known who leads.
+    /// Whether the leader must be known.
     pub fn needs_primary(&self) -> bool {
         matches!(self, Choice::Primary | Choice::Replica)
     }
 
-    /// The nodes, of a cluster whose nodes the seed has put into this order. None if a primary is
-    /// needed and there is none, or if too few nodes are there.
+    /// Selects from `drawn`, the cluster's nodes in random order. Empty if the leader is needed but
+    /// unknown, or if the cluster is too small.
     pub fn pick(&self, drawn: &[Name], primary: Option<&Name>) -> Vec<Name> {
         let first = |count: usize| drawn.iter().take(count).cloned().collect();
         match self {
@@ -70,10 +72,10 @@ impl fmt::Display for Choice {
         match self {
             Choice::One => f.write_str("one node (chosen by the seed)"),
             Choice::Primary => f.write_str("the primary of that moment"),
-            Choice::Replica => f.write_str("a replica of that moment (chosen by the seed)"),
+            Choice::Replica => f.write_str("a current replica (chosen by the seed)"),
             Choice::Minority => f.write_str("a minority (chosen by the seed)"),
             Choice::Majority => f.write_str("a majority (chosen by the seed)"),
-            Choice::All => f.write_str("all nodes"),
+            Choice::All => f.write_str(ALL_NODES),
             Choice::Nodes(nodes) => f.write_str(&nodes.join(" ")),
         }
     }

@@ -1,4 +1,4 @@
-//! `clock`: the node's wall clock jumps, leaps to and fro, or drifts, while the others keep the right time.
+//! `clock`: clock skew. The node's wall clock jumps, strobes or drifts, while other nodes keep the true time.
 
 use std::io;
 use std::time::Duration;
@@ -6,26 +6,27 @@ use std::time::Duration;
 use async_trait::async_trait;
 use splitbrain_injectors::clock::Course;
 
-use super::{Act, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
-use crate::duration;
+use super::effect::Unverified;
+use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::sandbox::{NodeClock, Reading};
+use crate::{duration, text};
 
 pub const CLOCK: Fault = Fault {
     name: "clock",
-    about: "is wrong about the time: `jump: -30s`, `strobe: 1s` (to and fro) or `drift: 500ppm`",
+    about: "skew the wall clock: `jump: -30s`, `strobe: 1s` (back and forth) or `drift: 500ppm`",
     example: "{ node: one, jump: -30s }",
-    done: "wrong about the time",
+    done: "under clock skew",
     options: &[("jump", "-30s"), ("strobe", "1s"), ("every", "100ms"), ("drift", "500ppm")],
     subject: None,
     leaves: Leaves::Up,
     act: &WallClock,
 };
 
-/// How long a strobe stays at each of its times, where nothing is said.
+/// The default interval between two jumps of a strobe.
 const EVERY: Duration = Duration::from_millis(100);
-/// What is shorter cannot be seen in whole.
+/// The probe cannot follow a faster strobe.
 const LEAST_EVERY: Duration = Duration::from_millis(10);
-/// A tenth of the time.
+/// 10 %, in ppm.
 const MOST_DRIFT: f64 = 100_000.0;
 
 struct WallClock;
@@ -65,9 +66,19 @@ struct Wrong {
 #[async_trait]
 impl Ongoing for Wrong {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
         let mut seen = Vec::new();
+        let mut unverified = None;
         for clock in &self.clocks {
-            seen.push(told(self.course, clock.agrees().await?));
+            let reading = clock.agrees().await?;
+            // The probe's first report is from before the fault.
+            if reading.changes <= 1 {
+                unverified = Some(Unverified::NoClockChange);
+            }
+            seen.push(told(self.course, reading));
         }
         for clock in &self.clocks {
             clock.set(Course::True)?;
@@ -76,16 +87,17 @@ impl Ongoing for Wrong {
             clock.agrees().await?;
         }
         seen.dedup();
-        Ok(format!("a program there {}", seen.join(", ")).into())
+        Ok((format!("the clock {}", seen.join(", ")).into(), Effect::unverified(unverified)))
     }
 }
 
-/// What the program read: `was 30.000000 s behind`.
+/// What the probe measured: `was 30.000000 s behind`.
 fn told(course: Course, reading: Reading) -> String {
     let direction = if reading.ahead < 0 { "behind" } else { "ahead" };
     match course {
-        // What it says first is that the clock is right.
-        Course::Strobe { .. } => format!("saw it leap {} times", reading.changes - 1),
+        Course::Strobe { .. } => {
+            format!("jumped {}", text::count(reading.changes as usize - 1, "time", "times"))
+        }
         _ => {
             let off = Duration::from_nanos(reading.ahead.unsigned_abs());
             format!("was {:.6} s {direction}", off.as_secs_f64())
@@ -106,19 +118,24 @@ fn course(options: &Options) -> Result<Course, Unfit> {
         .collect();
     let offset = |option, text: &str| {
         signed(text).ok_or_else(|| {
-            let message = format!("`{text}` is no time by which a clock can be off");
-            unfit(option, message, "up to a week ahead or behind: `30s`, `-30s`")
+            let message = format!("`{text}` is not a valid clock offset");
+            unfit(
+                option,
+                message,
+                "a non-zero duration of up to a week, with an optional sign: `30s`, `-30s`",
+            )
         })
     };
     let every = match options.text("every") {
         None => Ok(EVERY),
         Some(_) if given != ["strobe"] => {
-            Err(unfit("every", "`every` without `strobe`".into(), "`strobe: 1s` beside it"))
+            Err(unfit("every", "`every` requires `strobe`".into(), "`strobe: 1s, every: 100ms`"))
         }
-        Some(text) => duration::parse(&text)
-            .ok()
-            .filter(|every| *every >= LEAST_EVERY)
-            .ok_or_else(|| unfit("every", format!("a strobe every `{text}`"), "at least `10ms`")),
+        Some(text) => {
+            duration::parse(&text).ok().filter(|every| *every >= LEAST_EVERY).ok_or_else(|| {
+                unfit("every", format!("invalid strobe interval `{text}`"), "at least `10ms`")
+            })
+        }
     }?;
     match given[..] {
         ["jump"] => {
@@ -134,19 +151,15 @@ fn course(options: &Options) -> Result<Course, Unfit> {
             let number = text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok());
             let number = number.filter(|ppm: &f64| *ppm != 0.0 && ppm.abs() <= MOST_DRIFT);
             let parts_per_million = number.ok_or_else(|| {
-                let message = format!("a clock cannot drift by `{text}`");
-                unfit(
-                    "drift",
-                    message,
-                    "up to 100000 microseconds in a second: `500ppm`, `-500ppm`",
-                )
+                let message = format!("`{text}` is not a valid drift");
+                unfit("drift", message, "up to 100000 parts per million: `500ppm`, `-500ppm`")
             })?;
             Ok(Course::Drift { parts_per_million })
         }
         _ => {
             let message = match given[..] {
-                [] => "it is not said what the clock does".into(),
-                _ => format!("a clock that does several things: {}", given.join(", ")),
+                [] => "`clock` requires `jump`, `strobe` or `drift`".into(),
+                _ => format!("these `clock` options cannot be combined: {}", given.join(", ")),
             };
             let option = given.last().copied().unwrap_or("jump");
             Err(unfit(option, message, "one of `jump: -30s`, `strobe: 1s` and `drift: 500ppm`"))
@@ -188,16 +201,16 @@ mod tests {
         let drift = read(&[("drift", "-500ppm")]);
         assert_eq!(drift, Ok(Course::Drift { parts_per_million: -500.0 }));
         for (options, option, message) in [
-            (&[][..], "jump", "it is not said what the clock does"),
-            (&[("jump", "1s"), ("drift", "5ppm")], "drift", "does several things: jump, drift"),
+            (&[][..], "jump", "`clock` requires `jump`, `strobe` or `drift`"),
+            (&[("jump", "1s"), ("drift", "5ppm")], "drift", "cannot be combined: jump, drift"),
             (&[("jump", "0s")], "jump", "`0s`"),
             (&[("jump", "-")], "jump", "`-`"),
             (&[("jump", "ä")], "jump", "`ä`"),
             (&[("jump", "9999h")], "jump", "`9999h`"),
             (&[("drift", "1%")], "drift", "`1%`"),
             (&[("drift", "nanppm")], "drift", "`nanppm`"),
-            (&[("jump", "1s"), ("every", "1s")], "every", "`every` without `strobe`"),
-            (&[("strobe", "1s"), ("every", "1ms")], "every", "a strobe every `1ms`"),
+            (&[("jump", "1s"), ("every", "1s")], "every", "`every` requires `strobe`"),
+            (&[("strobe", "1s"), ("every", "1ms")], "every", "invalid strobe interval `1ms`"),
         ] {
             let unfit = read(options).unwrap_err();
             assert_eq!(unfit.option, option, "{unfit:?}");

@@ -1,18 +1,20 @@
-//! `disk`: a node's data folder is on a disk that is full, slow or failing, or that flips bits.
+//! `disk`: the node's data directory is on a disk that is full, slow, failing or corrupted.
 
 use std::io;
 
 use async_trait::async_trait;
 use splitbrain_injectors::disk::{Call, Flip, Trouble};
 
-use super::{Act, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::effect::Unverified;
+use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::{duration, text};
 
 pub const DISK: Fault = Fault {
     name: "disk",
-    about: "has a disk that is full, slow (`slow: 50ms`), failing (`errors: fsync`) or that flips bits",
+    about: "inject a disk fault: `full: true`, `slow: 50ms`, I/O errors (`errors: fsync`) or bit flips \
+            (`flip`)",
     example: "{ node: one, full: true }",
-    done: "on a bad disk",
+    done: "on a faulty disk",
     options: &[
         ("full", "true"),
         ("slow", "50ms"),
@@ -74,23 +76,33 @@ struct Bad {
 #[async_trait]
 impl Ongoing for Bad {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
-        let mut seen = Vec::new();
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+        let (mut seen, mut unverified) = (Vec::new(), None);
         for trouble in &self.troubles {
             let met = self.hit.each(|server| async { server.disk()?.end(*trouble).await }).await?;
-            let calls = text::count(met.iter().sum::<u64>() as usize, "call", "calls");
+            let hits = met.iter().sum::<u64>();
+            if hits == 0 {
+                unverified = Some(Unverified::NoDiskCall { trouble: *trouble });
+            }
+            let calls = text::count(hits as usize, "call", "calls");
             seen.push(match trouble {
-                Trouble::Full => format!("{calls} found no room"),
-                Trouble::Slow(delay) => format!("{calls} took {} longer", text::duration(*delay)),
-                Trouble::Errors(_) => format!("{calls} failed"),
+                Trouble::Full => format!("{calls} failed with ENOSPC"),
+                Trouble::Slow(delay) => {
+                    format!("{calls} delayed by up to {}", text::duration(*delay))
+                }
+                Trouble::Errors(_) => format!("{calls} failed with EIO"),
             });
         }
-        // Those that did not bear it have ended.
+        // Restarts the servers that exited on an error.
         self.hit.each(|server| server.start()).await?;
         if let Some(first) = self.flips.first() {
-            let bits = text::count(self.flips.len(), "bit was", "bits were");
+            let bits = text::count(self.flips.len(), "bit", "bits");
             seen.push(format!("{bits} flipped, the first in {}", first.file.display()));
         }
-        Ok(seen.join("; ").into())
+        Ok((seen.join("; ").into(), Effect::unverified(unverified)))
     }
 }
 
@@ -104,7 +116,11 @@ fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
     match options.text("full").as_deref() {
         None => {}
         Some("true") => asked.troubles.push(Trouble::Full),
-        Some(other) => refuse("full", format!("`full` is `{other}`"), "`true`; or leave it out"),
+        Some(other) => refuse(
+            "full",
+            format!("`{other}` is not a valid value for `full`"),
+            "`true`, or omit the option",
+        ),
     }
     if let Some(slow) = options.text("slow") {
         match duration::parse(&slow) {
@@ -119,7 +135,7 @@ fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
             None => {
                 refuse(
                     "errors",
-                    format!("no call `{errors}` can fail"),
+                    format!("`errors` does not support `{errors}`"),
                     "`read`, `write`, `fsync`",
                 );
             }
@@ -128,13 +144,13 @@ fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
     if let Some(flip) = options.text("flip") {
         asked.flip = bits(&flip);
         if asked.flip.is_none() {
-            let message = format!("`{flip}` does not say how many bits where");
+            let message = format!("`{flip}` is not a number of bits and a file pattern");
             refuse("flip", message, "`3 bits in \"*.wal\"`");
         }
     }
     if options.is_empty() {
         let accepted = "`full: true`, `slow: 50ms`, `errors: fsync`, `flip: 3 bits in \"*.wal\"`";
-        refuse("full", "nothing is said of the disk".into(), accepted);
+        refuse("full", "`disk` requires at least one option".into(), accepted);
     }
     if wrong.is_empty() { Ok(asked) } else { Err(wrong) }
 }
@@ -173,13 +189,13 @@ mod tests {
 
     #[test]
     fn all_that_is_wrong_is_said_at_once() {
-        assert_eq!(read(&[]), Err(vec![("full", "nothing is said of the disk".into())]));
+        assert_eq!(read(&[]), Err(vec![("full", "`disk` requires at least one option".into())]));
         let wrong = [("full", "no"), ("slow", "50"), ("errors", "open"), ("flip", "0 bits in x")];
         let expected = [
-            ("full", "`full` is `no`"),
+            ("full", "`no` is not a valid value for `full`"),
             ("slow", "`50` has no unit"),
-            ("errors", "no call `open` can fail"),
-            ("flip", "`0 bits in x` does not say how many bits where"),
+            ("errors", "`errors` does not support `open`"),
+            ("flip", "`0 bits in x` is not a number of bits and a file pattern"),
         ];
         assert_eq!(read(&wrong), Err(expected.map(|(o, m)| (o, m.to_string())).to_vec()));
     }

@@ -1,4 +1,4 @@
-//! `kill`: the node's processes end without a warning, and are started again when the fault is over.
+//! `kill`: the node's processes are killed with SIGKILL, and restarted when the fault ends.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
 
 pub const KILL: Fault = Fault {
     name: "kill",
-    about: "ended without a warning (kill -9), started again on the same data at the end",
+    about: "crash the node (SIGKILL) and restart it on the same data when the fault ends",
     example: "primary",
     done: "down",
     options: &[],
@@ -28,7 +28,7 @@ impl Act for Kill {
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
         hit.each(|server| server.kill()).await?;
-        Ok(Box::new(Down { hit, seen: "none of its processes was left" }))
+        Ok(Box::new(Down { hit, seen: "all processes were killed" }))
     }
 }
 

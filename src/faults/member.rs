@@ -1,4 +1,4 @@
-//! `member`: a node leaves the cluster while the others go on, and joins again with nothing.
+//! `member`: a membership change. A node is removed from the cluster and rejoins without its data.
 
 use std::io;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfi
 
 pub const MEMBER: Fault = Fault {
     name: "member",
-    about: "is taken out of the cluster, and joins again with nothing at the end (`remove: n3`) or at \
-            once (`add: n3`)",
+    about: "change membership: remove the node, then add it back without data when the fault ends \
+            (`remove: n3`) or immediately (`add: n3`)",
     example: "{ remove: n3 }",
-    done: "no member",
+    done: "removed from the cluster",
     options: &[("remove", "n3"), ("add", "n3")],
     subject: Some("remove"),
     leaves: Leaves::Outside,
@@ -26,16 +26,16 @@ pub const MEMBER: Fault = Fault {
 const AGREE_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// How a node leaves and joins a cluster: shell commands that are run at another node, with its address
-/// in the place of `{at}`.
+/// The shell commands that change a cluster's membership. `remove` and `add` run on another node, whose
+/// address replaces `{at}`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Membership {
     pub remove: String,
-    /// Before the new member is started; `None`: who is started is let in.
+    /// Runs before the new member starts. `None` if starting it is enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub add: Option<String>,
-    /// Runs the server of a new member, in the place of the recipe's `start`.
+    /// Replaces the recipe's `start` for a new member.
     pub start: String,
 }
 
@@ -60,11 +60,11 @@ impl Act for Member {
         match options.iter().count() {
             1 => Vec::new(),
             0 => {
-                let message = "nothing is said of the members".into();
+                let message = "`member` requires `remove` or `add`".into();
                 vec![Unfit { option: "remove", message, accepted: accepted() }]
             }
             _ => {
-                let message = "`remove` and `add` in one fault".into();
+                let message = "`remove` and `add` cannot be combined".into();
                 vec![Unfit { option: "add", message, accepted: accepted() }]
             }
         }
@@ -79,6 +79,11 @@ impl Act for Member {
                 vec![Unfit { option, message, accepted: format!("`{option}: one`") }]
             }
         }
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        let change = if self.is_brief(options) { "add" } else { "remove" };
+        Some(format!("member {change} {nodes}"))
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
@@ -104,7 +109,7 @@ impl Ongoing for Outside {
             }
             server.join().await?;
         }
-        Ok("the others let it go and took it in again".into())
+        Ok("the node was removed and rejoined the cluster".into())
     }
 }
 
@@ -115,7 +120,7 @@ async fn at_another(hit: &Hit, about: &Name, command: &str) -> io::Result<()> {
     let mut others = hit.cluster.iter().filter(is_other).cycle();
     loop {
         let Some((_, other)) = others.next() else {
-            return Err(io::Error::other("there is no other node"));
+            return Err(io::Error::other("no other node can run the membership command"));
         };
         match other.run(command).await {
             Ok(()) => return Ok(()),
@@ -141,8 +146,8 @@ mod tests {
             Member.unfit(&told(names)).into_iter().map(|unfit| unfit.message).collect()
         };
         assert!(wrong(&["remove"]).is_empty() && wrong(&["add"]).is_empty());
-        assert_eq!(wrong(&[]), ["nothing is said of the members"]);
-        assert_eq!(wrong(&["remove", "add"]), ["`remove` and `add` in one fault"]);
+        assert_eq!(wrong(&[]), ["`member` requires `remove` or `add`"]);
+        assert_eq!(wrong(&["remove", "add"]), ["`remove` and `add` cannot be combined"]);
         let cluster = ["n1", "n2", "n3"].map(Name::from);
         let unfit = |nodes| Member.unfit_there(&nodes, &told(&["add"]), &cluster);
         assert!(unfit(Choice::Majority).is_empty());

@@ -1,12 +1,13 @@
-//! What can be done to nodes. Each fault is one file and a line in [`FAULTS`]; cuts between nodes are
-//! in `nemesis`.
+//! Node and link faults. Each is one module and one entry in [`FAULTS`]. Network partitions are in
+//! [`nemesis`](crate::nemesis).
 //!
-//! Which nodes a fault hits is planned as a [`Choice`], what else it is told as [`Options`]. A [`Fault`]
-//! is done to a [`Hit`], and undone by what that gives back.
+//! A planned fault has a [`Choice`] of nodes and [`Options`]. [`Fault::begin`] injects it into a [`Hit`]
+//! and returns an [`Ongoing`] fault, which heals it.
 
 mod choice;
 mod clock;
 mod disk;
+mod effect;
 mod kill;
 mod link;
 mod load;
@@ -34,6 +35,7 @@ use tokio::time::Instant;
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk, SandboxLinks};
 
 pub use choice::Choice;
+pub use effect::Effect;
 pub use link::Regions;
 pub use load::keep_on;
 pub use member::Membership;
@@ -41,36 +43,36 @@ pub use options::{Options, Unfit};
 pub use record::FaultRecord;
 pub use seen::Seen;
 
-/// A fault that workloads can ask for by its name.
+/// A fault that workloads can request by name.
 pub struct Fault {
     /// The key in a workload: `pause`.
     pub name: &'static str,
-    /// What happens to the nodes, for lists.
+    /// The description in `splitbrain list faults`.
     pub about: &'static str,
-    /// What stands after the name, in an example that plans with three nodes.
+    /// An example value that is valid for three nodes.
     pub example: &'static str,
-    /// What has happened to a node: `n1 was paused`.
+    /// The state of an affected node, as in `n1 was paused`.
     pub done: &'static str,
-    /// What it can be told beside the nodes, each with an example.
+    /// Its options, each with an example value.
     pub options: &'static [(&'static str, &'static str)],
-    /// The option that a text after the name is; `None`: the nodes stand there.
+    /// The option that a scalar value sets. `None` if a scalar value selects the nodes.
     pub subject: Option<&'static str>,
     pub leaves: Leaves,
     act: &'static dyn Act,
 }
 
-/// How a fault leaves the processes of its nodes while it lasts. What those that are not up do not
-/// answer says nothing of the system.
+/// The state of a node's processes during a fault. A node that is not up does not count against
+/// availability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leaves {
     Up,
     Frozen,
     Ended,
-    /// Out of the cluster: their clients do nothing meanwhile.
+    /// Removed from the cluster. Its clients are paused.
     Outside,
 }
 
-/// Every fault of nodes.
+/// Every fault except partitions.
 pub const FAULTS: [&Fault; 13] = [
     &clock::CLOCK,
     &disk::DISK,
@@ -87,18 +89,28 @@ pub const FAULTS: [&Fault; 13] = [
     &stutter::STUTTER,
 ];
 
-/// The fault of that name.
+/// Looks up a fault by name.
 pub fn fault(name: &str) -> Option<&'static Fault> {
     FAULTS.into_iter().find(|fault| fault.name == name)
 }
 
+/// A fault's name for display, with its parameters: `kill n1`, `disk errors fsync on n2`. `nodes`
+/// describes the affected nodes.
+pub fn label(name: &str, nodes: &str, options: &Options) -> String {
+    let label = fault(name).and_then(|fault| fault.act.label(nodes, options));
+    label.unwrap_or_else(|| match options.is_empty() {
+        true => format!("{name} {nodes}"),
+        false => format!("{name} {options} on {nodes}"),
+    })
+}
+
 impl Fault {
-    /// What it cannot do as it is told.
+    /// Validates the options.
     pub fn unfit(&self, options: &Options) -> Vec<Unfit> {
         self.act.unfit(options)
     }
 
-    /// Whether it is over as soon as it has been done.
+    /// Whether the fault is healed immediately, without a duration.
     pub fn is_brief(&self, options: &Options) -> bool {
         self.act.is_brief(options)
     }
@@ -108,65 +120,65 @@ impl Fault {
         self.act.is_aimed()
     }
 
-    /// What undoes it if this program dies: without that it is not done to what is not ours.
+    /// How the fault is reverted if the controller crashes. Required for attached clusters.
     pub fn mended_by(&self) -> MendedBy {
         self.act.mended_by()
     }
 
-    /// What the nodes have to have from their start.
+    /// What must be set up before the nodes start.
     pub fn needs(&self, options: &Options) -> Needs {
         self.act.needs(options)
     }
 
-    /// What does not fit a cluster of these nodes, of which it is to hit some.
+    /// Validates the selected nodes and the options against a cluster.
     pub fn unfit_there(&self, nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Unfit> {
         self.act.unfit_there(nodes, options, cluster)
     }
 
-    /// The nodes that it hits where nothing is said.
+    /// The default nodes.
     pub fn nodes_unless_told(&self, options: &Options) -> Choice {
         self.act.nodes_unless_told(options)
     }
 
-    /// Does it, and returns when it is seen to be real.
+    /// Injects the fault, and returns once it is in effect.
     ///
     /// # Errors
-    /// If it is not: the run has to end.
+    /// If it could not be injected. The run must end.
     pub async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
         self.act.begin(hit).await
     }
 }
 
-/// What undoes a fault if this program dies.
+/// What reverts a fault if the controller crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MendedBy {
     Nobody,
     Kernel,
-    /// Whoever watches over the servers, if somebody does and starts again what has ended by this signal.
+    /// The servers' supervisor, if there is one that restarts a process after this signal.
     Supervisor(Signal),
 }
 
-/// What has to be there before the nodes start, so that a fault can be done to them.
+/// What a fault requires to be set up before the nodes start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Needs {
-    /// Wall clocks of their own.
+    /// A separate wall clock for each node.
     pub clock: bool,
-    /// A [`NodeDisk`] with their data.
+    /// A [`NodeDisk`] for each data directory.
     pub disk: bool,
-    /// Links that can be worse than they are.
+    /// Netfilter queues on the links.
     pub links: bool,
     /// A [`MemoryGroup`] each.
     pub memory: bool,
-    /// A recipe that says how members come and go.
+    /// A recipe with membership commands.
     pub members: bool,
-    /// A recipe whose nodes look each other up by their names.
+    /// A recipe whose nodes address each other by name.
     pub names: bool,
 }
 
-/// How a fault is done.
+/// The implementation of a fault.
 #[async_trait]
 trait Act: Sync {
-    /// What is wrong with its options, by themselves.
+    /// Validates the options, regardless of the cluster.
     fn unfit(&self, _: &Options) -> Vec<Unfit> {
         Vec::new()
     }
@@ -195,30 +207,43 @@ trait Act: Sync {
         Choice::One
     }
 
+    /// Overrides the default form of [`label`].
+    fn label(&self, _nodes: &str, _: &Options) -> Option<String> {
+        None
+    }
+
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>>;
 }
 
-/// A fault that has begun.
+/// A fault that is in effect.
 #[async_trait]
 pub trait Ongoing: Send {
-    /// Undoes it, and says what was seen of it: `none of its processes was left`.
+    /// Heals the fault and returns the evidence for it: `all processes were killed`.
     ///
     /// # Errors
-    /// If that fails: the run has to end.
+    /// If the heal fails. The run must end.
     async fn end(self: Box<Self>) -> io::Result<Seen>;
+
+    /// Like [`end`](Ongoing::end), but also returns the measured effect for the fault's record.
+    ///
+    /// # Errors
+    /// If the heal fails. The run must end.
+    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+        Ok((self.end().await?, Effect::default()))
+    }
 }
 
-/// What a fault is done to.
+/// The context in which a fault is injected.
 #[derive(Clone)]
 pub struct Hit {
     pub options: Options,
-    /// Of every random choice that has to wait until it is done.
+    /// Seeds the random choices that are made at injection time.
     pub seed: u64,
-    /// The nodes that it hits.
+    /// The affected nodes.
     pub nodes: Vec<Name>,
-    /// All nodes, in their order.
+    /// All nodes, in cluster order.
     pub cluster: Arc<[(Name, Arc<dyn Server>)]>,
-    /// Between them, if they are ours.
+    /// The links between the nodes. `None` for an attached cluster.
     pub links: Option<Arc<SandboxLinks>>,
 }
 
@@ -230,6 +255,11 @@ impl Hit {
     {
         let hit = self.cluster.iter().filter(|(name, _)| self.nodes.contains(name));
         try_join_all(hit.map(|(_, server)| act(&**server))).await
+    }
+
+    /// The affected nodes, in the order of the results of [`each`](Hit::each).
+    fn names(&self) -> impl Iterator<Item = Name> {
+        self.cluster.iter().map(|(name, _)| name.clone()).filter(|name| self.nodes.contains(name))
     }
 
     /// Starts the nodes that were hit and have ended. If others have done that already: when the last of
@@ -245,73 +275,73 @@ impl Hit {
     }
 }
 
-/// What can be done to one node: to its server, what runs beside it, and all that they have started.
+/// Operations on one node: its server, its sidecars and all their child processes.
 #[async_trait]
 pub trait Server: Send + Sync {
-    /// Lets none of its processes run, and returns when all stand still.
+    /// Pauses all processes, and returns once they are stopped.
     async fn freeze(&self) -> io::Result<()>;
 
-    /// Lets all of them run again.
+    /// Resumes all processes.
     async fn thaw(&self) -> io::Result<()>;
 
-    /// Ends all of them at one instant, without a warning. None is started again before [`start`].
+    /// Kills all processes at once. None is restarted before [`start`].
     ///
     /// [`start`]: Server::start
     async fn kill(&self) -> io::Result<()>;
 
-    /// Asks all of them to end, as service managers do, and ends those that take too long. None is
-    /// started again before [`start`]. Returns whether all ended by themselves.
+    /// Sends SIGTERM to all processes and kills those that take too long. None is restarted before
+    /// [`start`]. Returns whether all exited on SIGTERM.
     ///
     /// [`start`]: Server::start
     async fn stop(&self) -> io::Result<bool>;
 
-    /// Says that its processes may end by themselves from now on, because a fault has damaged what they
-    /// need. They stay down until [`start`].
+    /// Declares that the processes may exit from now on, because a fault damages something they need.
+    /// They stay down until [`start`].
     ///
     /// [`start`]: Server::start
     async fn hurt(&self) -> io::Result<()>;
 
-    /// Does what the recipe wants done at the first node when all have ended, before any is started again.
+    /// Runs the recipe's recovery command. Called on the first node when all are down, before any restart.
     async fn recover(&self) -> io::Result<()>;
 
-    /// Starts what has ended, by the same commands, on what they left on their disk. Where others do that:
-    /// waits until it is back, and returns since when.
+    /// Restarts the processes that have exited, on their existing data. If a supervisor does that, waits
+    /// for the restart and returns its time.
     async fn start(&self) -> io::Result<Option<Instant>>;
 
-    /// How it leaves the cluster and joins it again.
+    /// The recipe's membership commands.
     ///
     /// # Errors
-    /// If the recipe does not say it.
+    /// If the recipe has none.
     fn membership(&self) -> io::Result<Membership>;
 
-    /// Ends what still runs of it, starts it as a new member, and returns when it is ready.
+    /// Kills the remaining processes, starts the node as a new member, and waits until it is ready.
     async fn join(&self) -> io::Result<()>;
 
-    /// Lets its programs find the address of the node `answer` when they look up the name `of`, or
-    /// nothing, and returns when one has.
+    /// Makes the name `of` resolve to the address of the node `answer`, or to nothing, and verifies that
+    /// with a lookup.
     async fn answer_name(&self, of: &Name, answer: Option<&Name>) -> io::Result<()>;
 
-    /// Keeps all its threads on these processors.
+    /// Pins all threads to these CPUs.
     fn keep_on(&self, processors: &[usize]) -> io::Result<()>;
 
-    /// Runs a shell command at the node, as its own processes run.
+    /// Runs a shell command in the node's namespaces.
     async fn run(&self, command: &str) -> io::Result<()>;
 
-    /// The disk with its data.
+    /// The node's simulated disk.
     ///
     /// # Errors
-    /// If it has none that can fail, because no planned fault needs one.
+    /// If no planned fault needs one.
     fn disk(&self) -> io::Result<&NodeDisk>;
 
-    /// The memory that it has.
+    /// The node's memory cgroup.
     ///
     /// # Errors
-    /// If that is the machine's, because no planned fault needs another.
+    /// If no planned fault needs one.
     fn memory(&self) -> io::Result<Arc<MemoryGroup>>;
 
-    /// Its wall clock, from now on read by a program there.
+    /// The node's wall clock. Starts a probe process on the node.
     ///
     /// # Errors
-    /// If it has none of its own, because no planned fault needs one.
+    /// If no planned fault needs one.
     fn clock(&self) -> io::Result<NodeClock>;
 }

@@ -1,5 +1,5 @@
-//! `name`: look-ups of a node's name are answered wrongly at some nodes, as when a zone was edited badly
-//! or a resolver is down.
+//! `name`: a name resolution fault. On some nodes another node's name resolves wrongly or not at all, as
+//! after a bad DNS change or a resolver outage.
 
 use std::io;
 
@@ -10,10 +10,9 @@ use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfi
 
 pub const NAME: Fault = Fault {
     name: "name",
-    about: "gets wrong answers when it looks a node up by its name: `nothing`, or the address of another \
-            node",
+    about: "break name resolution: the name in `of` resolves to `nothing` or to another node's address",
     example: "{ of: n2, answers: nothing }",
-    done: "misled about names",
+    done: "resolving a name wrongly",
     options: &[("of", "n2"), ("answers", "nothing")],
     subject: None,
     leaves: Leaves::Up,
@@ -36,7 +35,7 @@ impl Act for Look {
         let is_missing = |option: &&&str| options.text(option).is_none();
         let unfit = |option: &&'static str| Unfit {
             option,
-            message: format!("`{option}` is missing in `name`"),
+            message: format!("`name` requires `{option}`"),
             accepted: "`name: { of: n2, answers: nothing }`".into(),
         };
         ["of", "answers"].iter().filter(is_missing).map(unfit).collect()
@@ -58,6 +57,11 @@ impl Act for Look {
             refuse("answers", other, format!("{NOTHING}, {names}"));
         }
         wrong
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        let (of, answer) = (options.text("of")?, options.text("answers")?);
+        Some(format!("name {of} resolves to {answer} on {nodes}"))
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
@@ -91,7 +95,7 @@ impl Ongoing for Misled {
         self.answer(Some(&self.of)).await?;
         let found =
             self.answer.as_ref().map_or(NOTHING.into(), |other| format!("{other}'s address"));
-        Ok(format!("a look-up of {} found {found}", self.of).into())
+        Ok(format!("{} resolved to {found}", self.of).into())
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a workload tells a fault beside the nodes.
+//! The options of a fault: everything in the workload except the nodes and the timing.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,39 +6,48 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Each option with its value, as it was written: `undo` to `"tc qdisc del dev eth0 root"`.
+use super::Effect;
+
+/// Each option with its value as written: `undo` to `"tc qdisc del dev eth0 root"`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Options(BTreeMap<String, Value>);
+pub struct Options {
+    values: BTreeMap<String, Value>,
+    /// What the options did, in a [`FaultRecord`](super::FaultRecord). It is kept here because all
+    /// fields of that struct are public, so a new one would break code that constructs it.
+    #[serde(skip)]
+    pub(super) effect: Option<Box<Effect>>,
+}
 
-/// What is wrong with an option, or with the lack of it.
+/// An invalid or missing option.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unfit {
     pub option: &'static str,
     pub message: String,
+    /// The values that would be accepted.
     pub accepted: String,
 }
 
 impl Options {
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.values.is_empty()
     }
 
     pub fn set(&mut self, name: &str, value: Value) {
-        self.0.insert(name.into(), value);
+        self.values.insert(name.into(), value);
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&String, &Value)> {
-        self.0.iter()
+        self.values.iter()
     }
 
     pub fn value(&self, name: &str) -> Option<&Value> {
-        self.0.get(name)
+        self.values.get(name)
     }
 
-    /// The value as a text; none where nothing is said, or a list or a map.
+    /// The value as text. `None` if it is missing, a list or a map.
     pub fn text(&self, name: &str) -> Option<String> {
-        self.0.get(name).and_then(written)
+        self.values.get(name).and_then(written)
     }
 }
 
@@ -75,7 +84,10 @@ fn in_words(value: &Value) -> String {
 /// `delay 50ms, loss 1%`.
 impl fmt::Display for Options {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (number, (name, value)) in self.0.iter().enumerate() {
+        let mut options: Vec<_> = self.iter().collect();
+        // These only qualify another option, so they follow it.
+        options.sort_by_key(|(name, _)| ["between", "distances", "every"].contains(&name.as_str()));
+        for (number, (name, value)) in options.into_iter().enumerate() {
             let comma = if number > 0 { ", " } else { "" };
             write!(f, "{comma}{name}")?;
             if *value != Value::Bool(true) {

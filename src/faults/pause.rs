@@ -1,5 +1,5 @@
-//! `pause`: the node's processes stand still, as in a long garbage collection or when a virtual machine
-//! is moved, and go on as if no time had passed.
+//! `pause`: the node's processes are suspended and resumed, as in a long garbage collection or a virtual
+//! machine migration.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
 
 pub const PAUSE: Fault = Fault {
     name: "pause",
-    about: "stands still (SIGSTOP), then goes on as if no time had passed",
+    about: "pause the node (SIGSTOP) and resume it when the fault ends",
     example: "one",
     done: "paused",
     options: &[],
@@ -38,6 +38,6 @@ struct Paused(Hit);
 impl Ongoing for Paused {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
         self.0.each(|server| server.thaw()).await?;
-        Ok("all its processes stood still".into())
+        Ok("all processes were paused".into())
     }
 }

@@ -1,18 +1,19 @@
-//! `power-cut`: all processes of a node stop in one moment, and what it had not synced to its disk is gone.
+//! `power-cut`: all processes of a node stop at once, and its unsynced data is discarded.
 
 use std::io;
 
 use async_trait::async_trait;
 use splitbrain_injectors::disk::{Lost, Survivors};
 
+use super::effect::{Dropped, Unverified};
 use super::options::share;
-use super::{Act, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::text;
 
 pub const POWER_CUT: Fault = Fault {
     name: "power-cut",
-    about: "stopped in one moment, loses what was not synced to disk (`keep: 50%` of it survives), \
-            started again at the end",
+    about: "simulate power loss: kill the node, discard its unsynced writes (`keep: 50%` keeps half) and \
+            restart it when the fault ends",
     example: "all",
     done: "without power",
     options: &[("keep", "50%")],
@@ -35,8 +36,7 @@ impl Act for PowerCut {
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        // All stand still before any power goes: nobody sees another one fail, and a sync that is under
-        // way counts for nobody.
+        // All nodes are paused first, so that none sees another fail and no sync in progress completes.
         hit.each(|server| server.freeze()).await?;
         hit.each(|server| async { server.disk()?.power_off().await }).await?;
         hit.each(|server| server.kill()).await?;
@@ -49,24 +49,35 @@ struct Dark(Hit);
 #[async_trait]
 impl Ongoing for Dark {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
         let Dark(hit) = *self;
         let share = kept(&hit.options).map_err(io::Error::other)?;
         let survivors = Survivors { share, seed: hit.seed };
-        let lost = hit.each(|server| async { server.disk()?.power_on(survivors).await }).await?;
+        let damage = hit
+            .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
+            .await?;
         // They may find that they cannot go on from what is left.
         hit.each(|server| server.hurt()).await?;
         hit.start().await?;
-        Ok(told(&lost).into())
+        let lost: Vec<Lost> = damage.iter().map(|damage| damage.lost).collect();
+        // A database that keeps its files elsewhere would survive any power cut.
+        let is_unused = damage.iter().all(|damage| !damage.was_written);
+        let unverified = is_unused.then_some(Unverified::NoDiskWrite);
+        let dropped = Dropped::of(&hit.names().zip(damage).collect::<Vec<_>>());
+        Ok((told(&lost).into(), Effect { unverified, dropped }))
     }
 }
 
 /// How much survives of what was not synced.
 fn kept(options: &Options) -> Result<f64, String> {
     let Some(text) = options.text("keep") else { return Ok(0.0) };
-    share(&text).ok_or_else(|| format!("`{text}` is no share of 0% to 100%"))
+    share(&text).ok_or_else(|| format!("`{text}` is not a percentage from 0% to 100%"))
 }
 
-/// `none of its processes was left; lost with the power: 17 sectors in 3 files`.
+/// `all processes were killed; unsynced data lost: 17 sectors in 3 files`.
 fn told(lost: &[Lost]) -> String {
     let sum = |figure: fn(&Lost) -> u64| lost.iter().map(figure).sum::<u64>() as usize;
     let (files, sectors) = (sum(|lost| lost.files), sum(|lost| lost.sectors));
@@ -78,16 +89,16 @@ fn told(lost: &[Lost]) -> String {
         lost.push(format!("{sectors} in {files}"));
     }
     if names > 0 {
-        lost.push(text::count(names, "change of a name", "changes of names"));
+        lost.push(text::count(names, "directory change", "directory changes"));
     }
     if lost.is_empty() {
-        lost.push("nothing".into());
+        lost.push("none".into());
     }
     let survived = match survived {
         0 => String::new(),
-        sectors => format!("; {} unsynced survived", text::count(sectors, "sector", "sectors")),
+        sectors => format!("; {} survived", text::count(sectors, "sector", "sectors")),
     };
-    format!("none of its processes was left; lost with the power: {}{survived}", lost.join(", "))
+    format!("all processes were killed; unsynced data lost: {}{survived}", lost.join(", "))
 }
 
 #[cfg(test)]
@@ -104,7 +115,7 @@ mod tests {
         assert_eq!(kept(&Options::default()), Ok(0.0));
         assert_eq!(keep("12.5%"), Ok(0.125));
         for wrong in ["0.5", "101%", "-1%", "half", "NaN%"] {
-            assert_eq!(keep(wrong), Err(format!("`{wrong}` is no share of 0% to 100%")));
+            assert_eq!(keep(wrong), Err(format!("`{wrong}` is not a percentage from 0% to 100%")));
         }
     }
 
@@ -113,13 +124,13 @@ mod tests {
         let lost = Lost { files: 1, sectors: 2000, survived: 0, entries: 0 };
         assert_eq!(
             told(&[lost, Lost { entries: 1, ..lost }]),
-            "none of its processes was left; lost with the power: 4,000 sectors in 2 files, 1 change \
-             of a name"
+            "all processes were killed; unsynced data lost: 4,000 sectors in 2 files, 1 directory \
+             change"
         );
         let torn = Lost { survived: 1, ..Lost::default() };
         assert_eq!(
             told(&[torn]),
-            "none of its processes was left; lost with the power: nothing; 1 sector unsynced survived"
+            "all processes were killed; unsynced data lost: none; 1 sector survived"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! What was done to nodes, when: a line of `faults.jsonl`.
+//! The record of one injected fault: a line of `faults.jsonl`.
 
 use std::time::Duration;
 
@@ -6,54 +6,56 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof, Pulse};
 
-use super::{Leaves, Options};
+use super::choice::ALL_NODES;
+use super::effect::Dropped;
+use super::{Effect, Leaves, Options};
 
-/// One fault of a run, as it was measured. There is a record only of what was seen to be real.
+/// One fault of a run, as it was measured. A fault that could not be injected or healed ends the run
+/// and has no record. One that was injected but had no effect is [`unverified`](Self::unverified).
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FaultRecord {
-    /// As a workload has it: `pause`.
+    /// The key in the workload: `pause`.
     pub fault: String,
-    /// With the nodes that were hit: `pause n1 (primary)`.
+    /// The key and the affected nodes: `pause n1 (primary)`. See also [`label`](Self::label).
     pub name: String,
-    #[serde(default, skip_serializing_if = "Options::is_empty")]
+    #[serde(flatten, with = "options_and_effect")]
     pub options: Options,
     pub nodes: Vec<Name>,
-    /// When the command was given.
+    /// When the injection started.
     pub commanded: Time,
-    /// From when on it held for all of the nodes.
+    /// When the fault was in effect on all its nodes.
     pub began: Time,
-    /// When the command to undo it was given.
+    /// When the heal started.
     pub heal_commanded: Time,
-    /// When that was done; a server may take longer until it answers.
+    /// When the heal was complete. A server may take longer to respond again.
     pub healed: Time,
-    /// What was seen of it: `all its processes stood still`.
+    /// The evidence for the fault, for people: `all processes were paused`.
     #[serde(default)]
     pub seen: String,
-    /// How long packets were on their way from node to node, if links were worse.
+    /// For a link fault: the measured one-way delay, median of all its links.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub one_way: Option<Duration>,
-    /// What 99 of 100 of them kept to on the worst link.
+    /// For a link fault: the p99 one-way delay of the slowest link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub one_way_at_most: Option<Duration>,
-    /// Who led when it began, if links were worse and somebody did.
+    /// For a link fault: the leader at its start, if there was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<Name>,
-    /// How the machine let the harness run meanwhile.
+    /// The harness's scheduler lag during the fault.
     pub pulse: Pulse,
 }
 
 impl FaultRecord {
-    /// Whether that node can answer nobody while it lasts.
+    /// Whether the fault keeps this node from responding.
     pub fn silences(&self, node: &Name) -> bool {
         super::fault(&self.fault).is_none_or(|fault| fault.leaves != Leaves::Up)
             && self.nodes.contains(node)
     }
 
-    /// The same as a stretch of the run in which no link was cut, for whatever counts who was answered
-    /// in the course of a fault.
+    /// The fault window as a partition that blocks no link, for the availability checker.
     pub fn stretch(&self, nodes: &[Name]) -> Partition {
         Partition {
-            name: self.name.clone(),
+            name: self.label(nodes),
             cut: Default::default(),
             components: vec![nodes.to_vec()],
             commanded: self.commanded,
@@ -63,6 +65,161 @@ impl FaultRecord {
             dropped_packets: Vec::new(),
             proof: Proof::Confirmed,
             pulse: Some(self.pulse),
+        }
+    }
+
+    /// The name to show, with the fault's parameters: `disk errors fsync on n2`.
+    pub fn label(&self, cluster: &[Name]) -> String {
+        match self.name.split_once(' ') {
+            Some((_, nodes)) if !self.options.is_empty() => {
+                let is_all = cluster.len() > 1 && self.nodes.len() == cluster.len();
+                super::label(&self.fault, if is_all { ALL_NODES } else { nodes }, &self.options)
+            }
+            _ => self.name.clone(),
+        }
+    }
+
+    /// Why the fault had no observable effect, if it had none. Such a run must not pass.
+    pub fn unverified(&self) -> Option<String> {
+        if self.nodes.is_empty() {
+            return Some("no node was selected".into());
+        }
+        if let Some(reason) = &self.effect().unverified {
+            return Some(reason.to_string());
+        }
+        // Records without `effect` have the counts only in `seen`.
+        let missed =
+            self.fault == "disk" && self.seen.split("; ").any(|s| s.starts_with("0 calls "));
+        missed.then(|| "the fault affected no disk call".into())
+    }
+
+    /// Up to eight lines of plain text to print with the fault. For a power cut that discarded data,
+    /// they name the files, and the last one states the `syncfs` limit of the simulated disk.
+    pub fn notes(&self) -> Vec<String> {
+        self.effect().dropped.as_ref().map_or_else(Vec::new, Dropped::lines)
+    }
+
+    /// Records the effect that [`Ongoing::heal`](super::Ongoing::heal) returned.
+    pub fn set_effect(&mut self, effect: Effect) {
+        self.options.effect = Some(Box::new(effect)).filter(|effect| **effect != NO_EFFECT);
+    }
+
+    fn effect(&self) -> &Effect {
+        self.options.effect.as_deref().unwrap_or(&NO_EFFECT)
+    }
+}
+
+static NO_EFFECT: Effect = Effect { unverified: None, dropped: None };
+
+/// Writes `options` and `effect` as two keys of the record, each only if it is not empty.
+mod options_and_effect {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Effect, Options};
+
+    #[derive(Serialize, Deserialize)]
+    struct Keys {
+        #[serde(default, skip_serializing_if = "Options::is_empty")]
+        options: Options,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        effect: Option<Box<Effect>>,
+    }
+
+    pub fn serialize<S: Serializer>(options: &Options, serializer: S) -> Result<S::Ok, S::Error> {
+        Keys { options: options.clone(), effect: options.effect.clone() }.serialize(serializer)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Options, D::Error> {
+        let Keys { mut options, effect } = Keys::deserialize(deserializer)?;
+        options.effect = effect;
+        Ok(options)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    /// A line as every release writes it, with some keys replaced.
+    fn line(keys: Value) -> Value {
+        let mut line = json!({
+            "fault": "disk", "name": "disk n2", "nodes": ["n2"], "commanded": 1, "began": 2,
+            "heal_commanded": 3, "healed": 4, "seen": "",
+            "pulse": Pulse { wanted: 1, kept: 1, idle_percent: Some(50) },
+        });
+        line.as_object_mut().unwrap().extend(keys.as_object().unwrap().clone());
+        line
+    }
+
+    fn record(keys: Value) -> FaultRecord {
+        serde_json::from_str(&line(keys).to_string()).unwrap()
+    }
+
+    #[test]
+    fn lines_with_and_without_an_effect_round_trip() {
+        let unverified = json!({ "reason": "no-disk-call", "trouble": { "errors": "fsync" } });
+        let slow =
+            json!({ "reason": "no-disk-call", "trouble": { "slow": { "secs": 1, "nanos": 0 } } });
+        let file = json!({ "node": "n2", "path": "log", "bytes": 7 });
+        let dropped = json!({ "files": [file], "more_files": 0, "directory_changes": 0 });
+        for (keys, is_unverified, notes) in [
+            (json!({}), false, 0),
+            (
+                json!({ "options": { "flaky": { "up": "2s" }, "full": true, "loss": 1.5 } }),
+                false,
+                0,
+            ),
+            (
+                json!({ "options": { "errors": "fsync" }, "effect": { "unverified": unverified } }),
+                true,
+                0,
+            ),
+            (json!({ "effect": { "unverified": slow } }), true, 0),
+            (json!({ "effect": { "dropped": dropped } }), false, 2),
+        ] {
+            let record = record(keys.clone());
+            assert_eq!(
+                (record.unverified().is_some(), record.notes().len()),
+                (is_unverified, notes)
+            );
+            assert_eq!(serde_json::to_value(record).unwrap(), line(keys));
+        }
+    }
+
+    #[test]
+    fn older_records_of_faults_without_effect_are_unverified() {
+        let unverified = |keys| record(keys).unverified().is_some();
+        assert!(unverified(json!({ "seen": "0 calls failed" })));
+        assert!(unverified(json!({ "seen": "3 calls failed; 0 calls found no room" })));
+        assert!(!unverified(json!({ "seen": "10 calls failed" })));
+        assert!(unverified(json!({ "nodes": [] })));
+    }
+
+    #[test]
+    fn labels_carry_the_parameters() {
+        let cluster = ["n1", "n2", "n3"].map(Name::from);
+        let delay = json!({ "delay": "20ms" });
+        for (name, options, label) in [
+            ("kill n1 (primary)", json!({}), "kill n1 (primary)"),
+            ("link n1 n2 n3", delay.clone(), "link delay 20ms"),
+            ("link n1", delay, "link delay 20ms on n1"),
+            (
+                "link n1 n2 n3",
+                json!({ "between": ["n1", ["n2", "n3"]], "loss": "1%" }),
+                "link loss 1%, between [n1, [n2, n3]]",
+            ),
+            ("disk n1 n2 n3", json!({ "full": true }), "disk full on all nodes"),
+            ("clock n2 (replica)", json!({ "jump": "-30s" }), "clock jump -30s on n2 (replica)"),
+            ("member n3", json!({ "remove": true }), "member remove n3"),
+            ("name n1", json!({ "of": "n2", "answers": "n3" }), "name n2 resolves to n3 on n1"),
+            ("run n1", json!({ "command": "sync", "undo": "true" }), "run `sync` on n1"),
+        ] {
+            let words: Vec<&str> = name.split(' ').filter(|word| !word.starts_with('(')).collect();
+            let keys =
+                json!({ "fault": words[0], "name": name, "nodes": words[1..], "options": options });
+            assert_eq!(record(keys).stretch(&cluster).name, label);
         }
     }
 }

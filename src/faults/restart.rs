@@ -1,4 +1,4 @@
-//! `restart`: the node's processes are asked to end, and are started again at once.
+//! `restart`: the node is shut down with SIGTERM and restarted immediately.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Options};
 
 pub const RESTART: Fault = Fault {
     name: "restart",
-    about: "asked to end (SIGTERM) and started again at once; `rolling: 5s` takes one after the other",
+    about: "shut the node down (SIGTERM) and restart it immediately; add `rolling: 5s` for a rolling restart",
     example: "all",
     done: "down for a restart",
     options: &[],

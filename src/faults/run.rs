@@ -1,21 +1,25 @@
-//! `run`: a command of the user's own at the node, and another one that undoes it.
+//! `run`: a custom fault. A shell command on the node injects it, and another one undoes it.
 
 use std::io;
 
 use async_trait::async_trait;
 
 use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
+use crate::text;
 
 pub const RUN: Fault = Fault {
     name: "run",
-    about: "gets a shell command of your own, and at the end the one after `undo:`",
+    about: "run a shell command on the node, and the `undo` command when the fault ends",
     example: "{ command: \"touch {data}/full\", undo: \"rm {data}/full\", node: one }",
-    done: "given a command",
+    done: "under a custom fault",
     options: &[("command", "\"touch {data}/full\""), ("undo", "\"rm {data}/full\"")],
     subject: Some("command"),
     leaves: Leaves::Up,
     act: &Run,
 };
+
+/// The most columns that a command takes in a label.
+const COMMAND_WIDTH: usize = 40;
 
 struct Run;
 
@@ -23,18 +27,25 @@ struct Run;
 impl Act for Run {
     fn unfit(&self, options: &Options) -> Vec<Unfit> {
         let missing = |name: &&&str| options.text(name).is_none_or(|text| text.trim().is_empty());
-        let unfit = |option: &&'static str| Unfit {
+        let unfit = |option: &&'static str| {
+            Unfit {
             option,
             message: format!("`run` without a shell command as `{option}`"),
             accepted: match *option {
                 "undo" => {
-                    "what undoes it: `undo: \"rm {data}/full\"`; `undo: \"true\"` if nothing does"
+                    "what undoes it: `undo: \"rm {data}/full\"`, or `undo: \"true\"` if there is nothing to undo"
                 }
                 _ => "`command: \"touch {data}/full\"`",
             }
             .into(),
+        }
         };
         ["command", "undo"].iter().filter(missing).map(unfit).collect()
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        let command = text::fit(&text::plain(options.text("command")?.trim()), COMMAND_WIDTH);
+        Some(format!("run `{command}` on {nodes}"))
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
@@ -54,6 +65,6 @@ struct Done(Hit);
 impl Ongoing for Done {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
         run(&self.0, "undo").await?;
-        Ok("both commands said that they had worked (exit code 0)".into())
+        Ok("`command` and `undo` exited with code 0".into())
     }
 }

@@ -1,20 +1,19 @@
-//! What was seen of a fault while it lasted: that it was real.
+//! The evidence that a fault took effect.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// In words, and in numbers where others go on with them.
+/// What was observed during a fault.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Seen {
-    /// `none of its processes was left`.
+    /// For people: `all processes were killed`.
     pub words: String,
-    /// How long packets were on their way from one node to another where nothing else held them up, in the
-    /// middle of all links that were worse.
+    /// For a link fault: the one-way delay without scheduler noise, median of all its links.
     pub one_way: Option<Duration>,
-    /// What 99 of 100 packets kept to on the worst of these links.
+    /// For a link fault: the p99 one-way delay of the slowest link.
     pub one_way_at_most: Option<Duration>,
-    /// When it was over, if that was not up to us.
+    /// When the fault ended, if an external supervisor ended it.
     pub over: Option<Instant>,
 }
 

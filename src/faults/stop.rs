@@ -1,5 +1,4 @@
-//! `stop`: the node's processes are asked to end, as for maintenance, and are started again when the
-//! fault is over.
+//! `stop`: the node is shut down with SIGTERM, as for maintenance, and restarted when the fault ends.
 
 use std::io;
 
@@ -11,7 +10,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing};
 
 pub const STOP: Fault = Fault {
     name: "stop",
-    about: "asked to end (SIGTERM), started again on the same data at the end",
+    about: "shut the node down (SIGTERM) and restart it on the same data when the fault ends",
     example: "primary",
     done: "stopped",
     options: &[],
@@ -31,8 +30,8 @@ impl Act for Stop {
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
         let tidy = hit.each(|server| server.stop()).await?;
         let seen = match tidy.into_iter().all(|tidy| tidy) {
-            true => "all its processes ended when they were asked to",
-            false => "some of its processes did not end when they were asked to, and were killed",
+            true => "all processes exited on SIGTERM",
+            false => "some processes did not exit on SIGTERM and were killed",
         };
         Ok(Box::new(Down { hit, seen }))
     }

@@ -1,5 +1,5 @@
-//! `stutter`: the node's processes stand still for a moment, again and again, as those of a virtual machine on a
-//! crowded host do, or of a program whose garbage collector cannot keep up.
+//! `stutter`: the node is paused briefly and repeatedly, like a virtual machine on an overloaded host or a
+//! program whose garbage collector cannot keep up.
 
 use std::io;
 use std::time::Duration;
@@ -7,10 +7,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
-use crate::duration;
+use crate::{duration, text};
 
 const STILL: (&str, &str) = ("still", "300ms");
 const EVERY: (&str, &str) = ("every", "1s");
@@ -19,7 +19,7 @@ const LEAST: Duration = Duration::from_millis(10);
 
 pub const STUTTER: Fault = Fault {
     name: "stutter",
-    about: "stands still for a moment again and again: `still: 300ms`, `every: 1s`",
+    about: "pause the node repeatedly: for `still: 300ms` out of `every: 1s`",
     example: "{ node: one, still: 300ms, every: 1s }",
     done: "stuttering",
     options: &[STILL, EVERY],
@@ -37,7 +37,7 @@ fn pace(options: &Options) -> Result<(Duration, Duration), Unfit> {
         let refusal = |message: String, accepted| Unfit { option, message, accepted };
         match duration::parse(&text) {
             Ok(time) if time < LEAST => Err(refusal(
-                format!("`{option}: {text}` is too short for processes to stand still"),
+                format!("`{option}: {text}` is too short to pause processes"),
                 format!("at least `{}`", duration::format(LEAST)),
             )),
             Ok(time) => Ok(time),
@@ -45,8 +45,8 @@ fn pace(options: &Options) -> Result<(Duration, Duration), Unfit> {
         }
     };
     let (still, every) = (read(STILL)?, read(EVERY)?);
-    let message = "it would never go on: `still` is not shorter than `every`".to_string();
-    let accepted = "`still: 300ms, every: 1s`; or `pause`".to_string();
+    let message = "`still` must be at least 10ms shorter than `every`".to_string();
+    let accepted = "`still: 300ms, every: 1s`, or the `pause` fault".to_string();
     let rest = every.checked_sub(still).filter(|rest| *rest >= LEAST);
     Ok((still, rest.ok_or(Unfit { option: STILL.0, message, accepted })?))
 }
@@ -63,10 +63,10 @@ impl Act for Stutter {
         let (stop, mut stopped) = oneshot::channel();
         let going_on = tokio::spawn(async move {
             for times in 1.. {
-                sleep(still).await;
+                // The heal cuts a pause short. A dropped sender counts as a heal.
+                let is_healed = timeout(still, &mut stopped).await.is_ok();
                 hit.each(|server| server.thaw()).await?;
-                // Also if whoever began it has gone.
-                if timeout(rest, &mut stopped).await.is_ok() {
+                if is_healed || timeout(rest, &mut stopped).await.is_ok() {
                     return Ok(times);
                 }
                 hit.each(|server| server.freeze()).await?;
@@ -80,7 +80,7 @@ impl Act for Stutter {
 struct Stuttering {
     stop: oneshot::Sender<()>,
     /// How often they stood still.
-    going_on: JoinHandle<io::Result<u64>>,
+    going_on: JoinHandle<io::Result<usize>>,
 }
 
 #[async_trait]
@@ -89,7 +89,7 @@ impl Ongoing for Stuttering {
         // An error means that it has ended, with one of its own.
         let _ = self.stop.send(());
         let times = self.going_on.await.map_err(io::Error::other)??;
-        Ok(format!("all its processes stood still {times} times").into())
+        Ok(format!("all processes were paused {}", text::count(times, "time", "times")).into())
     }
 }
 
@@ -109,8 +109,8 @@ mod tests {
         assert_eq!(pace("300ms", "1s"), Ok((ms(300), ms(700))));
         assert_eq!(super::pace(&Options::default()), Ok((ms(300), ms(700))));
         for (still, every, told) in [
-            ("1s", "1s", "never go on"),
-            ("2s", "1s", "never go on"),
+            ("1s", "1s", "shorter than `every`"),
+            ("2s", "1s", "shorter than `every`"),
             ("1ms", "1s", "too short"),
             ("300", "1s", "no unit"),
         ] {

@@ -18,7 +18,12 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
         };
         Some(format!("partition \"{}\" could not be verified: {reason}", partition.name))
     });
-    partitions.chain(unrecorded(recorded)).collect()
+    let nodes = recorded.plan.target.node_names();
+    let faults = recorded.faults.iter().filter_map(|fault| {
+        let reason = fault.unverified()?;
+        Some(format!("fault \"{}\" could not be verified: {reason}", fault.label(&nodes)))
+    });
+    partitions.chain(faults).chain(unrecorded(recorded)).collect()
 }
 
 /// Every fault phase of a complete run leaves at least one record.

@@ -26,17 +26,17 @@ const ARMING: Duration = Duration::from_millis(500);
 /// Why rules could not be applied or read.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
-    #[error("cannot run {program} on {node}: {error}; it is in the package iptables")]
+    #[error("cannot run {program} on {node}: {error}. Install the iptables package")]
     Start { program: &'static str, node: Name, error: io::Error },
-    #[error("{program} on {node} refused our rules: {complaint}")]
+    #[error("{program} on {node} rejected the firewall rules: {complaint}")]
     Refused { program: &'static str, node: Name, complaint: String },
-    #[error("{program} on {node} printed a line that cannot be read: {line:?}")]
+    #[error("cannot parse the output of {program} on {node}: {line:?}")]
     Unreadable { program: &'static str, node: Name, line: String },
-    #[error("after the heal the {family} rules of {node} are still there")]
+    #[error("the {family} firewall rules on {node} are still present after the heal")]
     StillThere { node: Name, family: &'static str },
 }
 
-/// Rules that wait for their last line.
+/// Rules that are loaded but not committed.
 #[must_use = "nothing takes effect before `fire`"]
 pub struct Armed {
     processes: Vec<Waiting>,
@@ -52,7 +52,7 @@ struct Waiting {
 /// Starts a process for each text, up to its last line, which has to be `COMMIT`.
 ///
 /// # Errors
-/// If a process cannot be started; those that were are ended with nothing applied.
+/// If a process cannot be started. No rule is applied then.
 pub fn arm(network: &Network, texts: &[RuleText]) -> Result<Armed, ApplyError> {
     let started = network.in_each_node(|node| {
         // For the processes that are started here.
@@ -79,11 +79,10 @@ pub fn arm(network: &Network, texts: &[RuleText]) -> Result<Armed, ApplyError> {
 }
 
 impl Armed {
-    /// Gives the last line to all, then waits for all. When this returns, everything that was
-    /// planned is in effect.
+    /// Commits on all nodes and waits for them. When this returns, all rules are in effect.
     ///
     /// # Errors
-    /// What the first process that failed complained of.
+    /// The error of the first process that failed.
     pub fn fire(mut self) -> Result<(), ApplyError> {
         for waiting in &mut self.processes {
             // If the process is gone, its exit status says why.
@@ -167,7 +166,7 @@ fn checked(
     Err(ApplyError::Refused { program, node: node.clone(), complaint })
 }
 
-/// The program that takes the rules of a family.
+/// The `iptables-restore` program for an address family.
 pub fn restore_command(family: Family) -> &'static str {
     match family {
         Family::Ipv4 => "iptables-restore",

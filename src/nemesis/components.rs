@@ -1,4 +1,4 @@
-//! Which nodes can still reach each other when links are cut. Pure.
+//! Which nodes can still reach each other during a partition. Pure.
 
 use std::collections::BTreeSet;
 

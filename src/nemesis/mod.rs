@@ -1,9 +1,9 @@
-//! What injects faults: partitions of the links between the nodes.
+//! Network partitions.
 //!
-//! A fault is planned first, as plain data ([`cut_links`], [`rules`]); [`apply`] carries plans
-//! out; [`verify`] says whether the fault was real. A [`Nemesis`] goes through these steps:
-//! [`SandboxNemesis`] in the sandbox, where rules vanish whatever happens to this program, and
-//! that of an attached cluster.
+//! A partition is first planned as plain data ([`cut_links`], [`rules`]). [`apply`] installs the firewall
+//! rules, and [`verify`] checks that they took effect. A [`Nemesis`] runs these steps. [`SandboxNemesis`]
+//! does so in the sandbox, where the rules disappear even if the controller crashes. Attached clusters
+//! have their own implementation.
 
 pub mod apply;
 mod components;
@@ -24,11 +24,11 @@ pub use verify::Course;
 
 use crate::fault::HarnessFault;
 
-/// A cut that is in effect, until it is healed.
-#[must_use = "a cut lasts until it is healed"]
+/// A partition that is in effect.
+#[must_use = "a partition lasts until it is healed"]
 #[derive(Debug)]
 pub struct Active {
-    /// What was cut.
+    /// The blocked links.
     pub cut: Cut,
     /// When the command was given.
     pub commanded: Time,
@@ -37,25 +37,25 @@ pub struct Active {
 }
 
 impl Active {
-    /// Its course, once it is over.
+    /// Its timeline, once the heal has started.
     pub fn course<'a>(&'a self, nodes: &'a [Name], heal_commanded: Time) -> Course<'a> {
         let Active { cut, commanded, applied } = self;
         Course { nodes, cut, commanded: *commanded, applied: *applied, heal_commanded }
     }
 }
 
-/// Cuts and heals links. One cut at a time: heal it before the next.
+/// Injects and heals partitions. Heal each one before the next.
 #[async_trait]
 pub trait Nemesis: Send + Sync {
-    /// Cuts every link of `cut`, on all nodes at one instant. For several partitions at once
-    /// give their [`union`].
+    /// Blocks every link of `cut`, on all nodes at once. For simultaneous partitions,
+    /// pass their [`union`].
     ///
     /// # Errors
     /// If a rule could not be applied. Some may be in effect then, so the run has to end.
     async fn cut(&self, cut: Cut) -> Result<Active, HarnessFault>;
 
-    /// Takes all rules of a cut away at one instant, makes sure of it, and judges whether the cut
-    /// was real.
+    /// Removes all rules of a partition at once, checks that they are gone, and verifies that the
+    /// partition took effect.
     ///
     /// # Errors
     /// If a rule could not be read or removed: the run has to end.

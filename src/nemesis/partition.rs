@@ -1,4 +1,4 @@
-//! Which links a partition cuts. Pure.
+//! Which links a partition blocks. Pure.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use splitbrain_checkers::partition::Link;
 
 use crate::plan::{Partition, dealt};
 
-/// The links that are to be cut, and what to call that.
+/// The links to block, and the partition's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cut {
     /// As the workload has it, resolved: `isolate n1 (primary)`.
@@ -15,22 +15,22 @@ pub struct Cut {
     pub links: BTreeSet<Link>,
 }
 
-/// Why a partition cannot be made of these nodes.
+/// Why a partition is invalid for a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CutError {
-    #[error("{0}: the plan does not say which node")]
+    #[error("{0}: the plan selects no node")]
     NothingDrawn(&'static str),
-    #[error("{0}: no node leads at this moment")]
+    #[error("{0}: there is currently no leader")]
     NoPrimary(&'static str),
-    #[error("{partition}: there is no node {node:?}; this cluster has {}", .nodes.join(", "))]
+    #[error("{partition}: there is no node {node:?} (this cluster has {})", .nodes.join(", "))]
     NoSuchNode { partition: &'static str, node: Name, nodes: Vec<Name> },
-    #[error("groups: node {0} is in more than one group; every node is in exactly one")]
+    #[error("groups: node {0} is in more than one group (every node must be in exactly one)")]
     InTwoGroups(Name),
-    #[error("groups: node {0} is in no group; every node is in exactly one")]
+    #[error("groups: node {0} is in no group (every node must be in exactly one)")]
     InNoGroup(Name),
-    #[error("{partition}: {nodes} nodes are too few, it takes at least {least}")]
+    #[error("{partition}: requires at least {least} nodes, but the cluster has {nodes}")]
     TooFew { partition: &'static str, nodes: usize, least: usize },
-    #[error("{0}: this cuts no link at all")]
+    #[error("{0}: this partition blocks no link")]
     Nothing(&'static str),
 }
 
@@ -38,7 +38,7 @@ pub enum CutError {
 /// on who is primary.
 ///
 /// # Errors
-/// If it names unknown nodes, cuts nothing, or needs a primary where there is none.
+/// If it names unknown nodes, blocks no link, or needs a primary where there is none.
 pub fn cut_links(
     partition: &Partition,
     drawn: &[Name],
@@ -328,7 +328,7 @@ mod tests {
         assert_eq!(cut(&groups(&["n1 n2", "n2 n3"]), 3), Err(CutError::InTwoGroups("n2".into())));
         assert_eq!(cut(&groups(&["n1 n2 n3"]), 3), Err(CutError::Nothing("groups")));
         let unknown = cut(&groups(&["n1 n2 n3", "n9"]), 3).unwrap_err().to_string();
-        assert_eq!(unknown, "groups: there is no node \"n9\"; this cluster has n1, n2, n3");
+        assert_eq!(unknown, "groups: there is no node \"n9\" (this cluster has n1, n2, n3)");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! From links to the exact text for `iptables-restore`, and back from its counters. Pure.
 //!
-//! A link is cut where it ends: the receiving node drops what comes from the sender's address.
+//! A link is blocked at the receiver, which drops packets from the sender's address.
 //! All rules are in a chain of our own, so foreign rules are neither read nor changed; one line
 //! at the top of INPUT leads there.
 
@@ -61,7 +61,7 @@ pub fn drop(link: &Link) -> String {
     format!("-m comment --comment \"{link}\" -j DROP")
 }
 
-/// What takes the rules of [`apply_texts`] away again: the last node's first.
+/// The texts that remove the rules of [`apply_texts`], in reverse node order.
 pub fn undo_texts(
     links: &BTreeSet<Link>,
     nodes: &[(Name, Ipv4Addr)],

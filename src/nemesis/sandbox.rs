@@ -19,8 +19,8 @@ use crate::sandbox::{Network, Prober, Stream, TICK, ask_for_short_slices};
 /// How long to wait after a heal for a probe on every link that was cut.
 const HEAL_LIMIT: Duration = Duration::from_secs(5);
 
-/// Cuts and heals links between the sandbox's nodes. Every call takes some tens of milliseconds,
-/// so asynchronous code has it on a thread of its own.
+/// Injects and heals partitions between the sandbox's nodes. Each call blocks for tens of milliseconds,
+/// so the async methods run it on a separate thread.
 #[derive(Clone)]
 pub struct SandboxNemesis {
     network: Arc<Network>,

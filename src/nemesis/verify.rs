@@ -1,13 +1,13 @@
-//! Whether a cut was real: a pure function of what was commanded, the rules' counters and the
+//! Verifies that a partition took effect: a pure function of its timeline, the firewall counters and the
 //! probes.
 //!
-//! A cut is confirmed when
+//! A partition is verified if, in each address family,
 //! 1. every rule dropped packets;
-//! 2. every cut link carried probes before, and not one between the moment when all rules were
-//!    in place and the command to heal, though some were sent;
-//! 3. every other link went on carrying probes all the while.
+//! 2. every blocked link delivered probes before the partition, and none of those sent between the last
+//!    rule's installation and the start of the heal;
+//! 3. every other link kept delivering probes.
 //!
-//! Each is asked in each family. Whatever is missing is said in the proof's place.
+//! Otherwise the result lists the reasons.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -25,35 +25,35 @@ use crate::sandbox::{Probe, ProbeLog, Stream};
 const SILENCE: Duration = Duration::from_millis(200);
 /// Silence proves nothing unless this many probes were sent into it.
 const PROBES_LEAST: usize = 3;
-/// How far back to look for a probe on a link before it was cut.
+/// How far back to look for a probe on a link before it was blocked.
 pub const BEFORE: Duration = Duration::from_secs(1);
 /// Reasons that are spelt out; the rest are counted.
 const REASONS_SHOWN: usize = 3;
 
-/// The course of one cut, from its command to its heal.
+/// The timeline of one partition, from injection to heal.
 #[derive(Debug)]
 pub struct Course<'a> {
     pub nodes: &'a [Name],
     pub cut: &'a Cut,
-    /// When the command to cut was given.
+    /// When the injection started.
     pub commanded: Time,
     /// When the last rule was known to be in place.
     pub applied: Time,
-    /// When the command to heal was given.
+    /// When the heal started.
     pub heal_commanded: Time,
 }
 
-/// What was seen of one cut.
+/// The evidence for one partition.
 #[derive(Debug)]
 pub struct Observation<'a> {
     pub course: Course<'a>,
     /// Packets that each rule dropped, read before the heal. A rule that is not there is absent.
     pub dropped: &'a BTreeMap<Stream, u64>,
-    /// Every probe since [`BEFORE`] the command to cut.
+    /// Every probe since [`BEFORE`] the injection.
     pub probes: &'a ProbeLog,
 }
 
-/// Judges a cut.
+/// Verifies a partition.
 pub fn judge(seen: &Observation) -> Partition {
     let Course { cut, heal_commanded, .. } = seen.course;
     let cut_streams = seen.probes.keys().filter(|stream| cut.links.contains(&stream.link));
@@ -64,7 +64,7 @@ pub fn judge(seen: &Observation) -> Partition {
 }
 
 impl Course<'_> {
-    /// The partition that it was: confirmed unless there are doubts.
+    /// The partition's record. It is verified if `doubts` is empty.
     pub fn partition<'a>(
         &self,
         healed: Option<Time>,
@@ -95,16 +95,16 @@ impl Course<'_> {
     }
 }
 
-/// Whether the rule that cuts `what` dropped anything. `None` for a rule that is not there.
+/// A reason if the rule for `what` dropped nothing. `dropped` is `None` if the rule is missing.
 pub fn rule_doubt(what: impl Display, dropped: Option<&u64>) -> Option<String> {
     match dropped {
-        None => Some(format!("the rule that cuts {what} is not there")),
-        Some(0) => Some(format!("the rule that cuts {what} dropped no packet")),
+        None => Some(format!("the firewall rule for {what} is missing")),
+        Some(0) => Some(format!("the firewall rule for {what} dropped no packets")),
         Some(_) => None,
     }
 }
 
-/// Why the probes do not show that the cut was real: those of cut links, and of all others.
+/// The reasons why the probes, on blocked and on other links, do not verify the partition.
 pub fn probe_doubts(course: &Course, probes: &ProbeLog) -> Vec<String> {
     let mut doubts = Vec::new();
     for (stream, probes) in probes {
@@ -120,8 +120,8 @@ pub fn probe_doubts(course: &Course, probes: &ProbeLog) -> Vec<String> {
     doubts
 }
 
-/// When every cut link carried a probe again after the command to heal, in each family; `None`
-/// while one has not.
+/// When every blocked link had delivered a probe again after the heal, in each family. `None` until
+/// then.
 pub fn healed(cut: &Cut, heal_commanded: Time, probes: &ProbeLog) -> Option<Time> {
     let first = |probes: &Vec<Probe>| {
         probes.iter().filter_map(|probe| probe.arrived).filter(|&time| time >= heal_commanded).min()
@@ -135,7 +135,7 @@ fn cut_stream_doubts(seen: &Course, stream: &Stream, probes: &[Probe]) -> Vec<St
     let mut doubts = Vec::new();
     let arrivals = || probes.iter().filter_map(|probe| probe.arrived);
     if !arrivals().any(|time| time <= seen.applied) {
-        doubts.push(format!("{stream} carried no probe before the cut either"));
+        doubts.push(format!("{stream} was already down before the partition"));
     }
     let inside = |time: Time| seen.applied < time && time < seen.heal_commanded;
     // Of those that were sent before, one may have been let through before and only seen now.
@@ -151,8 +151,8 @@ fn cut_stream_doubts(seen: &Course, stream: &Stream, probes: &[Probe]) -> Vec<St
     let sent = probes.iter().filter(|probe| inside(probe.sent)).count();
     if sent < PROBES_LEAST {
         doubts.push(format!(
-            "only {sent} probes were sent on {stream} while it was cut; a cut has to last at \
-             least {PROBES_LEAST} of them"
+            "only {sent} probes were sent on {stream} during the partition (verification \
+             requires {PROBES_LEAST})"
         ));
     }
     doubts
@@ -162,7 +162,7 @@ fn whole_stream_doubt(seen: &Course, stream: &Stream, probes: &[Probe]) -> Optio
     let during = |probe: &&Probe| seen.commanded <= probe.sent && probe.sent < seen.heal_commanded;
     let during: Vec<Probe> = probes.iter().filter(during).copied().collect();
     if !during.iter().any(|probe| probe.arrived.is_some()) {
-        return Some(format!("{stream} was not to be cut, yet carried no probe"));
+        return Some(format!("{stream} should have stayed up, but delivered no probe"));
     }
     let silences = during.split(|probe| probe.arrived.is_some()).filter_map(|lost| {
         let (first, last) = (lost.first()?.sent, lost.last()?.sent);
@@ -171,7 +171,7 @@ fn whole_stream_doubt(seen: &Course, stream: &Stream, probes: &[Probe]) -> Optio
     let (longest, count, last) = silences.max()?;
     (longest >= SILENCE).then(|| {
         format!(
-            "{stream} was not to be cut, yet lost {count} probes in a row within {longest:.0?}, \
+            "{stream} should have stayed up, but lost {count} probes in a row within {longest:.0?}, \
              up to {last}"
         )
     })
@@ -184,7 +184,7 @@ fn proof(reasons: Vec<String>) -> Proof {
     }
     let mut reason = reasons[..reasons.len().min(REASONS_SHOWN)].join("; ");
     if reasons.len() > REASONS_SHOWN {
-        reason += &format!("; and {} more like these", reasons.len() - REASONS_SHOWN);
+        reason += &format!("; and {} more", reasons.len() - REASONS_SHOWN);
     }
     Proof::Missing { reason }
 }
@@ -297,16 +297,16 @@ mod tests {
     fn a_rule_that_dropped_nothing_is_no_proof() {
         let mut scene = Scene::new();
         scene.dropped.insert(stream("n1", "n3", Family::Ipv4), 0);
-        assert_eq!(scene.reason(), "the rule that cuts n1 -> n3 (IPv4) dropped no packet");
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 (IPv4) dropped no packets");
         scene.dropped.remove(&stream("n1", "n3", Family::Ipv4));
-        assert_eq!(scene.reason(), "the rule that cuts n1 -> n3 (IPv4) is not there");
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 (IPv4) is missing");
     }
 
     #[test]
     fn silence_where_there_was_silence_before_is_no_proof() {
         let mut scene = Scene::new();
         scene.replace(stream("n3", "n1", Family::Ipv4), |ms| ms < 1_510);
-        assert_eq!(scene.reason(), "n3 -> n1 (IPv4) carried no probe before the cut either");
+        assert_eq!(scene.reason(), "n3 -> n1 (IPv4) was already down before the partition");
     }
 
     #[test]
@@ -325,11 +325,11 @@ mod tests {
         scene.replace(stream("n2", "n3", Family::Ipv4), |ms| (700..950).contains(&ms));
         let reason = scene.reason();
         assert!(
-            reason.contains("n2 -> n3 (IPv4) was not to be cut, yet lost 25 probes"),
+            reason.contains("n2 -> n3 (IPv4) should have stayed up, but lost 25 probes"),
             "{reason}"
         );
         scene.replace(stream("n2", "n3", Family::Ipv4), |ms| (500..1_500).contains(&ms));
-        assert_eq!(scene.reason(), "n2 -> n3 (IPv4) was not to be cut, yet carried no probe");
+        assert_eq!(scene.reason(), "n2 -> n3 (IPv4) should have stayed up, but delivered no probe");
         // A few lost datagrams are no cut.
         scene.replace(stream("n2", "n3", Family::Ipv4), |ms| (700..800).contains(&ms));
         assert_eq!(scene.judge().proof, Proof::Confirmed);
@@ -347,7 +347,7 @@ mod tests {
     fn many_reasons_are_counted() {
         let mut scene = Scene::new();
         scene.dropped.clear();
-        assert!(scene.reason().ends_with("; and 5 more like these"), "{}", scene.reason());
+        assert!(scene.reason().ends_with("; and 5 more"), "{}", scene.reason());
     }
 
     #[test]

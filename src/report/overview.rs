@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::labels::{self, State};
+use crate::faults::FaultRecord;
 use crate::judge::{Level, RunData, Source, Status, baseline, faults_of};
 use crate::text;
 
@@ -165,7 +166,7 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
         from: format!("{:.1} s", window.began.as_secs_f64()),
         length: text::duration(window.heal_commanded.since(window.began)),
         down,
-        notes: Vec::new(),
+        notes: faults_of(&data.faults, window).flat_map(FaultRecord::notes).collect(),
     };
     data.partitions
         .iter()

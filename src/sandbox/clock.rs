@@ -1,5 +1,4 @@
-//! The wall clock of a node, and a program of ours that reads it there: what it says is the proof that
-//! the clock is wrong, and right again.
+//! A node's wall clock, and a probe process on the node that reads it to verify the skew and the heal.
 
 use std::io;
 use std::process::Stdio;
@@ -14,12 +13,12 @@ use tokio::time::timeout;
 
 use super::node::NodeEntry;
 
-/// How far what a program reads may be from what was asked.
+/// The tolerance between the requested and the measured offset.
 const EXACT_NS: i64 = 1_000_000;
-/// How long it may take until a program reads it.
+/// How long the probe may take to measure the requested offset.
 const WITHIN: Duration = Duration::from_secs(5);
 
-/// Read for as long as this lives.
+/// A node's clock. The probe runs until this is dropped.
 pub struct NodeClock {
     clock: Arc<Clock>,
     readings: watch::Receiver<Reading>,
@@ -27,12 +26,12 @@ pub struct NodeClock {
     _reader: Child,
 }
 
-/// What the program has said.
+/// The probe's latest report.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reading {
-    /// By how many nanoseconds the clock is ahead of the machine's; behind if negative.
+    /// The offset from the host's clock in nanoseconds. Negative means behind.
     pub ahead: i64,
-    /// How often it has said something: at the beginning, and whenever the clock has leapt or drifted.
+    /// The number of reports: one at the start, and one for each change of the offset.
     pub changes: u32,
 }
 
@@ -59,7 +58,7 @@ impl NodeClock {
         Ok(NodeClock { clock, readings, _reader: reader })
     }
 
-    /// Sets it for all programs of the node.
+    /// Sets the skew for all processes of the node.
     ///
     /// # Errors
     /// As for [`Clock::set`].
@@ -67,10 +66,10 @@ impl NodeClock {
         self.clock.set(course)
     }
 
-    /// What the program reads, as soon as that is what was asked to within a millisecond.
+    /// Waits until the probe measures the requested offset, to within a millisecond.
     ///
     /// # Errors
-    /// If it goes on reading something else, or if a program has kept the true clock.
+    /// If it does not within five seconds, or if the clock of some program could not be skewed.
     pub async fn agrees(&self) -> io::Result<Reading> {
         if let Some(complaint) = self.clock.clocks().complaints().into_iter().next() {
             return Err(io::Error::other(complaint));
@@ -85,8 +84,8 @@ impl NodeClock {
         }
         let (found, asked) = (*self.readings.borrow(), self.clock.ahead());
         let why = match found.changes {
-            0 => "the program that reads the clock there says nothing".to_string(),
-            _ => format!("a program there is {} ns ahead instead of {asked}", found.ahead),
+            0 => "the clock probe on the node reported nothing".to_string(),
+            _ => format!("the node's clock offset is {} ns instead of {asked} ns", found.ahead),
         };
         Err(io::Error::other(why))
     }

@@ -295,7 +295,7 @@ fn sabotage(inside: &Inside) {
     });
     match &wider.proof {
         Proof::Missing { reason } => {
-            assert!(reason.contains("n3 -> n1 (IPv4) was not to be cut"), "{reason}");
+            assert!(reason.contains("n3 -> n1 (IPv4) should have stayed up"), "{reason}");
         }
         Proof::Confirmed => panic!("a wider cut was confirmed: {wider:#?}"),
     }

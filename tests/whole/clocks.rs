@@ -30,12 +30,12 @@ fn only_the_node_that_is_hit_has_another_time() {
     assert!((29..=31).contains(&(time("n1") - time("n2"))), "{} {}", time("n1"), time("n2"));
     let faults = text(&run.run().join("faults.jsonl"));
     let clock = faults.lines().find(|line| line.contains("\"fault\":\"clock\"")).expect(&faults);
-    let seen = clock.split("a program there was ").nth(1).expect(clock);
+    let seen = clock.split("the clock was ").nth(1).expect(clock);
     let (seconds, rest) = seen.split_once(' ').unwrap();
     assert!((seconds.parse::<f64>().unwrap() - 30.0).abs() < 0.001, "{clock}");
     assert!(rest.starts_with("s behind"), "{clock}");
     let said = run.stdout().replace('\n', " ");
-    assert!(said.contains("n2 was wrong about the time"), "{said}");
+    assert!(said.contains("clock jump -30s on n2"), "{said}");
     scene.assert_nothing_is_left();
 }
 

@@ -1,11 +1,13 @@
 //! What nodes had not synced is gone after a power cut, and nothing else.
 
 use std::fs::read_to_string;
+use std::process::Command;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use crate::scene::{Scene, eventually};
+use crate::scene::{Scene, eventually, faults};
+use crate::support::splitbrain;
 
 const POWER_CUT: [&str; 4] =
     ["healthy: 2s", "{ power-cut: all, for: 1s }", "healthy: 4s", "settle: 10s"];
@@ -27,8 +29,8 @@ fn after_a_power_cut(target: &[&str]) -> (i32, String, String) {
 fn etcd_loses_nothing_that_it_acknowledged() {
     let (exit, seen, said) = after_a_power_cut(&["etcd"]);
     assert_eq!(exit, 0, "{said}");
-    assert!(said.contains("no acknowledged write was lost"), "{said}");
-    assert!(seen.contains("lost with the power: "), "{seen}");
+    assert!(said.contains("✓ convergent"), "{said}");
+    assert!(seen.contains("unsynced data lost: "), "{seen}");
 }
 
 #[test]
@@ -36,8 +38,9 @@ fn who_acknowledges_before_the_disk_has_it_is_found_out() {
     let bug = ["reference", "--set", "bug=acknowledge-before-fsync"];
     let (exit, seen, said) = after_a_power_cut(&bug);
     assert_eq!(exit, 1, "{said}");
-    assert!(said.contains("linearizable refuted"), "{said}");
+    assert!(said.contains("not linearizable after a power"), "{said}");
     assert!(seen.contains(" sectors in 3 files"), "{seen}");
+    assert!(said.contains(" unsynced bytes in ") && said.contains("syncfs()"), "{said}");
     let (exit, _, said) = after_a_power_cut(&bug[..1]);
     assert_eq!(exit, 0, "{said}");
 }
@@ -73,6 +76,37 @@ fn a_killed_controller_leaves_no_disk() {
         });
         run.signal(Signal::SIGKILL);
         assert_eq!(run.end(), 128 + Signal::SIGKILL as i32);
+        scene.assert_nothing_is_left();
+    }
+}
+
+#[test]
+fn a_disk_error_that_no_call_hit_is_no_pass() {
+    let scene = Scene::new();
+    // The reference server reads its files only when it starts.
+    let fault = "{ disk: { node: n1, errors: read }, for: 1s }";
+    let workload = scene.workload(&["healthy: 1s", fault, "healthy: 1s", "settle: 10s"]);
+    let mut run = scene.start(&["run", &workload, "--target", "reference"]);
+    assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
+    assert_eq!(faults(&run.run())[0]["effect"]["unverified"]["reason"], "no-disk-call");
+}
+
+#[test]
+fn only_the_hard_limit_on_descriptors_ends_a_run_and_the_database_is_not_blamed() {
+    for (limit, exit) in [("-Sn", 0), ("-n", 255)] {
+        let scene = Scene::new();
+        let files = "{ run: \"seq 600 | xargs touch\", undo: \"true\", node: n1, for: 1s }";
+        let slow = "{ disk: { node: all, slow: 1ms }, for: 1s }";
+        let workload = scene.workload(&["healthy: 1s", files, slow, "healthy: 1s", "settle: 10s"]);
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!("ulimit {limit} 400 && exec \"$@\""), "sh"]);
+        command.arg(splitbrain().get_program());
+        command.args(["run", &workload, "--target", "reference"]);
+        command.arg("--results").arg(scene.results());
+        let mut run = scene.start_as(command);
+        assert_eq!(run.end(), exit, "{}{}", run.stdout(), run.stderr());
+        let is_blamed = run.stderr().contains("simulated disk ran out of file descriptors");
+        assert_eq!(is_blamed, exit == 255, "{}", run.stderr());
         scene.assert_nothing_is_left();
     }
 }

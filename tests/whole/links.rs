@@ -27,10 +27,10 @@ fn clients_wait_for_slow_links_as_long_as_they_last() {
     let faults = faults(&folder);
     let [slow, lossy] = &faults[..] else { panic!("{faults:?}") };
     assert!(slow["seen"].as_str().unwrap().ends_with("packets arrived"), "{slow}");
-    assert!(lossy["seen"].as_str().unwrap().contains("were lost"), "{lossy}");
+    assert!(lossy["seen"].as_str().unwrap().contains(" lost"), "{lossy}");
 
     let said = run.stdout().replace('\n', " ");
-    assert!(said.contains("on bad links (between [[n1], [n2, n3]], delay 20ms)"), "{said}");
+    assert!(said.contains("link delay 20ms, between [[n1], [n2, n3]]"), "{said}");
 
     // Whoever leads, n1 has to ask another node and wait for its answer.
     let history = events(&folder);

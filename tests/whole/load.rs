@@ -17,8 +17,8 @@ fn a_busy_neighbour_is_seen_on_the_processor_and_goes_again() {
     assert_eq!(run.end(), 0, "{}{}", run.stdout(), run.stderr());
     let [fault] = &faults(&run.run())[..] else { panic!("one fault") };
     let seen = fault["seen"].as_str().unwrap();
-    assert!(seen.starts_with("processor ") && seen.contains(" was busy for "), "{fault}");
+    assert!(seen.starts_with("CPU ") && seen.ends_with(" % busy"), "{fault}");
     let said = run.stdout().replace('\n', " ");
-    assert!(said.contains("n2 was beside a busy neighbour (processor 90%)"), "{said}");
+    assert!(said.contains("load processor 90% on n2"), "{said}");
     scene.assert_nothing_is_left();
 }

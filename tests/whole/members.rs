@@ -51,6 +51,6 @@ fn nobody_asks_a_node_that_is_no_member_and_it_has_all_data_again() {
         assert_eq!(asked(true), 0, "{fault}");
         assert!(asked(false) > 0, "{fault}");
     }
-    assert!(run.stdout().replace('\n', " ").contains("n3 was no member"), "{}", run.stdout());
+    assert!(run.stdout().replace('\n', " ").contains("member remove n3"), "{}", run.stdout());
     scene.assert_nothing_is_left();
 }

@@ -22,7 +22,7 @@ fn nobody_finds_a_node_again_whose_name_has_no_address() {
     assert_eq!(run.end(), 0, "{}{}", run.stdout(), run.stderr());
     let folder = run.run();
     let [restart, name] = &faults(&folder)[..] else { panic!("two faults") };
-    assert_eq!(name["seen"], "a look-up of n2 found nothing");
+    assert_eq!(name["seen"], "n2 resolved to nothing");
     let time = |of: &Value| of.as_u64().unwrap();
     let lost = time(&restart["healed"])..time(&name["heal_commanded"]);
     let history = events(&folder);

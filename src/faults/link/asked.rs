@@ -31,7 +31,9 @@ impl Asked {
             delay: read.value("delay", |value| time(value, DELAY_MOST)),
             jitter: read.value("jitter", |value| time(value, DELAY_MOST)),
             loss: read.value("loss", |value| match share(value)? {
-                1.0 => Err(("nothing would arrive".into(), "less, or a `partition`".into())),
+                1.0 => {
+                    Err(("`100%` would drop every packet".into(), "less than `100%`, or a `partition`".into()))
+                }
                 share => Ok(share),
             }),
             duplicate: read.value("duplicate", share),
@@ -48,13 +50,13 @@ impl Asked {
         });
         let is_delay_known = unfit.iter().all(|unfit| unfit.option != "delay");
         if quality.jitter > quality.delay && is_delay_known {
-            let message = "`jitter` is more than the delay that it varies".to_string();
+            let message = "`jitter` is greater than `delay`".to_string();
             unfit.push(Unfit { option: "jitter", message, accepted: "at most `delay`".into() });
         }
         if quality == Quality::default() && regions.is_empty() && unfit.is_empty() {
-            let message = "`link` does not say what is wrong with links".into();
+            let message = "`link` requires at least one link fault".into();
             let accepted = "one or more of `delay: 50ms`, `loss: 1%`, `rate: 10Mbit/s`, \
-                            `flaky: { up: 2s, down: 1s }`; `splitbrain list faults`";
+                            `flaky: { up: 2s, down: 1s }` (see `splitbrain list faults`)";
             unfit.push(Unfit { option: "delay", message, accepted: accepted.into() });
         }
         if unfit.is_empty() { Ok(Asked { quality, regions, between, one_way }) } else { Err(unfit) }
@@ -167,14 +169,14 @@ mod tests {
         let options_with_mistakes: Vec<&str> = unfit.iter().map(|unfit| unfit.option).collect();
         assert_eq!(options_with_mistakes.len(), wrong.as_object().unwrap().len(), "{unfit:?}");
         for (wrong, told) in [
-            (json!({}), "does not say what is wrong"),
-            (json!({ "between": [["n1"], ["n2"]] }), "does not say what is wrong"),
-            (json!({ "jitter": "5ms" }), "more than the delay"),
-            (json!({ "delay": "1ms", "jitter": "5ms" }), "more than the delay"),
-            (json!({ "delay": "0s" }), "changes nothing"),
-            (json!({ "flaky": { "up": "2s", "down": "5ms" } }), "no probe would see"),
-            (json!({ "loss": "1%", "between": [["n1"], ["n1", "n2"]] }), "`n1` is there twice"),
-            (json!({ "loss": "1%", "between": "n1" }), "no groups"),
+            (json!({}), "requires at least one"),
+            (json!({ "between": [["n1"], ["n2"]] }), "requires at least one"),
+            (json!({ "jitter": "5ms" }), "greater than `delay`"),
+            (json!({ "delay": "1ms", "jitter": "5ms" }), "greater than `delay`"),
+            (json!({ "delay": "0s" }), "has no effect"),
+            (json!({ "flaky": { "up": "2s", "down": "5ms" } }), "too short to verify"),
+            (json!({ "loss": "1%", "between": [["n1"], ["n1", "n2"]] }), "`n1` is listed twice"),
+            (json!({ "loss": "1%", "between": "n1" }), "expected a list of node groups"),
             (json!({ "flaky": { "up": "2s", "down": "1s", "on": 1 } }), "unknown field `on`"),
         ] {
             let unfit = Asked::read(&options(wrong.clone())).unwrap_err();

@@ -1,4 +1,4 @@
-//! `link`: links between nodes are slow, lossy or flaky, as between continents or over a bad cable.
+//! `link`: network delay, packet loss and other faults on the links between nodes.
 
 mod asked;
 mod regions;
@@ -10,10 +10,12 @@ use std::{io, iter};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
-use splitbrain_injectors::links::Counted;
+use splitbrain_injectors::links::{Counted, Quality};
 use tokio::task::spawn_blocking;
 
-use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::choice::ALL_NODES;
+use super::effect::Unverified;
+use super::{Act, Choice, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::sandbox::{LinkSeen, SandboxLinks, Worse};
 use crate::text;
 use asked::Asked;
@@ -21,10 +23,10 @@ pub use regions::Regions;
 
 pub const LINK: Fault = Fault {
     name: "link",
-    about: "slow, lossy or flaky links between nodes: `delay` is one way, so a round trip takes twice as \
-            long",
+    about: "degrade the network between nodes: one-way `delay`, `jitter`, packet `loss`, a `rate` limit \
+            and more",
     example: "{ delay: 50ms, jitter: 5ms, loss: 1% }",
-    done: "on bad links",
+    done: "on degraded links",
     options: &[
         ("delay", "50ms"),
         ("jitter", "5ms"),
@@ -86,15 +88,19 @@ impl Act for BadLinks {
         let (option, accepted) = match asked.one_way {
             true => (
                 "one-way",
-                "from where to where: `between: [[n1], [n2, n3]]`, or `node: n1` for all that it sends",
+                "a direction: `between: [[n1], [n2, n3]]`, or `node: n1` for all that n1 sends",
             ),
-            false => ("between", "groups of which these nodes are some, or no `between`"),
+            false => ("between", "groups that include the selected nodes, or no `between`"),
         };
-        vec![unfit(option, "`link` is about no link of this cluster".into(), accepted)]
+        vec![unfit(option, "`link` selects no link of this cluster".into(), accepted)]
     }
 
     fn needs(&self, _: &Options) -> Needs {
         Needs { links: true, ..Needs::default() }
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        (nodes == ALL_NODES).then(|| format!("link {options}"))
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
@@ -102,57 +108,82 @@ impl Act for BadLinks {
         let asked = asked.map_err(|unfit| io::Error::other(unfit[0].message.clone()))?;
         let cluster: Vec<Name> = hit.cluster.iter().map(|(name, _)| name.clone()).collect();
         let qualities = asked.qualities(&hit.nodes, &cluster);
-        let links = hit.links.ok_or_else(|| io::Error::other("these links are not ours"))?;
+        let links = hit.links.ok_or_else(|| {
+            io::Error::other("link faults are not supported on an attached cluster")
+        })?;
         let worsen = Arc::clone(&links);
         let worse = spawn_blocking(move || worsen.worsen(qualities)).await?;
-        Ok(Box::new(Bad { links, worse: worse.map_err(io::Error::other)? }))
+        Ok(Box::new(Bad { links, worse: worse.map_err(io::Error::other)?, quality: asked.quality }))
     }
 }
 
 struct Bad {
     links: Arc<SandboxLinks>,
     worse: Worse,
+    quality: Quality,
 }
 
 #[async_trait]
 impl Ongoing for Bad {
     async fn end(self: Box<Self>) -> io::Result<Seen> {
-        let Bad { links, worse } = *self;
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+        let Bad { links, worse, quality } = *self;
         let seen = spawn_blocking(move || links.mend(worse)).await?.map_err(io::Error::other)?;
         let mut delays: Vec<Duration> = seen.iter().filter_map(|link| link.fastest).collect();
         delays.sort();
-        Ok(Seen {
+        let effect = Effect::unverified(unverified(&quality, &seen));
+        let seen = Seen {
             words: told(&seen),
             one_way: delays.get(delays.len() / 2).copied(),
             one_way_at_most: seen.iter().filter_map(|link| link.slowest).max(),
             over: None,
-        })
+        };
+        Ok((seen, effect))
     }
 }
 
-/// `probes took 50.1 to 50.3 ms one way; of 12,345 packets 123 were lost`.
+fn total(seen: &[LinkSeen], count: fn(&Counted) -> u64) -> u64 {
+    seen.iter().map(|link| count(&link.counted)).sum()
+}
+
+/// The first option that affected no packet on any link. The probes cannot tell a low rate from none.
+fn unverified(asked: &Quality, seen: &[LinkSeen]) -> Option<Unverified> {
+    let options = [
+        ("loss", asked.loss > 0.0, total(seen, |all| all.lost)),
+        ("duplicate", asked.duplicate > 0.0, total(seen, |all| all.duplicated)),
+        ("reorder", asked.reorder > 0.0, total(seen, |all| all.reordered)),
+        ("corrupt", asked.corrupt > 0.0, total(seen, |all| all.corrupted)),
+        ("flaky", asked.flaky.is_some(), total(seen, |all| all.down)),
+    ];
+    let (option, ..) = options.into_iter().find(|(_, is_asked, hits)| *is_asked && *hits == 0)?;
+    Some(Unverified::NoPacket { option: option.into() })
+}
+
+/// `probes took 50.1 to 50.3 ms one way; 12,345 packets: 123 lost`.
 fn told(seen: &[LinkSeen]) -> String {
     let times = || seen.iter().filter_map(|link| link.one_way);
     let took = match (times().min(), times().max()) {
         (Some(least), Some(most)) => format!("probes took {} one way", span(least, most)),
         _ => "no probe arrived".into(),
     };
-    let sum =
-        |count: fn(&Counted) -> u64| seen.iter().map(|link| count(&link.counted)).sum::<u64>();
+    let sum = |count: fn(&Counted) -> u64| total(seen, count);
     let fates = [
-        (sum(|all| all.lost + all.full), "were lost"),
-        (sum(|all| all.down), "came while the link was down"),
-        (sum(|all| all.corrupted), "had a wrong bit"),
-        (sum(|all| all.duplicated), "came twice"),
-        (sum(|all| all.reordered), "were overtaken"),
+        (sum(|all| all.lost + all.full), "lost"),
+        (sum(|all| all.down), "dropped while the link was down"),
+        (sum(|all| all.corrupted), "corrupted"),
+        (sum(|all| all.duplicated), "duplicated"),
+        (sum(|all| all.reordered), "reordered"),
     ];
     let fates = fates.into_iter().filter(|(count, _)| *count > 0);
     let fates: Vec<String> =
         fates.map(|(count, fate)| format!("{} {fate}", text::thousands(count))).collect();
     let packets = text::thousands(sum(|all| all.packets));
     match fates.is_empty() {
-        true => format!("{took}; all of {packets} packets arrived"),
-        false => format!("{took}; of {packets} packets {}", fates.join(", ")),
+        true => format!("{took}; all {packets} packets arrived"),
+        false => format!("{took}; {packets} packets: {}", fates.join(", ")),
     }
 }
 
@@ -199,6 +230,25 @@ mod tests {
     }
 
     #[test]
+    fn an_option_that_affected_no_packet_is_unverified() {
+        let link = |counted| LinkSeen {
+            link: Link { from: "n1".into(), to: "n2".into() },
+            one_way: None,
+            fastest: None,
+            slowest: None,
+            probes_lost: 0,
+            counted,
+        };
+        let none = Counted { packets: 1_000, ..Counted::default() };
+        let seen = [link(none), link(Counted { lost: 1, ..none })];
+        let lossy = Quality { loss: 0.001, ..Quality::default() };
+        let missed = |option: &str| Some(Unverified::NoPacket { option: option.into() });
+        assert_eq!(unverified(&lossy, &seen), None);
+        assert_eq!(unverified(&lossy, &seen[..1]), missed("loss"));
+        assert_eq!(unverified(&Quality { duplicate: 0.001, ..lossy }, &seen), missed("duplicate"));
+    }
+
+    #[test]
     fn what_was_seen_in_words() {
         let seen = |ms, counted| LinkSeen {
             link: Link { from: "n1".into(), to: "n2".into() },
@@ -212,12 +262,12 @@ mod tests {
         let one = seen(50_100, all);
         assert_eq!(
             told(std::slice::from_ref(&one)),
-            "probes took 50.1 ms one way; all of 1,000 packets arrived"
+            "probes took 50.1 ms one way; all 1,000 packets arrived"
         );
         let lossy = seen(52_300, Counted { lost: 10, duplicated: 7, ..all });
         assert_eq!(
             told(&[one, lossy]),
-            "probes took 50.1 ms to 52.3 ms one way; of 2,000 packets 10 were lost, 7 came twice"
+            "probes took 50.1 ms to 52.3 ms one way; 2,000 packets: 10 lost, 7 duplicated"
         );
     }
 }

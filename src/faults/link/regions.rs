@@ -14,7 +14,7 @@ use crate::faults::{Options, Unfit};
 
 /// Where the round trips come from, in a few words.
 const PUBLISHED: &str = "medians between Azure's regions, July 2026 (Microsoft)";
-const OWN: &str = "as the workload gives them";
+const OWN: &str = "as given in the workload";
 
 /// Each region with its round trips to those before it.
 const REGIONS: [(&str, &[u64]); 12] = [
@@ -32,7 +32,7 @@ const REGIONS: [(&str, &[u64]); 12] = [
     ("sydney", &[268, 267, 265, 203, 147, 298, 275, 105, 135, 125, 96]), // Australia East
 ];
 
-/// Where the nodes are, in their order, again and again if there are more of them.
+/// The region of each node, in node order. The list repeats if there are more nodes than regions.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Regions {
     names: Vec<String>,
@@ -41,10 +41,10 @@ pub struct Regions {
 }
 
 impl Regions {
-    /// `regions: [office, shop]` with `distances: { office: { shop: 8ms } }`; nowhere if neither is there.
+    /// Reads `regions: [office, shop]` and `distances: { office: { shop: 8ms } }`. Empty if neither is set.
     ///
     /// # Errors
-    /// What is wrong with one of them, and what would be accepted.
+    /// If either option is invalid.
     pub fn read(options: &Options) -> Result<Regions, Unfit> {
         let unfit = |option: &'static str| {
             move |(message, accepted): Refusal| Unfit {
@@ -68,24 +68,24 @@ impl Regions {
         self.names.is_empty()
     }
 
-    /// The region of the node at this place of the cluster.
+    /// The region of the node with this index.
     pub fn of(&self, node: usize) -> Option<&str> {
         self.names.get(node % self.names.len().max(1)).map(String::as_str)
     }
 
-    /// The round trip between two regions, which is nothing within one.
+    /// The round-trip time between two regions. It is zero within a region.
     pub fn round_trip(&self, one: &str, other: &str) -> Option<Duration> {
         self.own.get(&pair(one, other)).copied().or_else(|| published(one, other))
     }
 
-    /// Where the distances come from, in a few words.
+    /// The source of the round-trip times, for reports.
     pub fn source(&self) -> String {
         let is_own = |one: &String, other: &String| self.own.contains_key(&pair(one, other));
         let mut pairs = self.pairs().filter(|(one, other)| one != other);
         match (self.own.is_empty(), pairs.all(|(one, other)| is_own(one, other))) {
             (true, _) => PUBLISHED.into(),
             (false, true) => OWN.into(),
-            (false, false) => format!("{OWN}, else {PUBLISHED}"),
+            (false, false) => format!("{OWN}, otherwise {PUBLISHED}"),
         }
     }
 
@@ -102,16 +102,16 @@ impl Regions {
         if let Some(stranger) = self.own.keys().flatten().find(|name| !self.names.contains(name)) {
             let accepted = match self.is_empty() {
                 true => {
-                    format!("`regions` with `{stranger}` among them, in the order of the nodes")
+                    format!("a `regions` list that includes `{stranger}`, in node order")
                 }
                 false => self.names.join(", "),
             };
-            return Some((format!("`{stranger}` is none of the `regions`"), accepted));
+            return Some((format!("`{stranger}` is not listed in `regions`"), accepted));
         }
         let (one, other) =
             self.pairs().find(|(one, other)| self.round_trip(one, other).is_none())?;
-        let message = format!("nothing says how far `{one}` and `{other}` are from each other");
-        Some((message, format!("their round trip: `{one}: {{ {other}: 8ms }}`")))
+        let message = format!("no round-trip time is known between `{one}` and `{other}`");
+        Some((message, format!("their round-trip time: `{one}: {{ {other}: 8ms }}`")))
     }
 }
 
@@ -126,7 +126,7 @@ fn names(value: &Value, own: &BTreeMap<[String; 2], Duration>) -> Result<Vec<Str
     let known: Vec<&str> = REGIONS.iter().map(|(name, _)| *name).collect();
     let accepted = || {
         format!(
-            "two or more of {}; or others, with `distances: {{ office: {{ shop: 8ms }} }}`",
+            "two or more of {}, or your own names with `distances: {{ office: {{ shop: 8ms }} }}`",
             known.join(", ")
         )
     };
@@ -137,25 +137,28 @@ fn names(value: &Value, own: &BTreeMap<[String; 2], Duration>) -> Result<Vec<Str
     };
     match names.iter().find(|name| !is_known(name)) {
         Some(name) => Err((format!("there is no region `{name}`"), accepted())),
-        None if names.len() < 2 => Err(("nodes are in two regions at least".into(), accepted())),
+        None if names.len() < 2 => Err(("at least two regions are required".into(), accepted())),
         None => Ok(names),
     }
 }
 
 /// `{ office: { shop: 8ms, warehouse: 20ms }, shop: { warehouse: 15ms } }`, each pair once.
 fn distances(value: &Value) -> Result<BTreeMap<[String; 2], Duration>, Refusal> {
-    let accepted = "the round trip between two regions: `{ office: { shop: 8ms } }`";
+    let accepted = "round-trip times between regions: `{ office: { shop: 8ms } }`";
     let refusal = |message: String| (message, accepted.to_string());
     let mut distances = BTreeMap::new();
-    let rows = value.as_object().ok_or_else(|| refusal(format!("{value} names no regions")))?;
+    let rows = value
+        .as_object()
+        .ok_or_else(|| refusal(format!("expected a map of regions, not {value}")))?;
     for (one, others) in rows {
         let others = others.as_object();
-        let others =
-            others.ok_or_else(|| refusal(format!("`{one}` is far from no other region")))?;
+        let others = others.ok_or_else(|| {
+            refusal(format!("`{one}` must map other regions to round-trip times"))
+        })?;
         for (other, time) in others {
             let time = values::time(time, values::DELAY_MOST)?;
             if one == other || distances.insert(pair(one, other), time).is_some() {
-                return Err(refusal(format!("`{one}` and `{other}` are there twice")));
+                return Err(refusal(format!("`{one}` and `{other}` are listed twice")));
             }
         }
     }
@@ -223,27 +226,27 @@ mod tests {
     fn what_is_refused_of_regions() {
         let office = json!({ "office": { "shop": "8ms" } });
         for (wrong, option, told) in [
-            (json!({ "regions": "frankfurt" }), "regions", "two regions at least"),
-            (json!({ "regions": ["frankfurt"] }), "regions", "two regions at least"),
+            (json!({ "regions": "frankfurt" }), "regions", "at least two regions"),
+            (json!({ "regions": ["frankfurt"] }), "regions", "at least two regions"),
             (json!({ "regions": ["frankfurt", "atlantis"] }), "regions", "no region `atlantis`"),
-            (json!({ "distances": office }), "distances", "`office` is none of the `regions`"),
-            (json!({ "distances": ["8ms"] }), "distances", "names no regions"),
-            (json!({ "distances": { "office": "8ms" } }), "distances", "far from no other"),
+            (json!({ "distances": office }), "distances", "`office` is not listed in `regions`"),
+            (json!({ "distances": ["8ms"] }), "distances", "expected a map of regions"),
+            (json!({ "distances": { "office": "8ms" } }), "distances", "must map other regions"),
             (json!({ "distances": { "office": { "shop": 8 } } }), "distances", "no unit"),
             (
                 json!({ "distances": { "a": { "b": "8ms" }, "b": { "a": "9ms" } } }),
                 "distances",
-                "`b` and `a` are there twice",
+                "`b` and `a` are listed twice",
             ),
             (
                 json!({ "regions": ["office", "shop", "tokyo"], "distances": office }),
                 "distances",
-                "how far `office` and `tokyo`",
+                "between `office` and `tokyo`",
             ),
             (
                 json!({ "regions": ["tokyo", "seoul"], "distances": office }),
                 "distances",
-                "`office` is none",
+                "`office` is not listed",
             ),
         ] {
             let unfit = read(wrong.clone()).unwrap_err();

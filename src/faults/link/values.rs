@@ -24,7 +24,7 @@ fn scalar(value: &Value, accepted: &str) -> Result<String, Refusal> {
     match value {
         Value::String(text) => Ok(text.trim().to_string()),
         Value::Number(number) => Ok(number.to_string()),
-        _ => Err((format!("{value} is no single value"), accepted.into())),
+        _ => Err((format!("expected a single value, not {value}"), accepted.into())),
     }
 }
 
@@ -32,7 +32,7 @@ pub fn time(value: &Value, most: Duration) -> Result<Duration, Refusal> {
     let text = scalar(value, "`50ms`")?;
     let time = duration::parse(&text).map_err(|error| (error.to_string(), error.accepted()))?;
     match time {
-        Duration::ZERO => Err((format!("`{text}` changes nothing"), "`50ms`".into())),
+        Duration::ZERO => Err((format!("`{text}` has no effect"), "`50ms`".into())),
         time if time > most => {
             Err((format!("`{text}` is too long"), format!("at most `{}`", duration::format(most))))
         }
@@ -44,7 +44,7 @@ pub fn time(value: &Value, most: Duration) -> Result<Duration, Refusal> {
 pub fn share(value: &Value) -> Result<f64, Refusal> {
     let text = scalar(value, "`1%`")?;
     let refusal =
-        || (format!("`{text}` is no share of packets"), "more than 0 % of them: `1%`".into());
+        || (format!("`{text}` is not a valid percentage"), "above 0% and up to 100%: `1%`".into());
     options::share(&text).filter(|share| *share > 0.0).ok_or_else(refusal)
 }
 
@@ -59,9 +59,9 @@ pub fn rate(value: &Value) -> Result<u64, Refusal> {
     });
     match bits.filter(|bits| bits.is_finite() && *bits > 0.0) {
         Some(bits) if bits >= RATE_LEAST => Ok(bits as u64),
-        Some(_) => Err((format!("`{text}` carries next to nothing"), "at least `8kbit/s`".into())),
+        Some(_) => Err((format!("`{text}` is too low"), "at least `8kbit/s`".into())),
         None => Err((
-            format!("`{text}` is no rate"),
+            format!("`{text}` is not a valid rate"),
             "bits per second: `10Mbit/s`, `500kbit/s`, `1Gbit/s`".into(),
         )),
     }
@@ -72,11 +72,11 @@ pub fn flaky(value: &Value) -> Result<Flaky, Refusal> {
     let part = |name| match value.get(name) {
         Some(part) => match time(part, duration::LONGEST)? {
             time if time < FLAKY_LEAST => {
-                Err(("no probe would see that".into(), "at least `100ms`".into()))
+                Err((format!("`{name}` is too short to verify"), "at least `100ms`".into()))
             }
             time => Ok(time),
         },
-        None => Err((format!("it does not say for how long the link is {name}"), accepted.into())),
+        None => Err((format!("`{name}` is missing"), accepted.into())),
     };
     let others = value.as_object().into_iter().flatten().map(|(name, _)| name);
     if let Some(other) = others.into_iter().find(|name| !["up", "down"].contains(&name.as_str())) {
@@ -94,18 +94,18 @@ pub fn groups(value: &Value) -> Result<Vec<Vec<Name>>, Refusal> {
         names.iter().map(|name| name.as_str().map(Name::from)).collect()
     };
     let groups = value.as_array().and_then(|groups| groups.iter().map(group).collect());
-    let groups: Vec<Vec<Name>> = groups.ok_or_else(|| refusal("these are no groups of nodes"))?;
+    let groups: Vec<Vec<Name>> = groups.ok_or_else(|| refusal("expected a list of node groups"))?;
     let names: Vec<&Name> = groups.iter().flatten().collect();
     let is_twice = |(place, name): (usize, &&Name)| names[..place].contains(name);
     if let Some((_, name)) = names.iter().enumerate().find(|named| is_twice(*named)) {
-        return Err(refusal(&format!("`{name}` is there twice")));
+        return Err(refusal(&format!("`{name}` is listed twice")));
     }
     if groups.len() < 2 || groups.iter().any(Vec::is_empty) {
-        return Err(refusal("links are between two groups at least"));
+        return Err(refusal("at least two non-empty groups are required"));
     }
     Ok(groups)
 }
 
 pub fn yes_or_no(value: &Value) -> Result<bool, Refusal> {
-    value.as_bool().ok_or_else(|| (format!("{value} is neither"), "`true` or `false`".into()))
+    value.as_bool().ok_or_else(|| (format!("{value} is not a boolean"), "`true` or `false`".into()))
 }

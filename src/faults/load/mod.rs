@@ -1,7 +1,7 @@
-//! `load`: a neighbour takes what there is, as on a host that is shared with others.
+//! `load`: CPU or memory pressure from a noisy neighbour.
 //!
-//! The node is kept on one processor meanwhile, and so is the neighbour: the other nodes have the rest of
-//! the machine. Memory they share in a control group, in which the node is from its start.
+//! For CPU load, the node and the neighbour are pinned to one CPU, which leaves the rest of the machine to
+//! the other nodes. For memory load, they share the cgroup that the node is started in.
 
 mod processor;
 
@@ -19,9 +19,9 @@ use crate::text;
 
 pub const LOAD: Fault = Fault {
     name: "load",
-    about: "shares its processor, or its memory, with a neighbour that takes most of it",
+    about: "add a noisy neighbour that takes the node's CPU (`processor: 90%`) or memory (`memory: 80%`)",
     example: "{ node: one, processor: 90% }",
-    done: "beside a busy neighbour",
+    done: "under load",
     options: &[("processor", "90%"), ("memory", "80%")],
     subject: None,
     leaves: Leaves::Up,
@@ -92,7 +92,7 @@ impl Ongoing for Loaded {
             self.hit.each(|server| server.start()).await?;
             let (taken, all) = ((MEMORY as f64 * share) as u64 >> 20, MEMORY >> 20);
             let ended = text::count(ended as usize, "process", "processes");
-            seen.push(format!("{taken} of {all} MiB were taken; {ended} ended for want of memory"));
+            seen.push(format!("{taken} of {all} MiB taken, {ended} OOM-killed"));
         }
         seen.dedup();
         Ok(seen.join(", ").into())
@@ -116,16 +116,16 @@ fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
         let text = options.text(option)?;
         let part = share(&text).filter(|share| *share > 0.0);
         if part.is_none() {
-            refuse(option, format!("`{text}` is no share of 1% to 100%"));
+            refuse(option, format!("`{text}` is not a percentage from 1% to 100%"));
         }
         part
     };
     let asked = Asked { processor: part("processor"), memory: part("memory") };
     if asked.memory == Some(1.0) {
-        refuse("memory", "a neighbour with `100%` of the memory leaves the node none".into());
+        refuse("memory", "`memory` must be less than `100%`".into());
     }
     if options.is_empty() {
-        refuse("processor", "nothing is said of what the neighbour takes".into());
+        refuse("processor", "`load` requires `processor` or `memory`".into());
     }
     if wrong.is_empty() { Ok(asked) } else { Err(wrong) }
 }
@@ -149,9 +149,15 @@ mod tests {
         let both = [("processor", "90%"), ("memory", "80%")];
         assert_eq!(told(&both), Ok((Some(0.9), Some(0.8), true)));
         let wrong = told(&[("processor", "0%"), ("memory", "half")]).unwrap_err();
-        assert_eq!(wrong, ["`0%` is no share of 1% to 100%", "`half` is no share of 1% to 100%"]);
+        assert_eq!(
+            wrong,
+            [
+                "`0%` is not a percentage from 1% to 100%",
+                "`half` is not a percentage from 1% to 100%"
+            ]
+        );
         let all = told(&[("memory", "100%")]).unwrap_err();
-        assert_eq!(all, ["a neighbour with `100%` of the memory leaves the node none"]);
-        assert_eq!(told(&[]).unwrap_err(), ["nothing is said of what the neighbour takes"]);
+        assert_eq!(all, ["`memory` must be less than `100%`"]);
+        assert_eq!(told(&[]).unwrap_err(), ["`load` requires `processor` or `memory`"]);
     }
 }

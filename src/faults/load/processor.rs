@@ -57,10 +57,10 @@ impl Neighbour {
         let idle = idle(&self.before, &times(processor)?);
         if idle > 1.0 - share + TOLERANCE {
             let idle = (idle * 100.0).round();
-            let what = format!("processor {processor} was idle for {idle} % of the time");
+            let what = format!("the load had no effect: CPU {processor} was {idle} % idle");
             return Err(io::Error::other(what));
         }
-        Ok(format!("processor {processor} was busy for {:.0} %", 100.0 - idle * 100.0))
+        Ok(format!("CPU {processor} was {:.0} % busy", 100.0 - idle * 100.0))
     }
 }
 
@@ -87,10 +87,10 @@ fn take(share: f64, began: Instant, is_over: &AtomicBool) {
     }
 }
 
-/// Keeps a thread on these processors.
+/// Pins a thread to these CPUs.
 ///
 /// # Errors
-/// If it has ended, or is somebody else's.
+/// If the thread has exited or belongs to another user.
 pub fn keep_on(thread: Pid, processors: &[usize]) -> nix::Result<()> {
     let mut set = CpuSet::new();
     processors.iter().try_for_each(|processor| set.set(*processor))?;

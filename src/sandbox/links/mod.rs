@@ -55,7 +55,7 @@ pub enum QualityError {
     #[error(transparent)]
     Links(#[from] LinksError),
     #[error(
-        "{missed} of {packets} packets were lost that should have come: the machine is too busy"
+        "{missed} of {packets} packets were dropped unintentionally because the machine is overloaded"
     )]
     Missed { missed: u64, packets: u64 },
     #[error("{}", .0.join("; "))]

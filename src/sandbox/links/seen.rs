@@ -59,7 +59,7 @@ pub fn judge(
     let slowest = delays.get(delays.len() * 99 / 100).copied();
     let lost = probes.len() - delays.len();
     if probes.is_empty() || counted.packets == 0 {
-        return Err(format!("{link} carried no packet that could have been held up"));
+        return Err(format!("no packet crossed {link} during the fault"));
     }
     let least = asked.delay.saturating_sub(LACK.max(asked.delay / LACK_ONE_IN));
     if let Some(median) = median.filter(|median| *median < least) {

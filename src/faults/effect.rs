@@ -1,0 +1,179 @@
+//! What a fault was measured to do: the `effect` object of a line in `faults.jsonl`.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+use splitbrain_injectors::disk::{Call, Damage, Trouble};
+
+use crate::text;
+
+/// How many damaged files are recorded for one power cut, and how many of them are printed.
+const FILES_RECORDED: usize = 100;
+const FILES_SHOWN: usize = 5;
+
+const SYNCFS_LIMIT: &str = "sync() and syncfs() have no effect on the simulated disk. If the database \
+                            relies on them, it lost data that a real disk would have kept.";
+
+/// The measured effect of a fault. Empty for most faults, and in runs of earlier releases.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Effect {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) unverified: Option<Unverified>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) dropped: Option<Dropped>,
+}
+
+/// Why a fault that was injected without an error had no observable effect.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "reason", rename_all = "kebab-case")]
+#[expect(clippy::enum_variant_names, reason = "the names are the values of `reason`")]
+pub(super) enum Unverified {
+    NoDiskCall { trouble: Trouble },
+    NoPacket { option: String },
+    NoClockChange,
+    NoDiskWrite,
+}
+
+/// The unsynced changes that a power cut discarded.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Dropped {
+    /// Largest loss first.
+    files: Vec<DroppedFile>,
+    /// Files that lost data but are not in `files`.
+    more_files: u64,
+    /// Creations, removals and renames that were undone.
+    directory_changes: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct DroppedFile {
+    node: Name,
+    /// Relative to the node's data directory.
+    path: String,
+    bytes: u64,
+}
+
+impl Effect {
+    pub(super) fn unverified(unverified: Option<Unverified>) -> Effect {
+        Effect { unverified, dropped: None }
+    }
+}
+
+impl Dropped {
+    /// `None` if no node lost anything.
+    pub fn of(nodes: &[(Name, Damage)]) -> Option<Dropped> {
+        let mut files = Vec::new();
+        let (mut all_files, mut directory_changes) = (0, 0);
+        for (node, damage) in nodes {
+            all_files += damage.lost.files;
+            directory_changes += damage.lost.entries;
+            files.extend(damage.files.iter().map(|file| DroppedFile {
+                node: node.clone(),
+                path: file.path.clone(),
+                bytes: file.bytes,
+            }));
+        }
+        files.sort_by_key(|file| Reverse(file.bytes));
+        files.truncate(FILES_RECORDED);
+        let more_files = all_files.saturating_sub(files.len() as u64);
+        (all_files + directory_changes > 0).then_some(Dropped {
+            files,
+            more_files,
+            directory_changes,
+        })
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let line = |file: &DroppedFile| {
+            let bytes = text::count(file.bytes as usize, "unsynced byte", "unsynced bytes");
+            text::plain(&format!("{} lost {bytes} in {}", file.node, file.path))
+        };
+        let mut lines: Vec<String> = self.files.iter().take(FILES_SHOWN).map(line).collect();
+        let more = self.files.len() - lines.len() + self.more_files as usize;
+        if more > 0 {
+            let files = text::count(more, "more file", "more files");
+            lines.push(format!("{files} lost unsynced data"));
+        }
+        if self.directory_changes > 0 {
+            let count = self.directory_changes as usize;
+            let changes =
+                text::count(count, "unsynced directory change", "unsynced directory changes");
+            lines.push(format!("{changes} undone (create, remove or rename)"));
+        }
+        lines.push(SYNCFS_LIMIT.into());
+        lines
+    }
+}
+
+impl fmt::Display for Unverified {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Unverified::NoDiskCall { trouble } => f.write_str(match trouble {
+                Trouble::Full => "no write needed more space during the fault, so none failed",
+                Trouble::Slow(_) => {
+                    "no sync or read reached the disk during the fault, so none was delayed"
+                }
+                Trouble::Errors(Call::Read) => {
+                    "no read reached the disk during the fault, so none failed"
+                }
+                Trouble::Errors(Call::Write) => "no write was made during the fault, so none failed",
+                Trouble::Errors(Call::Fsync) => {
+                    "no fsync call was made during the fault, so none failed"
+                }
+            }),
+            Unverified::NoPacket { option } => {
+                write!(f, "`{option}` affected no packet (raise it or lengthen the fault)")
+            }
+            Unverified::NoClockChange => {
+                f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")
+            }
+            Unverified::NoDiskWrite => f.write_str(
+                "nothing was written to the data directory, so the power cut had nothing to discard \
+                 (keep the data in `{data}`, or use `kill` for an in-memory store)",
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Files of 1 to `count` bytes.
+    fn damage(count: u64, entries: u64) -> Damage {
+        let file = |bytes: u64| json!({ "path": format!("wal/{bytes}\u{1b}"), "bytes": bytes });
+        let files: Vec<_> = (1..=count).map(file).collect();
+        let lost = json!({ "files": count, "sectors": count, "survived": 0, "entries": entries });
+        serde_json::from_value(json!({ "lost": lost, "files": files, "was_written": true }))
+            .unwrap()
+    }
+
+    #[test]
+    fn the_largest_losses_are_named_and_the_rest_counted() {
+        let nodes = [("n1".into(), damage(2, 1)), ("n2".into(), damage(1_500, 1))];
+        let dropped = Dropped::of(&nodes).unwrap();
+        assert_eq!((dropped.files.len(), dropped.more_files), (FILES_RECORDED, 1_402));
+        let lines = dropped.lines();
+        assert_eq!(lines[0], "n2 lost 1,500 unsynced bytes in wal/1500 ");
+        let rest = [
+            "1,497 more files lost unsynced data",
+            "2 unsynced directory changes undone (create, remove or rename)",
+            SYNCFS_LIMIT,
+        ];
+        assert_eq!(lines[FILES_SHOWN..], rest);
+    }
+
+    #[test]
+    fn the_syncfs_limit_is_stated_whenever_something_was_dropped() {
+        let of = |damage| Dropped::of(&[("n1".into(), damage)]);
+        assert_eq!(of(damage(0, 0)), None);
+        for damage in [damage(1, 0), damage(0, 1)] {
+            assert_eq!(of(damage).unwrap().lines()[1..], [SYNCFS_LIMIT]);
+        }
+    }
+}
