@@ -66,15 +66,15 @@ impl Choice {
     }
 }
 
-/// As in `pause one node (chosen by the seed)`.
+/// As in `pause a random node`.
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Choice::One => f.write_str("one node (chosen by the seed)"),
-            Choice::Primary => f.write_str("the primary of that moment"),
-            Choice::Replica => f.write_str("a current replica (chosen by the seed)"),
-            Choice::Minority => f.write_str("a minority (chosen by the seed)"),
-            Choice::Majority => f.write_str("a majority (chosen by the seed)"),
+            Choice::One => f.write_str("a random node"),
+            Choice::Primary => f.write_str("the leader"),
+            Choice::Replica => f.write_str("a random follower"),
+            Choice::Minority => f.write_str("a random minority"),
+            Choice::Majority => f.write_str("a random majority"),
             Choice::All => f.write_str(ALL_NODES),
             Choice::Nodes(nodes) => f.write_str(&nodes.join(" ")),
         }

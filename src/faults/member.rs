@@ -75,7 +75,7 @@ impl Act for Member {
         match nodes.pick(cluster, cluster.first()).len() < cluster.len() {
             true => Vec::new(),
             false => {
-                let message = "nobody is left who could take them in again".into();
+                let message = "at least one node must remain in the cluster".into();
                 vec![Unfit { option, message, accepted: format!("`{option}: one`") }]
             }
         }

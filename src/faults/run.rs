@@ -27,18 +27,16 @@ struct Run;
 impl Act for Run {
     fn unfit(&self, options: &Options) -> Vec<Unfit> {
         let missing = |name: &&&str| options.text(name).is_none_or(|text| text.trim().is_empty());
-        let unfit = |option: &&'static str| {
-            Unfit {
+        let unfit = |option: &&'static str| Unfit {
             option,
-            message: format!("`run` without a shell command as `{option}`"),
+            message: format!("`run` requires a shell command in `{option}`"),
             accepted: match *option {
                 "undo" => {
-                    "what undoes it: `undo: \"rm {data}/full\"`, or `undo: \"true\"` if there is nothing to undo"
+                    "`undo: \"rm {data}/full\"`, or `undo: \"true\"` if there is nothing to undo"
                 }
                 _ => "`command: \"touch {data}/full\"`",
             }
             .into(),
-        }
         };
         ["command", "undo"].iter().filter(missing).map(unfit).collect()
     }

@@ -31,9 +31,10 @@ impl Asked {
             delay: read.value("delay", |value| time(value, DELAY_MOST)),
             jitter: read.value("jitter", |value| time(value, DELAY_MOST)),
             loss: read.value("loss", |value| match share(value)? {
-                1.0 => {
-                    Err(("`100%` would drop every packet".into(), "less than `100%`, or a `partition`".into()))
-                }
+                1.0 => Err((
+                    "`100%` would drop every packet".into(),
+                    "less than `100%`, or a `partition`".into(),
+                )),
                 share => Ok(share),
             }),
             duplicate: read.value("duplicate", share),

@@ -146,10 +146,7 @@ impl NodeFault {
 /// `kill the primary of that moment`, with what else was asked for.
 impl fmt::Display for NodeFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.fault, self.nodes)?;
-        if !self.options.is_empty() {
-            write!(f, " ({})", self.options)?;
-        }
+        f.write_str(&crate::faults::label(&self.fault, &self.nodes.to_string(), &self.options))?;
         if !self.rolling.is_zero() {
             write!(f, " in turn, every {}", duration::format(self.rolling))?;
         }

@@ -175,7 +175,7 @@ fn members_come_and_go_only_where_the_recipe_says_how() {
     assert!(told.contains("t does not support membership changes"), "{told}");
     for (wrong, expected) in [
         ("member: { remove: n3, add: n2 }", "specifies its nodes twice"),
-        ("member: { remove: all }", "nobody is left who could take them in again"),
+        ("member: { remove: all }", "at least one node must remain in the cluster"),
     ] {
         let workload = with(&workload, "member: { remove: n3 }", wrong);
         let told = load_texts(&workload, TARGET, &[], None).unwrap_err().to_string();

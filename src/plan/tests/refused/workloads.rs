@@ -21,7 +21,7 @@ pub const WORKLOADS: &[Case] = &[
     (CUT, "pause: { nod: n1 }", 10, 14, "unknown field `nod` in pause", "did you mean `node`?"),
     (CUT, "pause: one\n    undo: x", 11, 5, "`pause` does not support `undo`", "`node`"),
     (CUT, "pause: one\n    node: n1", 11, 5, "specifies its nodes twice", "remove one"),
-    (CUT, "run: \"true\"", 10, 5, "`run` without a shell command as `undo`", "what undoes it"),
+    (CUT, "run: \"true\"", 10, 5, "`run` requires a shell command in `undo`", "nothing to undo"),
     (CUT, "pause: all\n    rolling: 4s", 10, 5, "after 8s, but the phase lasts only 8s", "`for`"),
     (CUT, "faults: [{ kill: n1, pause: n1 }]", 10, 26, "both `kill` and `pause`", "separate fault"),
     (
