@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
+use splitbrain_checkers::history::Function;
 use splitbrain_injectors::{clock, disk};
+use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, refuse};
@@ -113,13 +115,30 @@ fn section_mistakes(
     match splitbrain_targets::make_driver(driver, section, settings) {
         Ok(driver) => Ok(Able {
             operations: driver.operations(),
-            types: driver.types().iter().map(ToString::to_string).collect(),
+            types: native_types(&*driver),
             primary: driver.knows_primary(),
         }),
         // Has been said of the field `driver`.
         Err(DriverError::Unknown { .. }) => Err(Vec::new()),
         Err(DriverError::Mistakes(mistakes)) => Err(mistakes.into_iter().map(mistake).collect()),
     }
+}
+
+/// The driver's data types, each followed by its restrictions as
+/// [`DataType::is_grow_only`](crate::data::DataType::is_grow_only) and `is_keyless` read them.
+fn native_types(driver: &dyn Driver) -> Vec<String> {
+    let remove = Function::from_name("remove");
+    let mut types = Vec::new();
+    for name in driver.types() {
+        types.push(name.to_string());
+        if name == "set" && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
+            types.push(format!("grow-only-{name}"));
+        }
+        if !driver.has_keys(name) {
+            types.push(format!("keyless-{name}"));
+        }
+    }
+    types
 }
 
 /// Refuses a target whose programs are not installed, and says how they are. `written` is how the

@@ -233,7 +233,7 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
             problems.add(
                 Subject::Operation(function.clone()),
                 format!("{} does not support `{function}`", cluster.description),
-                format!("remove it. The supported operations are: {}", able.join(", ")),
+                format!("use only the supported operations in `operations`: {}", able.join(", ")),
             );
         }
     }

@@ -66,3 +66,17 @@ fn variants_of_register_work_but_are_not_listed() {
     assert!(listed.contains("\nregister") && !listed.contains("without-cas"), "{listed}");
     assert_eq!(plan(&["register-without-cas", "--target", "reference"]), (0, String::new()));
 }
+
+#[test]
+fn set_runs_on_a_single_grow_only_set() {
+    let scene = Scene::new();
+    let target = scene.file(
+        "bag.yaml",
+        "driver: http\nnodes: 3\nstart: exec bag\nhttp:\n  port: 80\n  types:\n    set:\n      \
+         add: { method: POST, url: 'http://{address}/', body: { item: '{value}' } }\n      \
+         read: { method: GET, url: 'http://{address}/', value: { pointer: /items } }\n",
+    );
+    let (exit, stderr) = plan(&["set", "--target", &target]);
+    assert_eq!(exit, 0, "{stderr}");
+    assert!(stderr.contains("uses no `remove` and a single object"), "{stderr}");
+}
