@@ -1,8 +1,7 @@
-//! How long an operation may be connecting, the same for every driver, and what the clients of a node
-//! open together.
+//! Connect timeouts, connection limits and shared connections.
 //!
-//! A caller that has no answer when its time is up cannot know what became of the operation. One that
-//! is still connecting by then was never sent, so it has to give up before and say so.
+//! An operation that times out is indeterminate. One that is still connecting was never sent, so it has to
+//! give up before the timeout and report a definite failure.
 
 use std::fmt::Display;
 use std::sync::Arc;

@@ -1,8 +1,22 @@
-//! Drivers and cluster recipes: one folder per database, one registry line each.
+//! Database drivers and cluster recipes for splitbrain, a fault injection harness for distributed systems.
 //!
-//! A folder holds `cluster.yaml` (how a cluster comes up and what can be set), a README (what is
-//! claimed, what we measured, what is indeterminate and why) and, where the declarative http
-//! driver does not do, an adapter in Rust.
+//! A *driver* executes operations against a database and reports each outcome as ok, mismatch, failed or
+//! indeterminate. Start at [`driver`] to write one. The [`http`] driver is configured in YAML, and the
+//! [`external`] driver runs a program in any language.
+//!
+//! A *recipe* is the `cluster.yaml` that starts a cluster and lists its settings. [`TARGETS`] has the built-in
+//! ones, and [`make_driver`] creates a driver by name.
+//!
+//! ```
+//! let etcd = splitbrain_targets::target("etcd").unwrap();
+//! assert!(etcd.recipe.contains("driver: http"));
+//! assert!(splitbrain_targets::drivers().contains(&"http"));
+//! ```
+//!
+//! # Features
+//!
+//! `cassandra`, `dns`, `kafka`, `memcached`, `mongodb`, `mysql`, `nats`, `postgres` and `rabbitmq` each enable
+//! the driver of that name. `all-drivers` enables them all.
 
 #[cfg(feature = "cassandra")]
 pub mod cassandra;
@@ -51,7 +65,7 @@ use redis::{RedisDriver, SentinelDriver};
 pub use section::Mistake;
 use zookeeper::ZooKeeperDriver;
 
-/// A database that can be named on the command line.
+/// A built-in target.
 #[derive(Debug, Clone, Copy)]
 pub struct Target {
     pub name: &'static str,
@@ -99,7 +113,7 @@ macro_rules! target {
     };
 }
 
-/// Every target that is built in, in the order of `splitbrain list targets`.
+/// All built-in targets, in the order of `splitbrain list targets`.
 pub const TARGETS: &[Target] = &[
     target!("reference", "reference-store", reference::ReferenceDriver),
     target!("etcd"),
@@ -146,7 +160,7 @@ pub fn drivers() -> Vec<&'static str> {
     driver_lines().map(|(name, _)| name).collect()
 }
 
-/// Whether this build leaves that driver out; another build has it, by a feature of its name.
+/// Whether the driver is missing from this build. The feature of the same name enables it.
 pub fn is_left_out(driver: &str) -> bool {
     driver_lines().any(|(name, make)| name == driver && make.is_none())
 }
@@ -156,21 +170,21 @@ pub fn target(name: &str) -> Option<&'static Target> {
     TARGETS.iter().find(|target| target.name == name)
 }
 
-/// Why there is no driver.
+/// Why a driver could not be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DriverError {
-    #[error("there is no driver `{name}`; accepted: {}", drivers().join(", "))]
+    #[error("unknown driver `{name}`; accepted: {}", drivers().join(", "))]
     Unknown { name: String },
-    /// What does not fit, each with its place inside the driver's section.
-    #[error("the driver's section does not fit: {}", mistakes_text(.0))]
+    /// The configuration errors, each with its path inside the driver's section.
+    #[error("invalid driver section: {}", mistakes_text(.0))]
     Mistakes(Vec<Mistake>),
 }
 
-/// What to say of a driver that this build leaves out, and of the build that has it.
+/// The error message for a driver that is missing from this build, and the fix.
 pub fn left_out(name: &str) -> [String; 2] {
     [
-        format!("the driver `{name}` is left out of this build"),
-        format!("a build that has it: cargo build --release --features {name}"),
+        format!("the driver `{name}` is not included in this build"),
+        format!("a build with this driver: cargo build --release --features {name}"),
     ]
 }
 
@@ -178,13 +192,13 @@ fn mistakes_text(mistakes: &[Mistake]) -> String {
     mistakes.iter().map(Mistake::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// The driver `name`, made for these settings.
+/// Creates the driver `name` with these settings.
 ///
 /// `config` is the driver's own section of the target YAML (`http:` for `driver: http`), or null
 /// for a driver that has none.
 ///
 /// # Errors
-/// A name that is not among [`drivers`], or everything that does not fit in `config`.
+/// The name is not among [`drivers`], or `config` or the settings are invalid.
 pub fn make_driver(
     name: &str,
     config: &serde_json::Value,
@@ -241,8 +255,10 @@ fn choose(
     position.ok_or_else(|| Mistake {
         path: Vec::new(),
         message: match value {
-            Some(value) => format!("the driver does not know `{value}` for the setting `{name}`"),
-            None => format!("the driver needs the setting `{name}`"),
+            Some(value) => {
+                format!("the driver does not support `{value}` for the setting `{name}`")
+            }
+            None => format!("the driver requires the setting `{name}`"),
         },
         accepted: accepted.join(", "),
     })

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json};
 
-/// Something that does not fit, and where.
+/// A configuration error and its location.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mistake {
     /// From the top of the driver's section: `["read", "value", "pointer"]`.
     pub path: Vec<String>,
     /// What is wrong.
     pub message: String,
-    /// What would be accepted in its place.
+    /// The accepted values.
     pub accepted: String,
 }
 
@@ -35,7 +35,7 @@ impl<'a> Section<'a> {
         match json {
             Json::Object(map) => Some(Section::of_map(map, path)),
             other => {
-                let message = format!("a map is needed here, not {}", kind_of(other));
+                let message = format!("expected a map, found {}", kind_of(other));
                 mistakes.push(Mistake { path, message, accepted: "a map of fields".to_string() });
                 None
             }
@@ -145,7 +145,7 @@ impl<'a> Section<'a> {
         field: &'static str,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Duration> {
-        const ACCEPTED: &str = "a whole number of seconds or milliseconds: 3s, 500ms";
+        const ACCEPTED: &str = "whole seconds or milliseconds, such as 3s or 500ms";
         let text = self.take_text(field, ACCEPTED, mistakes)?;
         let (number, unit) = text.split_at(text.trim_end_matches(char::is_alphabetic).len());
         let duration = match (number.parse::<u32>(), unit) {
@@ -163,7 +163,7 @@ impl<'a> Section<'a> {
     pub fn not_accepted(&self, field: &str, found: &Json, accepted: &str) -> Mistake {
         Mistake {
             path: self.path(field),
-            message: format!("`{found}` does not fit `{field}`"),
+            message: format!("invalid value `{found}` for `{field}`"),
             accepted: accepted.to_string(),
         }
     }
@@ -183,7 +183,7 @@ impl<'a> Section<'a> {
 /// What a value is, for messages.
 fn kind_of(json: &Json) -> &'static str {
     match json {
-        Json::Null => "nothing",
+        Json::Null => "an empty value",
         Json::Bool(_) => "a boolean",
         Json::Number(_) => "a number",
         Json::String(_) => "a string",

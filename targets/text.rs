@@ -28,7 +28,7 @@ pub fn pair_texts(value: &Value) -> Option<(String, String)> {
 
 /// The reply to a request whose value has no text.
 pub fn unsendable(store: &str, value: &Value) -> Reply {
-    Reply::Fail(format!("{store} cannot store {value}: nothing was sent"))
+    Reply::Fail(format!("{store} cannot store the value {value}"))
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
-//! Where the programs of recipes are found: on the user's PATH, then where Debian keeps those of
-//! the administrator, then among the tools that splitbrain has installed. And what all of them are
-//! told.
+//! The search path and environment of a recipe's commands. Programs are looked up on the user's PATH, then
+//! in `/usr/sbin` and `/sbin`, then among the tools that splitbrain has installed.
 
 use std::env;
 use std::ffi::OsString;

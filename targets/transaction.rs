@@ -1,7 +1,7 @@
-//! Operations of several statements in one transaction: what databases with SQL share.
+//! Multi-statement transactions, shared by all drivers that support them.
 //!
-//! Each key is a row with a text. A list is its elements with a space before each; an account is a row of its
-//! own, whose absence stands for what is in it at first.
+//! Each key is a row with a string. A list is stored as its elements, each preceded by a space. Each bank
+//! account has its own row, and a missing row stands for the opening balance.
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
@@ -58,7 +58,7 @@ pub async fn carry_out<S: Statements>(open: &mut S, request: &Request) -> Result
             }
             Ok(Reply::Ok(Value::list(accounts)))
         }
-        _ => Ok(Reply::Broken(format!("{} of {} is no transaction", request.f, request.value))),
+        _ => Ok(Reply::Broken(format!("{} of {} is not a transaction", request.f, request.value))),
     }
 }
 
@@ -68,7 +68,7 @@ async fn each<S: Statements>(open: &mut S, steps: &[Value]) -> Result<Reply, S::
     for step in steps {
         let parts = if let Value::List(parts) = step { &parts[..] } else { &[] };
         let [Value::Text(f), Value::Text(key), value] = parts else {
-            return Ok(Reply::Broken(format!("{step} is no step of a transaction")));
+            return Ok(Reply::Broken(format!("{step} is not a transaction step")));
         };
         match &**f {
             "r" => {
@@ -78,7 +78,7 @@ async fn each<S: Statements>(open: &mut S, steps: &[Value]) -> Result<Reply, S::
             }
             "append" => open.append(key, &format!(" {value}")).await?,
             "w" => open.write(key, &value.to_string()).await?,
-            _ => return Ok(Reply::Broken(format!("`{f}` is no step of a transaction"))),
+            _ => return Ok(Reply::Broken(format!("`{f}` is not a transaction step"))),
         }
         answered.push(step.clone());
     }
@@ -110,7 +110,7 @@ async fn move_money<S: Statements>(
     transfer: &Value,
 ) -> Result<Reply, S::Error> {
     let Value::List(parts) = transfer else {
-        return Ok(Reply::Broken(format!("{transfer} is no transfer")));
+        return Ok(Reply::Broken(format!("{transfer} is not a transfer")));
     };
     let part = |name: &str| {
         let mut pairs = parts.iter().filter_map(Value::as_pair);

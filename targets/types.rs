@@ -1,5 +1,4 @@
-//! The operations of data types, for drivers that are told by a user how a database has them: what clients
-//! ask for, and what they are to be answered.
+//! The operations, arguments and results of each data type, for the http and external drivers.
 
 use serde::{Serialize, Serializer};
 use splitbrain_checkers::history::Value;

@@ -52,7 +52,7 @@ impl Client for Collections {
         self.has_sent = false;
         let Some(text) = statement(&self.data_type, request.f.as_str()) else {
             return Reply::Fail(format!(
-                "a {} of cassandra has no `{}`",
+                "a cassandra {} does not support `{}`",
                 self.data_type, request.f
             ));
         };

@@ -1,8 +1,8 @@
-//! Cassandra: one row per key, in the table `splitbrain.registers`.
+//! Cassandra, with one row per key in `splitbrain.registers`.
 //!
-//! The clients of a node share a session whose requests go to that node only, which coordinates
-//! them. A compare-and-set is a lightweight transaction. These do not agree on an order with plain
-//! writes, so where there is a compare-and-set, writes are lightweight transactions as well.
+//! The clients of a node share a session with that node as the only coordinator. Compare-and-set is a
+//! lightweight transaction. Those are not ordered with plain writes, so with `write=serial` writes are
+//! lightweight transactions too.
 
 mod collections;
 mod outcome;
@@ -54,7 +54,7 @@ impl CassandraDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -157,7 +157,7 @@ impl Driver for CassandraDriver {
     }
 
     async fn primary(&self, _cluster: &Cluster) -> Result<Option<Name>, String> {
-        Err("no node of Cassandra leads".to_string())
+        Err("Cassandra has no leader".to_string())
     }
 
     fn knows_primary(&self) -> bool {
@@ -201,7 +201,7 @@ impl Client for CassandraClient {
                 Some((old, new)) => transact(open, &open.cas, (new, key, old)).await,
                 None => unsendable("cassandra", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("cassandra has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("cassandra does not support `{name}`")),
         }
     }
 
@@ -237,7 +237,7 @@ async fn transact(open: &Open, statement: &PreparedStatement, values: impl Seria
         Ok(Ok(row)) => match row.columns.first() {
             Some(Some(CqlValue::Boolean(true))) => Reply::Ok(Value::Nil),
             Some(Some(CqlValue::Boolean(false))) => Reply::Mismatch,
-            other => Reply::Info(format!("not said whether it was applied: {other:?}")),
+            other => Reply::Info(format!("the response has no [applied] column: {other:?}")),
         },
         Ok(Err(error)) => Reply::Info(error.to_string()),
         Err(error) => Reply::Info(error.to_string()),

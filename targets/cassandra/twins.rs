@@ -33,7 +33,7 @@ impl Client for Twins {
             Function::Read => (READ, self.levels.read),
             Function::ReplicaRead => (READ, Consistency::One),
             Function::Write => (WRITE, self.levels.write),
-            _ => return Reply::Fail(format!("a row of two columns has no `{}`", request.f)),
+            _ => return Reply::Fail(format!("`columns=2` does not support `{}`", request.f)),
         };
         let (open, statement) = match self.session.prepare(text, level).await {
             Ok(prepared) => prepared,

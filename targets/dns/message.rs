@@ -37,7 +37,7 @@ pub fn of(request: &Request) -> Result<Message, String> {
             let (expected, new) = (record(&name, expected)?, record(&name, new)?);
             Ok(update_message::compare_and_swap(expected.into(), new.into(), zone, false))
         }
-        Function::Other(name) => Err(format!("dns has no operation `{name}`")),
+        Function::Other(name) => Err(format!("dns does not support `{name}`")),
     }
 }
 
@@ -49,12 +49,12 @@ pub fn deletion(key: &Name) -> Result<Message, String> {
 
 fn name_of(key: &Name) -> Result<DnsName, String> {
     let name = DnsName::from_ascii(format!("{key}.{ZONE}"));
-    name.map_err(|error| format!("`{key}` cannot be a name in {ZONE}: {error}"))
+    name.map_err(|error| format!("`{key}` is not a valid name in {ZONE}: {error}"))
 }
 
 fn record(name: &DnsName, value: &Value) -> Result<Record, String> {
     let text = value_text(value).and_then(|text| TXT::try_from(text).ok());
-    let text = text.ok_or_else(|| format!("dns cannot store {value}: nothing was sent"))?;
+    let text = text.ok_or_else(|| format!("dns cannot store the value {value}"))?;
     Ok(Record::from_rdata(name.clone(), 0, RData::TXT(text)))
 }
 
@@ -99,9 +99,9 @@ fn value_of(answer: &Message) -> Reply {
         [] => Reply::Ok(Value::Nil),
         [text] => match String::from_utf8(text.txt_data.concat()) {
             Ok(text) => Reply::Ok(text_value(&text)),
-            Err(error) => Reply::Fail(format!("a record that is not UTF-8: {error}")),
+            Err(error) => Reply::Fail(format!("the record is not UTF-8: {error}")),
         },
-        more => Reply::Fail(format!("{} records where there should be one", more.len())),
+        more => Reply::Fail(format!("expected one TXT record, found {}", more.len())),
     }
 }
 

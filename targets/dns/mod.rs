@@ -1,7 +1,6 @@
-//! DNS: TXT records in one zone, changed by dynamic update (RFC 2136) at the zone's primary.
+//! DNS: TXT records in one zone, changed by dynamic update (RFC 2136) at the primary.
 //!
-//! Messages go over TCP. Over UDP a client has to send again what was not answered, and an update
-//! that arrives twice would undo what others wrote in between.
+//! Messages use TCP. Over UDP a client has to retransmit, and a duplicate update would overwrite later writes.
 
 mod message;
 
@@ -126,7 +125,7 @@ enum NoAnswer {
 impl DnsClient {
     async fn send(&mut self, server: &Node, message: Message) -> Result<Message, NoAnswer> {
         if self.cluster.barrier.is_between(&self.own.name, &server.name) {
-            let text = format!("{} is cut off from {}", server.name, self.own.name);
+            let text = format!("{} is partitioned from {}", server.name, self.own.name);
             return Err(NoAnswer::Unsent(text));
         }
         let address = server.address(PORT);

@@ -1,12 +1,12 @@
-"""Drives etcd through its JSON gateway: an external driver without packages."""
+"""An external driver for etcd's JSON gateway. Uses only the standard library."""
 import base64, concurrent.futures, http.client, json, sys, threading, time
 
 start = json.loads(sys.stdin.readline())
-own = threading.local()  # every thread has a connection of its own
+own = threading.local()  # one connection per thread
 
 def ask(path, body):
     if not hasattr(own, "etcd"):
-        limit = 0.8 * start["timeout"]  # an operation that is never sent has to say so in time
+        limit = 0.8 * start["timeout"]  # report a failed connect before the operation times out
         etcd = http.client.HTTPConnection(start["node"]["ip"], 2379, timeout=limit)
         etcd.connect()
         own.etcd = etcd
@@ -36,7 +36,7 @@ def operate(f, key, value):
         put = {"requestPut": {"key": key, "value": encode(value[1])}}
         done = ask("txn", {"compare": [expected], "success": [put]}).get("succeeded")
         return {"type": "ok" if done else "mismatch"}
-    if f == "claim":  # of the data type `names`, which the target says that we take
+    if f == "claim":  # from the data type `names`, listed under `types` in example.yaml
         free = {"key": encode(value), "target": "CREATE", "create_revision": 0}
         put = {"requestPut": {"key": encode(value)}}
         done = ask("txn", {"compare": [free], "success": [put]}).get("succeeded")
@@ -44,16 +44,16 @@ def operate(f, key, value):
     if f == "sleep":
         time.sleep(value)
         return {"type": "ok"}
-    return {"type": "fail", "error": f"no {f} here"}
+    return {"type": "fail", "error": f"{f} is not supported"}
 
 def answer(id, f, key, value, **more):
     try:
         outcome = operate(f, key, value)
     except (OSError, http.client.HTTPException) as error:
-        # Once it is sent, nobody knows what became of it.
+        # Once a request was sent, its outcome is indeterminate.
         outcome = {"type": "info" if hasattr(own, "etcd") else "fail", "error": str(error)}
-        own.__dict__.clear()  # a late answer must not be taken for the next one
-    print(json.dumps({"id": id, **outcome}) + "\n", end="", flush=True)  # one whole line
+        own.__dict__.clear()  # reconnect, so that a late response is not mistaken for the next
+    print(json.dumps({"id": id, **outcome}) + "\n", end="", flush=True)  # a single write, so lines do not interleave
 
 with concurrent.futures.ThreadPoolExecutor(500) as threads:
     for line in sys.stdin:

@@ -1,7 +1,7 @@
-# etcd, driven by example.py instead of the http driver: ../etcd/cluster.yaml says more.
+# etcd with example.py instead of the http driver. ../etcd/cluster.yaml explains the options.
 driver: external
 nodes: 3
-primary: false                   # example.py does not tell who leads
+primary: false                   # example.py does not implement `primary`
 needs: [{ program: etcd, debian: etcd-server }]
 lists: { members: { each: "{node}=http://{ip}:2380", join: "," } }
 sysctl: { net.ipv4.tcp_retries2: 4, net.ipv4.tcp_syn_retries: 1 }
@@ -12,4 +12,4 @@ start: >
   --heartbeat-interval 100 --election-timeout 1000 --pre-vote
 external:
   command: python3 example.py
-  types: [names]                 # others are built on compare-and-set
+  types: [names]                 # other types are built on compare-and-set

@@ -1,9 +1,8 @@
-//! A driver that is a program of the user's, in any language: it reads requests and writes
-//! answers, a line of JSON each. The reference is the README in this folder.
+//! A driver that runs the user's program, in any language. The program reads requests and writes responses as
+//! JSON lines. The README in this directory is the reference.
 //!
-//! Beside every node runs one program, in the node's network namespace, that has all the node's
-//! requests at once. A program for each client would be simpler to write, but at a node that is
-//! cut off hundreds of requests hang at a time.
+//! One process runs per node, in the node's network namespace, and handles all of that node's requests
+//! concurrently. A process per client would be simpler, but hundreds of requests hang at a partitioned node.
 
 mod program;
 mod protocol;
@@ -49,7 +48,7 @@ impl ExternalDriver {
     /// Reads the `external:` section. The program itself gets the settings.
     ///
     /// # Errors
-    /// Everything that does not fit, each with its place inside the section.
+    /// All configuration errors, each with its path inside the section.
     pub fn new(
         config: &Json,
         _settings: &BTreeMap<String, String>,
@@ -100,7 +99,7 @@ impl ExternalDriver {
         let program = Program::start(&self.command, &self.login, cluster, node, self.wants_cuts);
         let program = program.map_err(|error| {
             let folder = cluster.surroundings.folder.display();
-            format!("`{}` cannot be started in {folder}: {error}", self.command)
+            format!("cannot start `{}` in {folder}: {error}", self.command)
         })?;
         let program = Arc::new(program);
         programs.insert(place, program.clone());
@@ -163,14 +162,17 @@ impl Driver for ExternalDriver {
         program.ready().await;
         let ask = program.ask(Asked::Primary, None, None, Json::Null);
         match tokio::time::timeout(PRIMARY_LIMIT, ask).await {
-            Err(_) => Err(format!("the driver gave no answer within {PRIMARY_LIMIT:?}")),
+            Err(_) => Err(format!("the driver did not respond within {PRIMARY_LIMIT:?}")),
             Ok(Reply::Ok(Value::Nil)) => Ok(None),
             Ok(Reply::Ok(leader)) => {
                 let mut names = cluster.nodes.iter().map(|node| &node.name);
                 let found = names.find(|name| Value::Text(Name::clone(name)) == leader);
-                found.cloned().map(Some).ok_or_else(|| format!("{leader} is no node's name"))
+                found
+                    .cloned()
+                    .map(Some)
+                    .ok_or_else(|| format!("{leader} is not the name of a node"))
             }
-            Ok(Reply::Mismatch) => Err("the driver answered mismatch".to_string()),
+            Ok(Reply::Mismatch) => Err("the driver responded with mismatch".to_string()),
             Ok(Reply::Fail(why) | Reply::Info(why) | Reply::Broken(why)) => Err(why),
         }
     }
@@ -195,7 +197,7 @@ impl Client for ExternalClient {
             }
         };
         let Some(asked) = asked else {
-            return Reply::Fail(format!("an external driver has no `{}`", request.f));
+            return Reply::Fail(format!("the external driver does not support `{}`", request.f));
         };
         let value = match serde_json::to_value(&request.value) {
             Ok(value) => value,

@@ -180,17 +180,17 @@ impl Program {
                 biased;
                 Ok(reply) = quick => match reply {
                     Reply::Ok(_) => return shared.becomes(State::Ready),
-                    _ => "it does not know the request `sleep`",
+                    _ => "the driver does not support the request `sleep`",
                 },
                 Ok(_) = first => match began.elapsed() < Duration::from_secs(SLEEP_SECONDS) {
-                    true => "it did not sleep for a `sleep`, or gave it the answer to another request",
-                    false => "it takes one request after the other",
+                    true => "the driver did not wait for a `sleep`, or sent it the response to another request",
+                    false => "the driver handles requests sequentially",
                 },
                 else => return,
             };
             shared.breaks(format!(
-                "{wrong}; accepted: a thread or task for each request, which for `sleep` sleeps \
-                 `value` seconds and answers ok. What waits behind a slow operation would look \
+                "{wrong}; accepted: a thread or task per request, which for `sleep` waits \
+                 `value` seconds and responds ok. Requests queued behind a slow one would look \
                  unavailable"
             ));
         });
@@ -237,7 +237,7 @@ impl Shared {
                 line = lines.next_line() => match line {
                     Ok(Some(line)) => if let Err(why) = self.take(&line) { return why },
                     Ok(None) => return ended(timeout(END, child.wait()).await),
-                    Err(error) => return format!("its answers cannot be read: {error}"),
+                    Err(error) => return format!("cannot read the driver's output: {error}"),
                 },
                 _ = tick.tick() => {
                     if let Some(why) = self.waiting().overdue(patience, Instant::now()) {
@@ -251,8 +251,8 @@ impl Shared {
     fn take(&self, line: &str) -> Result<(), String> {
         let answer: Answer = serde_json::from_str(line).map_err(|error| {
             format!(
-                "it wrote a line that is no answer ({error}): {}; accepted: \
-                 {{\"id\": 7, \"type\": \"ok\", \"value\": 3}}, written at once",
+                "the driver wrote an invalid response ({error}): {}; accepted: \
+                 {{\"id\": 7, \"type\": \"ok\", \"value\": 3}}, written as one line",
                 line.chars().take(200).collect::<String>()
             )
         })?;
@@ -274,11 +274,11 @@ impl Shared {
 /// After the end of its answers.
 fn ended(status: Result<io::Result<ExitStatus>, Elapsed>) -> String {
     let how = match status {
-        Ok(Ok(status)) => format!("it ended ({status})"),
-        Ok(Err(error)) => format!("it ended ({error})"),
-        Err(_) => "it closed its standard output".to_string(),
+        Ok(Ok(status)) => format!("the driver exited ({status})"),
+        Ok(Err(error)) => format!("the driver exited ({error})"),
+        Err(_) => "the driver closed its standard output".to_string(),
     };
-    format!("{how}; accepted: a program that goes on until its standard input ends")
+    format!("{how}; accepted: a program that runs until its standard input is closed")
 }
 
 /// A new file, with the folder that it is in.
@@ -298,6 +298,8 @@ fn last_words(log: &Path) -> String {
     let quoted: Vec<String> = tail.iter().map(|line| format!("  | {line}")).collect();
     match quoted.is_empty() {
         true => String::new(),
-        false => format!("\nits standard error is in {}\n{}", log.display(), quoted.join("\n")),
+        false => {
+            format!("\nthe driver's standard error is in {}\n{}", log.display(), quoted.join("\n"))
+        }
     }
 }

@@ -13,39 +13,39 @@ use crate::login;
 use crate::text::text_value;
 use crate::types::{self, Operation};
 
-/// The first line that a program reads.
+/// The first line that a driver reads.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Start {
-    /// The node beside which the program runs: it has to ask this one. Null for the program that
-    /// is only asked who leads.
+    /// The node that this process is co-located with and has to send requests to. Null for the
+    /// process that only handles `primary`.
     node: Option<Server>,
     /// All nodes.
     nodes: Vec<Server>,
     /// Every setting of the target with its chosen value.
     settings: BTreeMap<String, String>,
-    /// Seconds within which every request has to be answered.
+    /// The operation timeout in seconds. Every request needs a response within it.
     timeout: f64,
-    /// Only there if the target has one.
+    /// Present only if the target has a login.
     #[serde(skip_serializing_if = "Option::is_none")]
     login: Option<Login>,
 }
 
-/// How to log in at the database.
+/// Credentials and TLS settings for the database.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Login {
     user: Option<String>,
     password: Option<String>,
-    /// Null: connections are not protected.
+    /// Null if TLS is off.
     tls: Option<Tls>,
 }
 
-/// PEM files, and the name that a server's certificate is for if not its address.
+/// Paths of PEM files, and the server name to verify instead of the node's address.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Tls {
-    /// Null: whom the system trusts.
+    /// Null for the system's trusted CAs.
     ca: Option<PathBuf>,
     cert: Option<PathBuf>,
     key: Option<PathBuf>,
@@ -67,47 +67,47 @@ impl Login {
     }
 }
 
-/// Where a node is.
+/// A node's name and client address.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Server {
     name: String,
     ip: String,
-    /// Null: the database's usual port.
+    /// Null for the database's default port.
     port: Option<u16>,
 }
 
-/// Every further line that a program reads.
+/// Each further line that a driver reads.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Request {
-    /// The answer has to repeat it.
+    /// The response has to repeat this id.
     pub id: u64,
     pub f: Asked,
-    /// The data type of the key, and who asks. Only there for types that the target names.
+    /// The key's data type and the client. Present only for the types in the target's `types`.
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     pub of: Option<Of>,
-    /// Null if the request is about no key.
+    /// Null if the request has no key.
     pub key: Option<String>,
-    /// write: the value to write. cas: `[expected, new]`. sleep: seconds. Data types: as their operations
-    /// take it. Else null.
+    /// write: the value to write. cas: `[expected, new]`. sleep: seconds. Other data types: the
+    /// operation's argument. Otherwise null.
     pub value: Json,
-    /// The nodes that a cut separates from the program's own. Only there if the target says `cuts: true`.
+    /// The nodes that are currently partitioned from this one. Present only with `cuts: true`.
     #[serde(rename = "cut-off", skip_serializing_if = "Option::is_none")]
     pub cut_off: Option<Vec<String>>,
 }
 
-/// Whose operation it is.
+/// The data type and client of an operation.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub struct Of {
     pub data_type: &'static str,
-    /// Of one client there is one request at a time. Who has acquired a lock releases it.
+    /// A client has one request in flight at a time. The client that acquires a lock releases it.
     pub client: u64,
 }
 
-/// What is asked for.
+/// The operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -116,48 +116,48 @@ pub enum Asked {
     Write,
     /// Write the new value if the key holds the expected one.
     Cas,
-    /// Read what the program's own node has, however old.
+    /// Read the node's local replica, even if it is stale.
     ReplicaRead,
-    /// The name of the node that leads, null if none does.
+    /// Return the leader's node name, or null if there is no leader.
     Primary,
-    /// Answer ok after so many seconds, and other requests meanwhile.
+    /// Respond ok after `value` seconds, and handle other requests in the meantime.
     Sleep,
     /// An operation of a data type.
     #[serde(untagged)]
     Typed(#[cfg_attr(test, schemars(with = "String"))] &'static Operation),
 }
 
-/// Every line that a program writes: one for each request, in any order.
+/// Each line that a driver writes: one response per request, in any order.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
-    /// That of the request.
+    /// The id of the request.
     pub id: u64,
     #[serde(rename = "type")]
     pub kind: Kind,
-    /// What was read, or who leads: a whole number, a text, true, false, or null for nothing.
-    /// Needed for an ok read, replica-read and primary, and for operations of data types that return
-    /// something, some of them a list.
+    /// The result: an integer, a string, a boolean, or null for no value. Some data types return a
+    /// list. Required in an ok response to read, replica-read, primary and any other operation
+    /// with a result.
     #[serde(default, deserialize_with = "present")]
     pub value: Option<Json>,
-    /// Why it failed, in the database's words.
+    /// The database's error message.
     pub error: Option<String>,
 }
 
-/// How a request ended.
+/// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// It took effect.
+    /// The operation took effect.
     Ok,
-    /// Of a cas: the key holds another value, and nothing changed. Of some operations of data types:
-    /// another has the lock, the name is taken, nothing is left.
+    /// A precondition failed and nothing changed: a cas found another value, the lock is held, the
+    /// name is taken, the item is out of stock, or a transaction was aborted by a conflict.
     Mismatch,
-    /// It surely did not take effect, and never will.
+    /// The operation definitely did not take effect, and never will.
     Fail,
-    /// Nobody knows whether it took effect, or will.
+    /// Indeterminate: the operation may have taken effect, or may do so later.
     Info,
 }
 
@@ -219,26 +219,28 @@ impl Asked {
 impl Answer {
     /// What it means for a request of that kind: the one place where it is decided.
     pub fn reply(self, asked: Asked) -> Reply {
-        let error = |kind: &str| self.error.clone().unwrap_or_else(|| format!("answered {kind}"));
+        let error = |kind: &str| {
+            self.error.clone().unwrap_or_else(|| format!("the driver responded with {kind}"))
+        };
         let answer = asked.answer();
         match self.kind {
             Kind::Ok if answer == types::Answer::Nothing => Reply::Ok(Value::Nil),
             Kind::Ok => match self.value.as_ref().map(|json| value(json, answer)) {
                 Some(Some(value)) => Reply::Ok(value),
                 Some(None) => Reply::Broken(format!(
-                    "it answered with the value {}; accepted: {}",
+                    "the driver returned the invalid value {}; accepted: {}",
                     self.value.unwrap_or_default(),
                     accepted(answer)
                 )),
                 None if answer == types::Answer::PerhapsValue => Reply::Ok(Value::Nil),
                 None => Reply::Broken(format!(
-                    "it answered ok without a `value`; accepted: {}",
+                    "the driver responded ok without a `value`; accepted: {}",
                     accepted(answer)
                 )),
             },
             Kind::Mismatch if asked.can_mismatch() => Reply::Mismatch,
             Kind::Mismatch => Reply::Broken(
-                "it answered mismatch to what cannot be refused so; accepted: ok, fail, info"
+                "the driver responded with mismatch to an operation without a precondition; accepted: ok, fail, info"
                     .to_string(),
             ),
             Kind::Fail => Reply::Fail(error("fail")),
@@ -251,12 +253,12 @@ impl Answer {
 fn accepted(answer: types::Answer) -> &'static str {
     match answer {
         types::Answer::Elements => "a list of the elements: [3, 4]",
-        types::Answer::Messages => "a list of offsets with their messages: [[0, 7], [1, 8]]",
-        types::Answer::Accounts => "a list of accounts with what is in them: [[0, 20], [1, 20]]",
+        types::Answer::Messages => "a list of [offset, message] pairs: [[0, 7], [1, 8]]",
+        types::Answer::Accounts => "a list of [account, balance] pairs: [[0, 20], [1, 20]]",
         types::Answer::Steps => {
-            "the steps with what was read: [[\"r\", \"k1\", [1, 2]], [\"append\", \"k1\", 3]]"
+            "the steps with the values read: [[\"r\", \"k1\", [1, 2]], [\"append\", \"k1\", 3]]"
         }
-        _ => "a whole number, a text, true, false, or null for nothing",
+        _ => "an integer, a string, a boolean, or null for no value",
     }
 }
 
@@ -349,8 +351,8 @@ mod tests {
         types.extend(read.take_definitions(true));
         let schema = serde_json::json!({
             "$schema": "https://json-schema.org/draft/2020-12/schema",
-            "title": "A line that splitbrain and an external driver exchange",
-            "description": "A program reads one Start, then Requests, and writes one Answer to each",
+            "title": "A line of the splitbrain external driver protocol",
+            "description": "A driver reads one Start, then Requests, and writes one Answer per Request",
             "anyOf": lines,
             "$defs": types,
         });

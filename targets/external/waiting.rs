@@ -48,8 +48,10 @@ impl Waiting {
     /// If nobody can.
     pub fn answered(&mut self, id: u64, now: Instant) -> Result<Waiter, String> {
         let waiter = self.requests.remove(&id).ok_or_else(|| match id < self.next_id {
-            true => format!("it answered request {id} twice; accepted: one answer to each"),
-            false => format!("it answered request {id}, which was never made"),
+            true => format!(
+                "the driver responded to request {id} twice; accepted: one response per request"
+            ),
+            false => format!("the driver responded to request {id}, which was never made"),
         })?;
         if self.last_answer.is_none() {
             // Until now it was starting.
@@ -73,12 +75,12 @@ impl Waiting {
         });
         Some(match works_off_a_queue {
             true => format!(
-                "it is too slow for so many requests, or this machine is: it goes on answering, \
-                 but not {what}; a lower `rate` or fewer `clients` in the workload may help"
+                "the driver or this host is overloaded: the driver still responds, but has not \
+                 reached {what}. Lower the workload's `rate` or `clients`"
             ),
             false => format!(
-                "it has not answered {what}; accepted: an answer to each within `timeout`, info \
-                 if the database gives none, and every line flushed"
+                "the driver has not responded to {what}; accepted: a flushed response to each request \
+                 within `timeout`, with info if the database does not respond"
             ),
         })
     }
@@ -133,10 +135,13 @@ mod tests {
 
     #[test]
     fn a_forgotten_request_is_told_from_a_program_that_is_too_slow() {
-        let forgotten = "it has not answered request 0 (\"read\") for 12 s";
+        let forgotten = "the driver has not responded to request 0 (\"read\") for 12 s";
         assert!(twelve_seconds_later(None).starts_with(forgotten));
         assert!(twelve_seconds_later(Some((12, 11))).starts_with(forgotten));
         assert!(twelve_seconds_later(Some((0, 0))).starts_with(forgotten));
-        assert!(twelve_seconds_later(Some((12, 1))).starts_with("it is too slow"));
+        assert!(
+            twelve_seconds_later(Some((12, 1)))
+                .starts_with("the driver or this host is overloaded")
+        );
     }
 }

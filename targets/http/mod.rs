@@ -1,5 +1,5 @@
-//! The declarative driver: a database with an HTTP API, described in the `http:` section of its
-//! target YAML. The section's reference is the README in this folder.
+//! The declarative driver for databases with an HTTP API, configured by the `http:` section of the target
+//! file. The README in this directory is the reference.
 
 mod call;
 mod client;
@@ -90,7 +90,7 @@ impl HttpDriver {
     /// Compiles the `http:` section for the chosen settings.
     ///
     /// # Errors
-    /// Everything that does not fit, each with its place inside the section.
+    /// All configuration errors, each with its path inside the section.
     pub fn new(
         config: &Json,
         settings: &BTreeMap<String, String>,

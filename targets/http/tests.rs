@@ -254,7 +254,7 @@ fn an_address_needs_a_port_that_there_is() {
     assert!(missing[0].contains("accepted: port: 2379"), "{missing:?}");
     for wrong in [json!(0), json!(70000), json!("x"), json!(-1), json!(23.5)] {
         let message =
-            format!("port: `{wrong}` does not fit `port`; accepted: a number from 1 to 65535");
+            format!("port: invalid value `{wrong}` for `port`; accepted: a number from 1 to 65535");
         assert_eq!(mistakes(wrong), [message]);
     }
 }

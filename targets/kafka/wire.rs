@@ -58,7 +58,10 @@ impl Connection {
         let answer = self.ask(&way, HANDSHAKE_VERSION).await?;
         if let Some(error) = ResponseError::try_from_code(answer.error_code) {
             let known: Vec<&str> = answer.mechanisms.iter().map(|known| &**known).collect();
-            anyhow::bail!("no login by {PLAIN}, only by {}: {error}", known.join(", "));
+            anyhow::bail!(
+                "the broker does not offer SASL {PLAIN}, only {}: {error}",
+                known.join(", ")
+            );
         }
         let account = Bytes::from(format!("\0{user}\0{}", password.reveal()));
         let account = SaslAuthenticateRequest::default().with_auth_bytes(account);
@@ -91,7 +94,7 @@ impl Connection {
         self.stream.write_all(&[&length.to_be_bytes()[..], &message[..]].concat()).await?;
 
         let length = usize::try_from(self.stream.read_i32().await?)?;
-        anyhow::ensure!(length <= ANSWER_MAX, "an answer of {length} bytes");
+        anyhow::ensure!(length <= ANSWER_MAX, "the response is too large: {length} bytes");
         let mut answer = vec![0; length];
         self.stream.read_exact(&mut answer).await?;
         let mut answer = Bytes::from(answer);
@@ -99,11 +102,11 @@ impl Connection {
         let expected = self.requests;
         anyhow::ensure!(
             header.correlation_id == expected,
-            "the answer to request {} came for request {expected}",
+            "received the response to request {} instead of {expected}",
             header.correlation_id
         );
         let decoded = R::Response::decode(&mut answer, version)?;
-        anyhow::ensure!(!answer.has_remaining(), "an answer that is longer than it says");
+        anyhow::ensure!(!answer.has_remaining(), "the response has trailing bytes");
         Ok(decoded)
     }
 }

@@ -1,8 +1,8 @@
-//! Who logs in at a database, and how the connection is protected: `user`, `password` and `tls`, the
-//! same for every driver. What a driver cannot do of it is refused by name.
+//! Authentication and TLS: the fields `user`, `password` and `tls`, common to all drivers. A driver rejects
+//! those that it does not support.
 //!
-//! Each value may be a reference, `{ env: NAME }` or `{ file: PATH }`, which is what a plan keeps. It is
-//! resolved here, when a driver is made, and nothing that is printed has it.
+//! A value may be a reference, `{ env: NAME }` or `{ file: PATH }`. Plans store only the reference. It is
+//! resolved when the driver is created, and the secret is never printed.
 
 mod secret;
 mod tls;
@@ -63,10 +63,12 @@ impl Login {
                 let known: Vec<&str> = known.copied().collect();
                 mistakes.push(Mistake {
                     path: section.path(field),
-                    message: format!("the driver `{driver}` cannot do `{field}`"),
+                    message: format!("the driver `{driver}` does not support `{field}`"),
                     accepted: match known.is_empty() {
-                        true => "a cluster that takes clients without a login".to_string(),
-                        false => format!("{}, or a cluster that does not ask", known.join(", ")),
+                        true => "a cluster without authentication".to_string(),
+                        false => {
+                            format!("{}, or a cluster without authentication", known.join(", "))
+                        }
                     },
                 });
             }
@@ -81,7 +83,7 @@ impl Login {
         if self.user.is_some() && self.password.is_none() && mistakes.is_empty() {
             mistakes.push(Mistake {
                 path: vec!["user".to_string()],
-                message: format!("`user` without `password`: {driver} takes both"),
+                message: format!("`user` without `password`: {driver} requires both"),
                 accepted: format!("password: {}", secret::ACCEPTED),
             });
         }
@@ -138,7 +140,7 @@ mod tests {
         let section = json!({ "user": "a", "tls": true });
         Login::but("memcached", &section, &FIELDS, &mut mistakes);
         assert_eq!(mistakes.len(), 2, "{mistakes:?}");
-        assert_eq!(mistakes[0].message, "the driver `memcached` cannot do `user`");
+        assert_eq!(mistakes[0].message, "the driver `memcached` does not support `user`");
         assert_eq!(mistakes[1].path, ["tls"]);
     }
 }

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use crate::section::{Mistake, Section};
 
 /// How a user or a password is given, for messages.
-pub const ACCEPTED: &str = "{ env: NAME }, { file: PATH }, or a text in quotes";
+pub const ACCEPTED: &str = "{ env: NAME }, { file: PATH }, or a quoted string";
 
 /// A password. Only [`Secret::reveal`] gives it away.
 #[derive(Clone, PartialEq, Eq)]
@@ -59,7 +59,7 @@ pub fn resolve(json: &Json) -> Result<Secret, Unresolved> {
             Ok(text) => text,
             Err(error) => {
                 let accepted = format!(
-                    "`export {name}=...` before splitbrain; sudo passes it on with \
+                    "`export {name}=...` before running splitbrain. With sudo, add \
                      `--preserve-env={name}`"
                 );
                 return unresolved(format!("{name}: {error}"), &accepted);
@@ -67,12 +67,17 @@ pub fn resolve(json: &Json) -> Result<Secret, Unresolved> {
         },
         (_, Some(("file", path))) => match std::fs::read_to_string(path) {
             Ok(text) => text.trim_end_matches(['\r', '\n']).to_string(),
-            Err(error) => return unresolved(format!("{path}: {error}"), "a file with it alone"),
+            Err(error) => {
+                return unresolved(
+                    format!("{path}: {error}"),
+                    "a readable file that contains only the value",
+                );
+            }
         },
-        _ => return unresolved("this is no place to find it".to_string(), ACCEPTED),
+        _ => return unresolved("expected a string or a reference to one".to_string(), ACCEPTED),
     };
     match text.is_empty() {
-        true => unresolved("it is empty".to_string(), ACCEPTED),
+        true => unresolved("the value is empty".to_string(), ACCEPTED),
         false => Ok(Secret(text.into())),
     }
 }

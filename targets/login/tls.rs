@@ -18,8 +18,8 @@ use tokio_rustls::client::TlsStream;
 
 use crate::section::{Mistake, Section};
 
-const ACCEPTED: &str = "true (the authorities that this system trusts), or { ca: FILE, cert: FILE, \
-                        key: FILE, name: TEXT }, each of which may be left out";
+const ACCEPTED: &str = "true (the system's trusted CAs), or { ca: FILE, cert: FILE, \
+                        key: FILE, name: TEXT }, all optional";
 
 /// How connections are protected, and whom they trust.
 #[derive(Debug, Clone)]
@@ -101,7 +101,7 @@ impl Files {
         if cert.is_some() != key.is_some() {
             mistakes.push(Mistake {
                 path: inside.own_path().to_vec(),
-                message: "`cert` and `key` need each other".to_string(),
+                message: "`cert` and `key` must be given together".to_string(),
                 accepted: "{ cert: FILE, key: FILE }, which may be the same file".to_string(),
             });
         }
@@ -113,7 +113,8 @@ impl Files {
     fn config(&self) -> Result<ClientConfig, String> {
         let roots = Arc::new(self.roots()?);
         let verifier = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider());
-        let verifier = verifier.build().map_err(|error| format!("nobody to trust: {error}"))?;
+        let verifier =
+            verifier.build().map_err(|error| format!("no usable CA certificate: {error}"))?;
         let verifier: Arc<dyn ServerCertVerifier> = match &self.name {
             None => verifier,
             Some(name) => {
@@ -126,7 +127,7 @@ impl Files {
         let Some((cert, key)) = &self.identity else { return Ok(builder.with_no_client_auth()) };
         let chain = certificates(cert)?;
         let no_key =
-            |error| format!("{}: no private key without a passphrase: {error}", key.display());
+            |error| format!("{}: no unencrypted private key found: {error}", key.display());
         let private = PrivateKeyDer::from_pem_file(key).map_err(no_key)?;
         let unfit = |error| format!("{} with {}: {error}", cert.display(), key.display());
         builder.with_client_auth_cert(chain, private).map_err(unfit)
@@ -144,9 +145,11 @@ impl Files {
             None => {
                 roots.add_parsable_certificates(of_this_system());
                 if roots.is_empty() {
-                    return Err("this system trusts no authority (Debian: apt-get install \
+                    return Err(
+                        "this system has no trusted CA certificates (Debian: apt-get install \
                                 ca-certificates)"
-                        .to_string());
+                            .to_string(),
+                    );
                 }
             }
         }
@@ -164,7 +167,7 @@ fn certificates(path: &PathBuf) -> Result<Vec<CertificateDer<'static>>, String> 
     let wrong = |error: rustls::pki_types::pem::Error| format!("{}: {error}", path.display());
     let found: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path).map_err(wrong)?.collect();
     match found.map_err(wrong)? {
-        none if none.is_empty() => Err(format!("{}: no PEM certificate in it", path.display())),
+        none if none.is_empty() => Err(format!("{}: no PEM certificate found", path.display())),
         found => Ok(found),
     }
 }

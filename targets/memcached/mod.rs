@@ -1,8 +1,7 @@
-//! memcached: servers that know nothing of each other. The client decides which one has a key.
+//! memcached: independent servers, with client-side sharding.
 //!
-//! A key's server is chosen by a hash over all of them, and never another one: where it does not
-//! answer the operation fails. Client libraries that move on to the next server instead give up
-//! what little there is to rely on, because the two sides of a cut then move differently.
+//! A hash of the key selects the server, and the operation fails if that server does not respond. There is no
+//! failover to another server, because the two sides of a partition would choose differently.
 
 mod outcome;
 
@@ -55,7 +54,7 @@ impl Driver for MemcachedDriver {
     }
 
     async fn primary(&self, _cluster: &Cluster) -> Result<Option<Name>, String> {
-        Err("memcached's servers know nothing of each other, so none leads".to_string())
+        Err("memcached has no leader: its servers are independent".to_string())
     }
 
     fn knows_primary(&self) -> bool {
@@ -93,7 +92,7 @@ impl Client for MemcachedClient {
         }
         if self.cluster.barrier.is_between(&self.node, &server.name) {
             let (name, own) = (&server.name, &self.node);
-            return Reply::Fail(format!("the key is at {name}, which is cut off from {own}"));
+            return Reply::Fail(format!("the key is on {name}, which is partitioned from {own}"));
         }
         let connection = match connection(&mut self.connections, &self.cluster, &server).await {
             Ok(connection) => connection,
@@ -113,7 +112,7 @@ impl Client for MemcachedClient {
                 }
                 None => unsendable("memcached", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("memcached has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("memcached does not support `{name}`")),
         };
         if connection.is_closed() {
             self.connections.remove(&server.name);
@@ -159,7 +158,7 @@ async fn get(connection: &mut Connection, key: &Name) -> Result<Found, String> {
     let answer = connection.meta_get(&**key, false, None, Some(&["v", "c"])).await;
     let Some(item) = answer.map_err(|error| error.to_string())? else { return Ok(None) };
     let (Some(data), Some(number)) = (item.data, item.cas) else {
-        return Err("an answer without value or number".to_string());
+        return Err("the response lacks the value or its CAS token".to_string());
     };
     let text = String::from_utf8(data);
     text.map(|text| Some((text, number))).map_err(|error| format!("not UTF-8: {error}"))

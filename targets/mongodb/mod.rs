@@ -1,9 +1,8 @@
-//! MongoDB's protocol: one document per key.
+//! MongoDB and compatible servers, with one document per key.
 //!
-//! The library's own choice of a server is not used: it would follow a replica set across a cut
-//! where clients reach every node, and it knows the members by the names that they have for each
-//! other. It is given one server at a time instead, and [`View`] says which. Retries are off,
-//! except for commits, where the library cannot turn them off.
+//! The library's server selection is not used: it would follow a replica set across a partition, and it
+//! knows members only by their internal names. The driver connects to each server directly and finds the
+//! primary itself. Retries are off, except for commits, where the library cannot turn them off.
 
 mod outcome;
 mod transactions;
@@ -51,7 +50,7 @@ impl MongodbDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -187,7 +186,7 @@ impl Client for MongodbClient {
         let server = if own { Ok(self.node.clone()) } else { self.view.primary().await };
         let server = match server {
             Ok(server) => server,
-            Err(why) => return Reply::Fail(format!("{}: {why}; nothing was sent", self.node)),
+            Err(why) => return Reply::Fail(format!("{}: {why}", self.node)),
         };
         let registers = self.view.registers(&server);
         let name = &*request.key;
@@ -204,7 +203,7 @@ impl Client for MongodbClient {
                 Some((expected, new)) => cas(&registers, name, &expected, &new).await,
                 None => unsendable("mongodb", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("mongodb has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("mongodb does not support `{name}`")),
         }
     }
 
@@ -224,7 +223,7 @@ async fn read(registers: &Collection<Document>, name: &str) -> Reply {
         Ok(None) => Reply::Ok(Value::Nil),
         Ok(Some(found)) => match found.get_str("value") {
             Ok(text) => Reply::Ok(text_value(text)),
-            Err(error) => Reply::Fail(format!("a document without a value: {error}")),
+            Err(error) => Reply::Fail(format!("the document has no value: {error}")),
         },
         Err(error) => of_a_read(&error),
     }

@@ -59,7 +59,7 @@ impl Client for Transactions {
         self.is_committing = false;
         let server = match self.view.primary().await {
             Ok(server) => server,
-            Err(why) => return Reply::Fail(format!("{}: {why}; nothing was sent", self.node)),
+            Err(why) => return Reply::Fail(format!("{}: {why}", self.node)),
         };
         let registers = self.view.registers(&server);
         let mut open = match begin(registers, self.in_snapshots).await {

@@ -105,7 +105,7 @@ impl View {
         {
             return Ok(primary);
         }
-        let mut text = "no primary is in reach".to_string();
+        let mut text = "no primary is reachable".to_string();
         for (name, silence) in self.heard.borrow().iter() {
             if let (true, Err(why)) = (self.reaches(name), silence) {
                 text += &format!("; {name}: {why}");
@@ -179,18 +179,21 @@ pub fn check(login: &Login, mistakes: &mut Vec<Mistake>) {
     login.require_password("mongodb", mistakes);
     let Some(tls) = &login.tls else { return };
     let mut refuse = |message: &str, accepted: &str| {
-        let (message, accepted) = (format!("the driver `mongodb`: {message}"), accepted.into());
+        let (message, accepted) = (format!("the driver `mongodb` {message}"), accepted.into());
         mistakes.push(Mistake { path: vec!["tls".to_string()], message, accepted });
     };
     if tls.files.ca.is_none() {
-        let system = "ca: FILE; Debian's is /etc/ssl/certs/ca-certificates.crt";
-        refuse("it does not know whom this system trusts", system);
+        let system = "ca: FILE, on Debian /etc/ssl/certs/ca-certificates.crt";
+        refuse("cannot use the system's trusted CAs", system);
     }
     if tls.files.name.is_some() {
-        refuse("it cannot do `name`", "certificates for the addresses of the nodes");
+        refuse("does not support `name`", "certificates issued for the nodes' addresses");
     }
     if tls.files.identity.as_ref().is_some_and(|(cert, key)| cert != key) {
-        refuse("it wants certificate and key in one file", "the same FILE as `cert` and as `key`");
+        refuse(
+            "requires the certificate and key in one file",
+            "the same file for `cert` and `key`",
+        );
     }
 }
 

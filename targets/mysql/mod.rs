@@ -1,8 +1,7 @@
-//! MySQL's protocol: MySQL, MariaDB and Galera, one row per key.
+//! MySQL, MariaDB and Galera, with one row per key.
 //!
-//! Two connections per logical client, each opened when it is needed: one to the client's own
-//! node, and one to a server that accepts writes, which is the own one wherever that does. Every
-//! operation is one statement that commits by itself.
+//! Each client opens up to two connections on demand: one to its own node for local reads, and one to a
+//! writable server, which is its own node if possible. Register operations are single autocommit statements.
 
 mod account;
 mod outcome;
@@ -215,7 +214,7 @@ impl Client for MysqlClient {
                     Err(reply) => reply,
                 }
             }
-            Function::Other(name) => Reply::Fail(format!("mysql has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("mysql does not support `{name}`")),
         }
     }
 
@@ -241,7 +240,7 @@ impl MysqlClient {
             Ok(None) => Reply::Ok(Value::Nil),
             Ok(Some(bytes)) => match String::from_utf8(bytes) {
                 Ok(text) => Reply::Ok(text_value(&text)),
-                Err(error) => Reply::Fail(format!("a value that is not UTF-8: {error}")),
+                Err(error) => Reply::Fail(format!("the value is not UTF-8: {error}")),
             },
             Err(error) => {
                 self.forget(&error);

@@ -39,7 +39,7 @@ impl Client for QueueClient {
             }
             ("enqueue", None) => return unsendable("mysql", &request.value),
             ("dequeue", _) => dequeue(connection, name).await,
-            (f, _) => return Reply::Fail(format!("a queue of mysql has no `{f}`")),
+            (f, _) => return Reply::Fail(format!("a mysql queue does not support `{f}`")),
         };
         let error = match answer {
             Ok(value) => return Reply::Ok(value),

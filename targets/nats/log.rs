@@ -38,7 +38,7 @@ impl Client for LogClient {
                 },
                 None => unsendable("nats", message),
             },
-            (f, _) => Reply::Fail(format!("a log of nats has no `{f}`")),
+            (f, _) => Reply::Fail(format!("a nats log does not support `{f}`")),
         }
     }
 

@@ -1,7 +1,7 @@
-//! NATS JetStream: a key-value bucket, which is a stream that keeps the last message of each subject.
+//! NATS JetStream: a key-value bucket for registers, and a stream for logs.
 //!
-//! The bucket is spoken to as NATS' own libraries do it, without asking first whether it is there:
-//! in a partition nobody could say.
+//! Requests are those of the NATS client libraries, without the initial check that the bucket exists, which
+//! would fail during a partition.
 
 mod log;
 
@@ -58,7 +58,7 @@ impl NatsDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -183,7 +183,7 @@ impl Client for NatsClient {
                 }
                 None => unsendable("nats", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("nats has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("nats does not support `{name}`")),
         }
     }
 

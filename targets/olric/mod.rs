@@ -1,4 +1,4 @@
-//! olric: a hash table that its members share. It speaks Redis's protocol with its own commands.
+//! Olric, a distributed hash table that uses the Redis protocol with its own commands.
 
 use std::collections::BTreeMap;
 
@@ -54,7 +54,7 @@ impl Driver for OlricDriver {
     }
 
     async fn primary(&self, _cluster: &Cluster) -> Result<Option<Name>, String> {
-        Err("every member of olric owns a part of the keys, so none leads".to_string())
+        Err("olric has no leader: each member owns a share of the keys".to_string())
     }
 
     fn operations(&self) -> Vec<Function> {
@@ -99,7 +99,7 @@ impl Client for OlricClient {
                     Err(Trouble::Error(error)) => Reply::Info(error.to_string()),
                 }
             }
-            f => Reply::Fail(format!("olric has no operation `{f}`")),
+            f => Reply::Fail(format!("olric does not support `{f}`")),
         }
     }
 

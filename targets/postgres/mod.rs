@@ -1,6 +1,6 @@
-//! PostgreSQL's protocol: a table of keys and values, each statement a transaction.
+//! PostgreSQL and compatible servers, with one row per key.
 //!
-//! Writes go to whichever server takes them, as with a connection string of several hosts and
+//! Writes go to whichever server accepts them, as with a multi-host connection string and
 //! `target_session_attrs=read-write`. Reads go there too, or to the client's own node.
 
 mod outcome;
@@ -304,7 +304,7 @@ impl Client for PostgresClient {
                 Some((expected, new)) => self.cas(key, &expected, &new).await,
                 None => unsendable("postgres", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("postgres has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("postgres does not support `{name}`")),
         }
     }
 

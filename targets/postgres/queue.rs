@@ -29,7 +29,7 @@ impl Client for QueueClient {
             ("enqueue", Some(item)) => writes.ask(ENQUEUE, &[key, &item]).await,
             ("enqueue", None) => return unsendable("postgres", &request.value),
             ("dequeue", _) => writes.ask(DEQUEUE, &[key]).await,
-            (f, _) => return Reply::Fail(format!("a queue of postgres has no `{f}`")),
+            (f, _) => return Reply::Fail(format!("a postgres queue does not support `{f}`")),
         };
         match answer {
             Ok(items) => Reply::Ok(items.first().map_or(Value::Nil, |item| text_value(item))),

@@ -1,6 +1,6 @@
-//! RabbitMQ by AMQP 0-9-1: messages in queues, and nothing else.
+//! RabbitMQ queues over AMQP 0-9-1.
 //!
-//! A client speaks to its own node, which passes on to whichever one leads a queue.
+//! A client connects to its own node, which forwards to the queue's leader.
 
 mod leaders;
 mod outcome;
@@ -58,7 +58,7 @@ impl RabbitmqDriver {
     /// `config` is the login, or null: that of a new server.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -197,7 +197,7 @@ impl RabbitmqClient {
                 arguments.insert("x-queue-type".into(), AMQPValue::LongString("quorum".into()));
             }
             let declared = open.channel.queue_declare(name(key), options, arguments).await;
-            declared.map_err(|error| format!("declaring the queue {key}: {error}"))?;
+            declared.map_err(|error| format!("cannot declare the queue {key}: {error}"))?;
             open.declared.insert(key.clone());
         }
         Ok(open.channel.clone())
@@ -256,7 +256,7 @@ async fn carry_out(channel: &Channel, request: &Request) -> Reply {
                 Err(error) => of_a_dequeue(&error),
             }
         }
-        f => Reply::Fail(format!("a queue of rabbitmq has no `{f}`")),
+        f => Reply::Fail(format!("a rabbitmq queue does not support `{f}`")),
     }
 }
 

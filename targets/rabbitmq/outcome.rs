@@ -13,9 +13,11 @@ pub fn of_a_confirmation(confirmation: &Confirmation) -> Reply {
     match confirmation {
         Confirmation::Ack(None) | Confirmation::NotRequested => Reply::Ok(Value::Nil),
         Confirmation::Ack(Some(_)) | Confirmation::Nack(Some(_)) => {
-            Reply::Fail("the message came back: there is no such queue".to_string())
+            Reply::Fail("the message was returned: the queue does not exist".to_string())
         }
-        Confirmation::Nack(None) => Reply::Info("the server refused to confirm".to_string()),
+        Confirmation::Nack(None) => {
+            Reply::Info("the server sent a negative acknowledgement".to_string())
+        }
     }
 }
 

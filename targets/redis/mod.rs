@@ -1,8 +1,7 @@
-//! Redis Cluster: one connection per logical client and server, redirections followed by hand.
+//! Redis Cluster and Redis Sentinel, with one connection per client and server.
 //!
-//! A cluster client from a library retries inside, which would turn one operation into two. Here
-//! a command is sent again only after an answer that says that it was not executed (`MOVED`,
-//! `ASK`); whatever goes wrong otherwise ends the operation.
+//! Cluster client libraries retry internally, which can apply an operation twice. This driver resends a
+//! command only after `MOVED` or `ASK`, which guarantee that it was not executed.
 
 mod objects;
 mod outcome;
@@ -47,7 +46,7 @@ impl RedisDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -207,7 +206,7 @@ impl RedisClient {
     async fn confirm(&mut self, address: &str) -> Reply {
         match self.connections.get_mut(address) {
             Some(connection) => register::confirm(connection, self.wait).await,
-            None => Reply::Info(format!("no connection to {address} any more")),
+            None => Reply::Info(format!("lost the connection to {address}")),
         }
     }
 
@@ -235,7 +234,7 @@ impl RedisClient {
                 Err(trouble) => return Err(trouble),
             }
         }
-        Err(Trouble::Refused(format!("redirected {REDIRECTIONS_MAX} times, lastly to {address}")))
+        Err(Trouble::Refused(format!("redirected {REDIRECTIONS_MAX} times, last to {address}")))
     }
 
     /// Sends a command once.
@@ -299,7 +298,7 @@ fn refuse_across_a_cut(cluster: &Cluster, from: &Name, address: &str) -> Result<
     let there = |node: &&Node| node.address(PORT).to_string() == address;
     match cluster.nodes.iter().find(there) {
         Some(other) if cluster.barrier.is_between(from, &other.name) => {
-            Err(format!("sent on to {address}, which is cut off from {from}"))
+            Err(format!("redirected to {address}, which is partitioned from {from}"))
         }
         _ => Ok(()),
     }

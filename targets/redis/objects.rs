@@ -65,7 +65,9 @@ impl Objects {
             }
             (LOCK, "release") => command.arg("EVAL").arg(RELEASE).arg(1).arg(key).arg(self.client),
             ("ids", "generate") => command.arg("INCR").arg(key),
-            (_, f) => return Err(Reply::Fail(format!("a {data_type} of redis has no `{f}`"))),
+            (_, f) => {
+                return Err(Reply::Fail(format!("a redis {data_type} does not support `{f}`")));
+            }
         };
         Ok(command)
     }

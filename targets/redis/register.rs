@@ -28,7 +28,7 @@ pub fn command(request: &Request) -> Result<Cmd, Reply> {
             command.arg("EVAL").arg(COMPARE_AND_SET).arg(1).arg(key).arg(expected).arg(new)
         }
         Function::Other(name) => {
-            return Err(Reply::Fail(format!("redis has no operation `{name}`")));
+            return Err(Reply::Fail(format!("redis does not support `{name}`")));
         }
     };
     Ok(command)
@@ -52,13 +52,13 @@ pub fn reply(f: &Function, answer: Result<RedisValue, Trouble>) -> Reply {
         Ok(RedisValue::Nil) if is_read => Reply::Ok(Value::Nil),
         Ok(RedisValue::BulkString(bytes)) if is_read => match String::from_utf8(bytes) {
             Ok(text) => Reply::Ok(text_value(&text)),
-            Err(error) => Reply::Fail(format!("a value that is not UTF-8: {error}")),
+            Err(error) => Reply::Fail(format!("the value is not UTF-8: {error}")),
         },
         Ok(RedisValue::Okay) if *f == Function::Write => Reply::Ok(Value::Nil),
         Ok(RedisValue::Int(1)) if *f == Function::Cas => Reply::Ok(Value::Nil),
         Ok(RedisValue::Int(0)) if *f == Function::Cas => Reply::Mismatch,
-        Ok(other) if is_read => Reply::Fail(format!("an answer that GET never gives: {other:?}")),
-        Ok(other) => Reply::Info(format!("an answer that {f} never gets: {other:?}")),
+        Ok(other) if is_read => Reply::Fail(format!("unexpected response to GET: {other:?}")),
+        Ok(other) => Reply::Info(format!("unexpected response to {f}: {other:?}")),
         Err(trouble) if is_read => Reply::Fail(trouble.text()),
         Err(trouble) => trouble.of_a_write(),
     }
@@ -74,7 +74,9 @@ pub async fn confirm(connection: &mut MultiplexedConnection, replicas: u32) -> R
     command.arg(replicas).arg(WAIT_LIMIT_MS);
     match command.query_async::<u32>(connection).await {
         Ok(confirmed) if confirmed >= replicas => Reply::Ok(Value::Nil),
-        Ok(confirmed) => Reply::Info(format!("WAIT: {confirmed} replicas confirmed")),
+        Ok(confirmed) => Reply::Info(format!(
+            "WAIT: only {confirmed} of {replicas} replicas acknowledged the write"
+        )),
         Err(error) => Reply::Info(format!("WAIT: {error}")),
     }
 }

@@ -44,7 +44,7 @@ impl SentinelDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -120,7 +120,7 @@ impl Sentinel {
         let asked = command.query_async::<Option<(String, u16)>>(&mut connection);
         match time.connect(format!("the sentinel {}", self.address), asked).await {
             Ok(Some((host, port))) => Ok(format!("{host}:{port}")),
-            Ok(None) => Err(format!("the sentinel {} knows no `{GROUP}`", self.address)),
+            Ok(None) => Err(format!("the sentinel {} does not monitor `{GROUP}`", self.address)),
             Err(error) => {
                 self.connection.forget().await;
                 Err(error)

@@ -1,75 +1,73 @@
-//! The seeded bugs. Which mode can have which is said by the mode ([`super::mode::Mode::bugs`]).
+//! The seeded bugs. Each mode lists those that it supports ([`super::mode::Mode::bugs`]).
 
 use clap::ValueEnum;
 
-/// A deliberate mistake, to show that the checkers find it.
+/// A deliberate bug, to show that the checkers find it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Bug {
     /// No bug.
     None,
-    /// The leader or primary answers a write when it is in its own log, before the others have
-    /// it.
+    /// The leader acknowledges a write once it is in its own log, before it is replicated.
     AcknowledgeBeforeCommit,
-    /// A node does not wait until what it has written is on the disk.
+    /// Nodes acknowledge writes without waiting for fsync.
     AcknowledgeBeforeFsync,
-    /// A node gathers what it has to write, and writes it when there is enough.
+    /// A node acknowledges writes that are still in its memory buffer.
     AcknowledgeBeforeWrite,
-    /// An operation of which only the beginning is on the disk is carried out all the same.
+    /// Recovery applies a partially written journal entry.
     ApplyTornEntry,
-    /// What is sent again because nobody answered is applied again.
+    /// A replication message that is retried after a timeout is applied twice.
     ApplyTwice,
-    /// A compare-and-set sets the new value whatever the register holds.
+    /// Compare-and-set ignores the expected value.
     CasIgnoresExpected,
-    /// A coordinator decides for a transaction whatever the others have voted.
+    /// The coordinator commits a transaction regardless of the participants' votes.
     CommitWithoutAllVotes,
-    /// Replicas answer reads from what they have received, committed or not.
+    /// Replicas serve uncommitted writes.
     DirtyRead,
-    /// What could not be delivered to a peer at once is dropped, and there is no full exchange
-    /// after a partition.
+    /// Updates for an unreachable peer are dropped, with no anti-entropy after a partition.
     DropHint,
-    /// A write whose commit did not come in time is reported as failed, but stays in the log.
+    /// A write whose commit times out is reported as failed but stays in the log.
     FailedWriteApplies,
-    /// A node that was cut off restarts when it is reached again, and its disk is empty.
+    /// An isolated node restarts with an empty disk when the partition heals.
     ForgetOnRestart,
-    /// A replica answers whatever it has, new enough for the client or not.
+    /// A replica serves reads even if it is behind the client's session.
     ForgetSession,
-    /// A node that is started again does not know what it has voted for.
+    /// A restarted node forgets its vote.
     ForgetVote,
-    /// All nodes count in one place, and where copies differ the greater count wins.
+    /// All nodes share one counter, and replicas merge by taking the maximum.
     GreaterCountWins,
-    /// A node that hears nothing of a coordinator decides by itself.
+    /// A participant that loses contact with the coordinator decides the outcome itself.
     GuessOutcome,
-    /// A write is taken before what its client had seen.
+    /// A write is applied before its causal dependencies.
     IgnoreDependencies,
-    /// A node whose disk fails goes on without one.
+    /// A node keeps acknowledging writes after a disk error.
     IgnoreDiskErrors,
-    /// A new member does not apply what was decided before it came.
+    /// A new member skips the entries that were committed before it joined.
     JoinWithoutHistory,
-    /// Of what was written concurrently one value is kept.
+    /// Only one of several concurrent writes is kept.
     KeepOneSibling,
     /// A new leader drops the last entries that it has applied.
     LoseWriteOnFailover,
-    /// A deposed primary goes on as primary after the partition has healed.
+    /// A deposed primary does not step down after the partition heals.
     NeverStepsDown,
-    /// Transactions do not wait for each other.
+    /// Transactions take no locks.
     NoLocks,
-    /// A read is answered with what was found, whether a majority has it or not.
+    /// A read returns a value without writing it back to a majority.
     NoWriteBack,
-    /// A leader answers reads without asking the others whether it still leads.
+    /// The leader serves reads without confirming its leadership.
     ReadFromDeposedLeader,
-    /// Nodes that were let go still count when the leader acknowledges a write.
+    /// Removed members still count towards the write quorum.
     RemovedMemberVotes,
-    /// What a node still has when it is reached again counts as new, removed or not.
+    /// A rejoining node brings back elements that were removed during the partition.
     ResurrectOnRejoin,
-    /// A write whose forwarding was not answered is forwarded again.
+    /// A forwarded write is retried after a timeout, although it may have been applied.
     SendAgain,
-    /// One key in three is never sent to the last node.
+    /// One key in three is never replicated to the last node.
     SkipReplicationToLast,
-    /// Every node answers reads from a cache, for a second.
+    /// Every node serves reads from a cache with a lifetime of 1 s.
     StaleCache,
-    /// A leader that was confirmed answers reads alone for a while, by counting ticks.
+    /// The leader serves reads under a lease that it measures in timer ticks.
     TimerLease,
-    /// A leader that was confirmed answers reads alone for a while, by its wall clock.
+    /// The leader serves reads under a lease that it measures by the wall clock.
     WallClockLease,
 }
 

@@ -111,7 +111,7 @@ impl Front {
         let name = name.map(|name| percent_decode_str(name).decode_utf8().map(String::from));
         let name = name.transpose().map_err(|error| format!("{path}: {error}"))?;
         let body = Limited::new(body, BODY_LIMIT).collect().await;
-        let body = body.map_err(|error| format!("the body: {error}"))?.to_bytes();
+        let body = body.map_err(|error| format!("invalid body: {error}"))?.to_bytes();
         // Only now: the node may have started again while the body came.
         let replica = self.slot.replica();
         let answer = match (method, kind, name, rest) {
@@ -142,7 +142,7 @@ impl Front {
                 return Ok(objects::answer(self, &data_type, parse(&body)?).await);
             }
             (&Method::GET, "status", None, None) => return Ok(self.status()),
-            _ => return Err(format!("no such request: {method} {path}; try GET /registers/KEY")),
+            _ => return Err(format!("unknown request: {method} {path}; try GET /registers/KEY")),
         };
         Ok(answer.into())
     }
@@ -168,7 +168,7 @@ impl Front {
 }
 
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
-    serde_json::from_slice(body).map_err(|error| format!("the body: {error}"))
+    serde_json::from_slice(body).map_err(|error| format!("invalid body: {error}"))
 }
 
 impl From<Answer> for Response {

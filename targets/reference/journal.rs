@@ -79,7 +79,7 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         if let Err(error) = self.try_keep(records, waits)
             && self.bug != Bug::IgnoreDiskErrors
         {
-            eprintln!("cannot write the journal: {error}; this node stops");
+            eprintln!("cannot write the journal: {error}. The node exits.");
             std::process::exit(1);
         }
     }

@@ -14,14 +14,15 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// What a node says meanwhile: there is one change at a time.
 const UNDER_WAY: &str = "already undergoing a configuration change";
 
-/// What `splitbrain reference-member` is given.
+/// The arguments of `splitbrain reference-member`.
 #[derive(Debug, Clone, clap::Args)]
 pub struct MemberArguments {
+    /// The membership change.
     #[arg(value_enum)]
     pub change: Change,
-    /// The node that comes or goes.
+    /// The node to add or remove.
     pub node: String,
-    /// A node that is asked for it.
+    /// The address of the member that receives the request.
     #[arg(long)]
     pub at: SocketAddr,
 }
@@ -32,10 +33,10 @@ pub enum Change {
     Remove,
 }
 
-/// Asks a node for the change, and returns when the cluster has agreed.
+/// Requests a membership change and waits until it is committed.
 ///
 /// # Errors
-/// What the node says, or why it said nothing.
+/// The node's error, or why it did not respond.
 pub async fn change_member(arguments: &MemberArguments) -> Result<(), String> {
     let MemberArguments { change, node, at } = arguments;
     let method = match change {

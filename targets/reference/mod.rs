@@ -1,9 +1,8 @@
-//! The reference cluster: a small replicated store of integer registers, one process per node,
-//! HTTP, in modes that are the designs which people argue about, each with a verdict that is
-//! known in advance, and with seeded bugs that have to be found.
+//! The reference cluster: a small replicated store with an HTTP API and one process per node. Each mode is a
+//! well-known replication design with a known verdict. Seeded bugs show that the checkers find them.
 //!
-//! It runs from the splitbrain binary itself ([`Arguments`], [`serve`]). `README.md` in this
-//! folder describes the modes and the bugs.
+//! It runs from the splitbrain binary itself ([`Arguments`], [`serve`]). `README.md` in this directory
+//! describes the modes and the bugs.
 
 mod bug;
 mod gather;
@@ -41,50 +40,50 @@ use self::server::Server;
 /// Where a node listens in the recipe.
 const PORT: u16 = 8000;
 
-/// What `splitbrain reference-node` is given.
+/// The arguments of `splitbrain reference-node`.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Arguments {
     /// This node's name.
     #[arg(long)]
     pub node: String,
-    /// Every node of the cluster, this one included, as n1=10.77.0.1:8000,n2=...
+    /// All nodes including this one, such as n1=10.77.0.1:8000,n2=...
     #[arg(long, required = true, value_delimiter = ',')]
     pub peers: Vec<Peer>,
-    /// The folder for what has to survive a restart.
+    /// The data directory.
     #[arg(long)]
     pub data: PathBuf,
-    /// The design of the store.
+    /// The replication design.
     #[arg(long, value_parser = mode::named)]
     pub mode: &'static Mode,
     /// A seeded bug.
     #[arg(long, default_value = "none")]
     pub bug: Bug,
-    /// How many replicas a read asks (mode quorum).
+    /// The number of replicas that a read queries (mode quorum).
     #[arg(long, default_value_t = 2)]
     pub read_quorum: usize,
-    /// How many replicas have to have a write before it is acknowledged (mode quorum).
+    /// The number of replicas that have to acknowledge a write (mode quorum).
     #[arg(long, default_value_t = 2)]
     pub write_quorum: usize,
-    /// Wait until a cluster that is there takes this node in, instead of founding one.
+    /// Wait to be added to an existing cluster instead of bootstrapping one.
     #[arg(long)]
     pub joins: bool,
-    /// Look the other nodes up by their names whenever a connection is opened.
+    /// Find peers by address, or resolve their names on every connect.
     #[arg(long, default_value = "address")]
     pub find_by: FindBy,
-    /// Seeds the node's random choices.
+    /// The random seed.
     #[arg(long, default_value_t = 0)]
     pub seed: u64,
-    /// What the node writes to its standard output.
+    /// The log level of the standard output.
     #[arg(long, value_enum, default_value_t = Log::Quiet)]
     pub log: Log,
 }
 
-/// What a node writes to its standard output.
+/// The log level of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Log {
-    /// Nothing.
+    /// No output.
     Quiet,
-    /// A line for every request of a client, before it is carried out.
+    /// One line per client request, before it is executed.
     Requests,
 }
 
@@ -107,7 +106,7 @@ impl FromStr for Peer {
 
     fn from_str(text: &str) -> Result<Peer, String> {
         let wanted =
-            || format!("'{text}' is not a node: expected NAME=IP:PORT, as n1=10.77.0.1:8000");
+            || format!("'{text}' is not a node: expected NAME=IP:PORT, such as n1=10.77.0.1:8000");
         let (name, address) = text.split_once('=').ok_or_else(wanted)?;
         let address = address.parse().map_err(|_| wanted())?;
         if name.is_empty() {
@@ -122,15 +121,15 @@ impl FromStr for Peer {
 pub enum StartError {
     #[error("--node {node} is not one of --peers: {known}")]
     UnknownNode { node: String, known: String },
-    #[error("--peers names {name} twice")]
+    #[error("--peers lists {name} twice")]
     PeerTwice { name: String },
-    #[error("mode {mode} cannot have the bug {bug}; it takes {accepted}")]
+    #[error("mode {mode} does not support the bug {bug}; accepted: {accepted}")]
     BugNotInMode { bug: String, mode: &'static str, accepted: String },
     #[error("mode {mode} needs {wanted}, but --peers has {count}")]
     Nodes { mode: &'static str, wanted: &'static str, count: usize },
-    #[error("--{name}-quorum {quorum} is not possible with {count} nodes: 1 to {count} are")]
+    #[error("--{name}-quorum {quorum} is out of range for {count} nodes; accepted: 1 to {count}")]
     Quorum { name: &'static str, quorum: usize, count: usize },
-    #[error("cannot create the data folder {path}: {source}")]
+    #[error("cannot create the data directory {path}: {source}")]
     DataFolder { path: PathBuf, source: io::Error },
     #[error("cannot use the journal {path}: {source}")]
     Journal { path: PathBuf, source: io::Error },
@@ -142,8 +141,7 @@ pub enum StartError {
     Serve(io::Error),
 }
 
-/// Runs one node until its process is ended. A runtime of a single thread is enough and is the
-/// least overhead.
+/// Runs one node until its process is terminated. A single-threaded runtime is enough.
 pub async fn serve(arguments: Arguments) -> Result<(), StartError> {
     let mode = arguments.mode;
     let log = arguments.log;

@@ -32,10 +32,10 @@ const PAUSE: Duration = Duration::from_millis(300);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// No connection came about or none was tried, so the message surely was not delivered and never will be.
-    #[error("nothing was sent to {to}: {why}")]
+    #[error("cannot connect to {to}: {why}")]
     NotSent { to: String, why: String },
     /// It may have been delivered, or may yet.
-    #[error("no answer from {to}: {why}")]
+    #[error("no response from {to}: {why}")]
     Unknown { to: String, why: String },
 }
 
@@ -114,7 +114,7 @@ impl Peers {
         let not_sent = |why: String| CallError::NotSent { to: to.to_owned(), why };
         let unknown = |why: String| CallError::Unknown { to: to.to_owned(), why };
         let other = self.others.get(to);
-        let other = other.ok_or_else(|| not_sent("no other node has that name".to_owned()))?;
+        let other = other.ok_or_else(|| not_sent("unknown peer".to_owned()))?;
         self.test_link(to, limit).await?;
         let deadline = Instant::now() + limit;
         let mut connection = match other.idle() {
@@ -122,13 +122,13 @@ impl Peers {
             None => {
                 let limit = limit.min(CONNECT_LIMIT);
                 let opened = timeout(limit, other.connect()).await;
-                let opened = opened.map_err(|_| not_sent("no connection in time".to_owned()))?;
+                let opened = opened.map_err(|_| not_sent("connection timed out".to_owned()))?;
                 opened.map_err(|error| not_sent(error.to_string()))?
             }
         };
         // Given up or broken, the connection is dropped.
         let answer = timeout_at(deadline, connection.ask(message)).await;
-        let answer = answer.map_err(|_| unknown("no answer in time".to_owned()))?;
+        let answer = answer.map_err(|_| unknown("timed out".to_owned()))?;
         let answer = answer.map_err(|error| unknown(error.to_string()))?;
         other.lock().push(connection);
         Ok(answer)
@@ -143,7 +143,7 @@ impl Peers {
         limit: Duration,
     ) -> Result<R, CallError> {
         if !suspicions.may_try(to, limit) {
-            let why = "it did not answer a moment ago".to_owned();
+            let why = "the peer recently failed to respond".to_owned();
             return Err(CallError::NotSent { to: to.to_owned(), why });
         }
         let answer = self.call(to, message, limit).await;

@@ -38,13 +38,13 @@ pub trait Replica: Send + Sync {
     async fn register(&self, data_type: &str, request: &Request) -> Reply {
         match Operation::of(request) {
             _ if data_type != "register" => {
-                Reply::Broken(format!("in this mode there is no {data_type}"))
+                Reply::Broken(format!("this mode does not support {data_type}"))
             }
             _ if request.f == Function::ReplicaRead => {
                 Reply::Ok(self.replica_read(&request.key).unwrap_or_default())
             }
             Some(operation) => self.execute(operation).await.into(),
-            None => Reply::Broken(format!("a register has no `{}`", request.f)),
+            None => Reply::Broken(format!("a register does not support `{}`", request.f)),
         }
     }
 
@@ -53,7 +53,7 @@ pub trait Replica: Send + Sync {
 
     /// Takes a node into the cluster, or lets it go; returns when the others have agreed.
     async fn set_member(&self, _node: &str, _is_member: bool) -> Result<(), String> {
-        Err("in this mode the members of the cluster stay the same".to_owned())
+        Err("this mode does not support membership changes".to_owned())
     }
 
     /// Where every node does what the others do, nobody has to be found first.
@@ -87,7 +87,7 @@ pub enum Role {
 
 /// A message that this mode does not know.
 #[derive(Debug, thiserror::Error)]
-#[error("not a message of this mode: {0}")]
+#[error("invalid message for this mode: {0}")]
 pub struct MessageError(#[from] pub serde_json::Error);
 
 /// Takes a message apart.

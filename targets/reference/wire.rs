@@ -67,7 +67,7 @@ impl Connection {
         let mut line = String::new();
         self.stream.read_line(&mut line).await?;
         if !line.starts_with("HTTP/1.1 101") {
-            return Err(io::Error::other(format!("no node of a cluster: {}", line.trim_end())));
+            return Err(io::Error::other(format!("not a cluster node: {}", line.trim_end())));
         }
         while line.trim_end() != "" {
             line.clear();

@@ -28,13 +28,13 @@ pub async fn find(login: &Login, cluster: &Cluster) -> Result<Option<Name>, Stri
     let mut best: Option<(u64, Name)> = None;
     let mut errors = Vec::new();
     while let Some(joined) = tasks.join_next().await {
-        match joined.map_err(|error| format!("asking for the leader: {error}"))? {
+        match joined.map_err(|error| format!("leader discovery failed: {error}"))? {
             (name, Ok(answer)) => best = best.max(leads_in_epoch(&answer).map(|e| (e, name))),
             (name, Err(error)) => errors.push(format!("{name}: {error}")),
         }
     }
     if errors.len() == cluster.nodes.len() {
-        return Err(format!("no server answered: {}", errors.join("; ")));
+        return Err(format!("no node responded: {}", errors.join("; ")));
     }
     Ok(best.map(|(_, name)| name))
 }

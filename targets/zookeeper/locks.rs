@@ -72,7 +72,9 @@ impl Client for LockClient {
                 Err(error) => return Reply::Info(error.to_string()),
             },
             ("release", Some(path)) => connection.delete(&path, None).await,
-            (f, _) => return Reply::Fail(format!("there is nothing to {f}")),
+            (f, _) => {
+                return Reply::Fail(format!("cannot {f}: this client does not hold the lock"));
+            }
         };
         match done {
             Ok(()) => Reply::Ok(Value::Nil),

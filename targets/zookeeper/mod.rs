@@ -1,11 +1,9 @@
-//! ZooKeeper: one znode per key, below the root.
+//! ZooKeeper, with one znode per key below the root.
 //!
-//! The clients of a node share three sessions with that node's own server: for reads that it answers
-//! by itself, for those that ask the leader first, and for everything that has to be agreed on. A
-//! session is first in, first out: with a single one, a write that waits for a majority would hold up
-//! the local reads of every other client. And a session per client could not be opened while a node is
-//! cut off, because opening one is agreed on as well, so a cut would hide the stale reads that we look
-//! for.
+//! The clients of a node share three sessions with that node's server: for local reads, for synced reads, and
+//! for operations that need a quorum. A session is FIFO, so with only one a blocked write would delay all
+//! local reads. A session per client does not work either: opening one needs a quorum, so a partition would
+//! hide the stale reads that we look for.
 
 mod leader;
 mod locks;
@@ -64,7 +62,7 @@ impl ZooKeeperDriver {
     /// `config` is the login, or null.
     ///
     /// # Errors
-    /// Another section, or settings that it does not know.
+    /// The section or a setting is invalid.
     pub fn new(
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
@@ -132,7 +130,7 @@ struct ZooKeeperClient {
 impl Client for ZooKeeperClient {
     async fn request(&mut self, request: &Request) -> Reply {
         if request.key.is_empty() || request.key.contains('/') {
-            return Reply::Fail(format!("`{}` cannot be the name of a znode", request.key));
+            return Reply::Fail(format!("`{}` is not a valid znode name", request.key));
         }
         let path = format!("/{}", request.key);
         let time = self.surroundings.time_to_connect();
@@ -150,7 +148,7 @@ impl Client for ZooKeeperClient {
                 }
                 None => unsendable("zookeeper", &request.value),
             },
-            Function::Other(name) => Reply::Fail(format!("zookeeper has no operation `{name}`")),
+            Function::Other(name) => Reply::Fail(format!("zookeeper does not support `{name}`")),
         }
     }
 
@@ -186,7 +184,7 @@ impl ZooKeeperClient {
             return match found.map(|(bytes, _)| String::from_utf8(bytes)) {
                 None => Reply::Ok(Value::Nil),
                 Some(Ok(text)) => Reply::Ok(text_value(&text)),
-                Some(Err(error)) => Reply::Fail(format!("a value that is not UTF-8: {error}")),
+                Some(Err(error)) => Reply::Fail(format!("the value is not UTF-8: {error}")),
             };
         }
         Reply::contended(ROUNDS_MAX)

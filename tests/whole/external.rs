@@ -14,7 +14,7 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "never answers",
         "threads.submit(answer, **json.loads(line))",
         "pass",
-        "has not answered request 0",
+        "has not responded to request 0",
     ),
     (
         "answers twice",
@@ -26,13 +26,13 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "takes one after the other",
         "threads.submit(answer, **json.loads(line))",
         "answer(**json.loads(line))",
-        "takes one request after the other",
+        "handles requests sequentially",
     ),
     (
         "answers out of order",
         "{\"id\": id,",
         "{\"id\": start.update(n=start.get(\"n\", -1) + 1) or start[\"n\"],",
-        "gave it the answer to another request",
+        "sent it the response to another request",
     ),
     (
         "mixes up requests",
@@ -44,14 +44,14 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "answers with a list",
         "base64.b64decode(found[0][\"value\"]).decode() if found",
         "found if found",
-        "it answered with the value [",
+        "returned the invalid value [",
     ),
     ("leaves out the value", "\"value\": base64", "\"error\": base64", "ok without a `value`"),
     (
         "has types of its own",
         "{\"type\": \"ok\"}",
         "{\"type\": \"done\"}",
-        "a line that is no answer",
+        "wrote an invalid response",
     ),
     (
         "says ok without doing it",
@@ -75,7 +75,7 @@ const WRONG: &[(&str, &str, &str, &str)] = &[
         "dies",
         "ask(\"put\", {\"key\": key, \"value\": encode(value)})",
         "__import__(\"os\")._exit(3)",
-        "it ended (exit status: 3)",
+        "the driver exited (exit status: 3)",
     ),
 ];
 
@@ -143,7 +143,7 @@ fn a_run_with_a_driver_that_dies_has_no_verdict_and_loses_no_operation() {
     let run = run(&scene.results(), &workload, &target, &[]);
     assert_eq!((run.exit, run.kind()), (255, "none"), "{}", run.story());
     let said = String::from_utf8_lossy(&run.output.stderr).into_owned();
-    assert!(said.contains("it ended (exit status: 3)"), "{said}");
+    assert!(said.contains("the driver exited (exit status: 3)"), "{said}");
     assert!(said.contains("splitbrain driver-test"), "{said}");
     assert!(run.folder.join("driver/n1.log").is_file());
     scene.assert_nothing_is_left();

@@ -64,7 +64,7 @@ impl Run {
     }
 
     fn starved_its_driver(&self) -> bool {
-        String::from_utf8_lossy(&self.output.stderr).contains("or this machine is: it goes on")
+        String::from_utf8_lossy(&self.output.stderr).contains("or this host is overloaded")
     }
 
     /// Whether each cut was seen to hold.

@@ -136,7 +136,7 @@ fn mistakes_of_a_first_request_are_found() {
             |write| write["first"]["url"] = json!("http://{ip}/"),
             "write.first: the request",
         ),
-        ("write", |write| write["first"] = json!(7), "write.first: a map is needed"),
+        ("write", |write| write["first"] = json!(7), "write.first: expected a map"),
         (
             "write",
             |write| write["body"] = json!("{value}"),

@@ -54,7 +54,7 @@ impl Abd {
         let mut found: Vec<Register> = found.into_iter().flat_map(BTreeMap::into_values).collect();
         found.push(self.copies.get(key));
         match found.len() {
-            have if have < wanted => Err(format!("{have} of {wanted} replicas answered")),
+            have if have < wanted => Err(format!("{have} of {wanted} replicas responded")),
             _ => Ok(found),
         }
     }
@@ -66,7 +66,7 @@ impl Abd {
         let stored: Vec<Values<Register>> =
             self.node.gather(&self.suspicions, message, wanted - 1, deadline).await;
         match stored.len() + 1 {
-            have if have < wanted => Err(format!("{have} of {wanted} replicas have it")),
+            have if have < wanted => Err(format!("{have} of {wanted} replicas acknowledged")),
             _ => Ok(()),
         }
     }
@@ -113,7 +113,9 @@ impl Replica for Abd {
         match operation {
             Operation::Read { key } => self.read(&key).await,
             Operation::Write { key, value } => self.write(&key, value).await,
-            Operation::Cas { .. } => Answer::Unsupported("abd has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("abd does not support compare-and-set".into())
+            }
         }
     }
 

@@ -34,7 +34,7 @@ fn start(node: Node) -> Starting {
 impl Causal {
     fn carry_out(&self, operation: Operation, seen: &mut Seen) -> Answer {
         if !self.0.has(seen) {
-            return operation.not_done("this node lacks something that the client has seen");
+            return operation.not_done("this node is behind the client's session");
         }
         match operation {
             Operation::Read { key } => {
@@ -48,7 +48,9 @@ impl Causal {
                 see(seen, &self.0.write(&key, value, after).seen_with());
                 Answer::Done
             }
-            Operation::Cas { .. } => Answer::Unsupported("causal has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("causal does not support compare-and-set".into())
+            }
         }
     }
 }

@@ -91,7 +91,7 @@ impl Crdt {
     fn count(&self, request: &Request) -> Reply {
         let node = &self.0.node;
         let Value::Int(amount) = request.value else {
-            return Reply::Broken(format!("{} is no number", request.value));
+            return Reply::Broken(format!("{} is not a number", request.value));
         };
         let place = if node.bug == Bug::GreaterCountWins { "all" } else { &node.name };
         self.change(&request.key, |object| {
@@ -127,7 +127,9 @@ impl Replica for Crdt {
                 });
                 Answer::Done
             }
-            Operation::Cas { .. } => Answer::Unsupported("crdt has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("crdt does not support compare-and-set".into())
+            }
         }
     }
 

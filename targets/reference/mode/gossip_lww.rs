@@ -53,7 +53,7 @@ impl Replica for GossipLww {
                 Answer::Done
             }
             Operation::Cas { .. } => {
-                Answer::Unsupported("gossip-lww has no compare-and-set".into())
+                Answer::Unsupported("gossip-lww does not support compare-and-set".into())
             }
         }
     }

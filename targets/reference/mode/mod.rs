@@ -63,7 +63,7 @@ pub struct Mode {
 pub fn named(name: &str) -> Result<&'static Mode, String> {
     MODES.into_iter().find(|mode| mode.name == name).ok_or_else(|| {
         let names: Vec<_> = MODES.iter().map(|mode| mode.name).collect();
-        format!("no such mode; there are {}", names.join(", "))
+        format!("unknown mode; accepted: {}", names.join(", "))
     })
 }
 

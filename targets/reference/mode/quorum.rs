@@ -84,7 +84,7 @@ impl Quorum {
         if have >= wanted {
             return Answer::Done;
         }
-        Answer::Indeterminate(format!("{have} of {wanted} replicas have it"))
+        Answer::Indeterminate(format!("{have} of {wanted} replicas acknowledged"))
     }
 
     async fn read(&self, key: &str) -> Answer {
@@ -109,7 +109,7 @@ impl Quorum {
         let _ = timeout(OPERATION_LIMIT, enough).await;
         if read.answers.len() < wanted {
             let have = read.answers.len();
-            return Answer::Unavailable(format!("{have} of {wanted} replicas answered"));
+            return Answer::Unavailable(format!("{have} of {wanted} replicas responded"));
         }
         Answer::Value(value_of(read.answers.into_iter().max().flatten()))
     }
@@ -156,7 +156,9 @@ impl Replica for Quorum {
         match operation {
             Operation::Read { key } => self.read(&key).await,
             Operation::Write { key, value } => self.write(&key, value).await,
-            Operation::Cas { .. } => Answer::Unsupported("quorum has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("quorum does not support compare-and-set".into())
+            }
         }
     }
 

@@ -73,7 +73,7 @@ fn start(node: Node) -> Starting {
 impl Session {
     async fn carry_out(&self, operation: Operation, seen: &mut Seen) -> Answer {
         if !self.writes.has(seen) {
-            return operation.not_done("this node lacks something that the client has seen");
+            return operation.not_done("this node is behind the client's session");
         }
         match operation {
             Operation::Read { key } => {
@@ -88,7 +88,9 @@ impl Session {
                 see(seen, &self.writes.write(&key, value, Seen::new()).seen_with());
                 Answer::Done
             }
-            Operation::Cas { .. } => Answer::Unsupported("session has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("session does not support compare-and-set".into())
+            }
         }
     }
 

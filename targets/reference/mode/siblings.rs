@@ -63,7 +63,9 @@ impl Replica for Siblings {
                 self.write(&key, |_| value);
                 Answer::Done
             }
-            Operation::Cas { .. } => Answer::Unsupported("siblings has no compare-and-set".into()),
+            Operation::Cas { .. } => {
+                Answer::Unsupported("siblings does not support compare-and-set".into())
+            }
         }
     }
 

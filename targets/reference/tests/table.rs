@@ -56,7 +56,7 @@ fn every_bug_is_in_some_mode_and_refused_in_the_others() {
     let error = mode::named("single").unwrap().check_bug(Bug::DropHint).unwrap_err().to_string();
     assert_eq!(
         error,
-        "mode single cannot have the bug drop-hint; it takes none, \
+        "mode single does not support the bug drop-hint; accepted: none, \
          acknowledge-before-write, apply-torn-entry, cas-ignores-expected, \
          ignore-disk-errors, stale-cache"
     );
@@ -77,14 +77,14 @@ async fn what_cannot_be_is_refused_at_the_start() {
         (vec!["--mode", "single", "--peers", others], "mode single needs one node"),
         (
             vec!["--mode", "single", "--bug", "dirty-read"],
-            "it takes none, acknowledge-before-write",
+            "accepted: none, acknowledge-before-write",
         ),
-        (vec!["--mode", "quorum", "--read-quorum", "2"], "--read-quorum 2 is not possible with 1"),
+        (vec!["--mode", "quorum", "--read-quorum", "2"], "--read-quorum 2 is out of range for 1"),
         (
             vec!["--mode", "quorum", "--peers", others, "--write-quorum", "4"],
-            "--write-quorum 4 is not possible with 3",
+            "--write-quorum 4 is out of range for 3",
         ),
-        (vec!["--mode", "single", "--peers", "n1=127.0.0.1:2"], "--peers names n1 twice"),
+        (vec!["--mode", "single", "--peers", "n1=127.0.0.1:2"], "--peers lists n1 twice"),
     ] {
         let error = refusal(&arguments).await;
         assert!(error.contains(wanted), "{arguments:?}: {error}");

@@ -192,7 +192,7 @@ impl Majority {
             return operation.not_done(format!("{} is not the leader", self.node.name));
         }
         if self.lost_majority() && !self.ignores_majority(&operation) {
-            return operation.not_done("no majority has answered the leader for a second");
+            return operation.not_done("the leader has not heard from a majority for 1 s");
         }
         match &operation {
             Operation::Read { key } => self.read(key).await,
@@ -252,7 +252,7 @@ impl Majority {
     /// Changes the members as the leader.
     async fn change(&self, node: &str, is_member: bool) -> Result<(), String> {
         let position = self.node.peers.all().iter().position(|name| name == node);
-        let id = position.ok_or_else(|| format!("there is no node {node}"))? as u64 + 1;
+        let id = position.ok_or_else(|| format!("unknown node {node}"))? as u64 + 1;
         let change = match is_member {
             true => ChangeMembers::AddVoters([(id, EmptyNode {})].into()),
             false => ChangeMembers::RemoveVoters([id].into()),
@@ -261,7 +261,7 @@ impl Majority {
         match timeout(CHANGE_LIMIT, self.raft.change_membership(change, goes_on)).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err("the others did not agree in time".to_owned()),
+            Err(_) => Err("the membership change timed out".to_owned()),
         }
     }
 
@@ -290,7 +290,7 @@ impl Majority {
         match timeout(OPERATION_LIMIT, self.raft.client_write(operation.clone())).await {
             Ok(Ok(committed)) => committed.data,
             Ok(Err(error)) => operation.unknown(error.to_string()),
-            Err(_) => operation.unknown("not committed in time; it may be yet"),
+            Err(_) => operation.unknown("the commit timed out and may still succeed"),
         }
     }
 }

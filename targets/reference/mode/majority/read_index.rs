@@ -29,11 +29,11 @@ impl ReadIndex {
     /// by then is applied.
     pub async fn confirm(&self) -> Confirmed {
         let (sender, receiver) = oneshot::channel();
-        let stopped = || "this node stops".to_owned();
+        let stopped = || "the node is shutting down".to_owned();
         self.0.send(sender).map_err(|_| stopped())?;
         match timeout(OPERATION_LIMIT, receiver).await {
             Ok(confirmed) => confirmed.unwrap_or_else(|_| Err(stopped())),
-            Err(_) => Err("leadership not confirmed in time".to_owned()),
+            Err(_) => Err("leadership confirmation timed out".to_owned()),
         }
     }
 }
@@ -46,7 +46,7 @@ async fn serve(raft: Raft<Types>, mut queue: mpsc::UnboundedReceiver<oneshot::Se
         }
         let confirmed = match timeout(OPERATION_LIMIT, confirm(&raft)).await {
             Ok(confirmed) => confirmed,
-            Err(_) => Err("leadership not confirmed in time".to_owned()),
+            Err(_) => Err("leadership confirmation timed out".to_owned()),
         };
         for read in waiting {
             // A read that has waited too long is gone.

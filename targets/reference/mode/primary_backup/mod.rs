@@ -99,9 +99,9 @@ impl PrimaryBackup {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) => operation.unknown("this node restarted"),
             Err(_) if self.node.bug == Bug::FailedWriteApplies => {
-                operation.not_done("not every replica has it in time")
+                operation.not_done("replication timed out")
             }
-            Err(_) => operation.unknown("not every replica has it yet; it stays in the log"),
+            Err(_) => operation.unknown("replication timed out, and the write stays in the log"),
         }
     }
 
@@ -121,7 +121,7 @@ impl PrimaryBackup {
         if self.policy.acknowledge == Acknowledge::WhenAllHaveIt
             && let Some(silent) = state.silent_replica(&self.node.peers)
         {
-            return Begun::Answered(operation.not_done(format!("{silent} does not answer")));
+            return Begun::Answered(operation.not_done(format!("{silent} does not respond")));
         }
         let index = state.log.push(operation.clone());
         self.wake.send_replace(());

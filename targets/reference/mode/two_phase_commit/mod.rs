@@ -206,7 +206,7 @@ impl Open<'_> {
             }
             Function::Cas => {
                 let Some((expected, new)) = request.value.as_pair() else {
-                    return Ok(Reply::Broken(format!("{} is no pair", request.value)));
+                    return Ok(Reply::Broken(format!("{} is not a pair", request.value)));
                 };
                 if self.read(key).await? != value_text(expected) {
                     return Ok(Reply::Mismatch);
@@ -216,7 +216,7 @@ impl Open<'_> {
             _ => &request.value,
         };
         let Some(text) = value_text(new) else {
-            return Ok(Reply::Broken(format!("{new} is no value of a register")));
+            return Ok(Reply::Broken(format!("{new} is not a register value")));
         };
         self.write(key, &text).await?;
         Ok(Reply::Ok(Value::Nil))
@@ -286,7 +286,7 @@ impl Statements for Open<'_> {
         let message = Message::Read { id: self.id, coordinator, key: key.to_owned() };
         self.read_at.insert(node.clone());
         let Told::Row(mut held) = self.ask(&node, message).await? else {
-            return Err(Trouble::Unreachable(format!("{node} did not answer with a row")));
+            return Err(Trouble::Unreachable(format!("{node} did not return a row")));
         };
         for (_, change) in self.changes.iter().filter(|(changed, _)| changed == key) {
             held = Some(change.apply(held));
@@ -323,7 +323,7 @@ impl Replica for TwoPhaseCommit {
             }
             Reply::Ok(_) => Answer::Done,
             Reply::Mismatch if request.f == Function::Cas => Answer::Mismatch,
-            Reply::Mismatch => operation.not_done("it gave way to another transaction"),
+            Reply::Mismatch => operation.not_done("aborted by a conflicting transaction"),
             Reply::Fail(why) | Reply::Info(why) | Reply::Broken(why) => operation.not_done(why),
         }
     }
