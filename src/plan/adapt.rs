@@ -114,7 +114,15 @@ impl Plan {
             uses.push("a random node instead of the leader");
         }
         let (target, workload) = (&self.target.name, &planned.name);
-        let (has, uses) = (reasons.join(" and "), uses.join(" and "));
+        let (has, uses) = (enumerate(&reasons), enumerate(&uses));
         (!reasons.is_empty()).then(|| format!("{target} has {has}, so `{workload}` uses {uses}"))
+    }
+}
+
+/// `a`, `a and b`, `a, b and c`.
+fn enumerate(items: &[&str]) -> String {
+    match items {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => items.concat(),
     }
 }

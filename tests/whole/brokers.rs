@@ -9,7 +9,10 @@ fn a_broker_refuses_registers_and_says_what_it_has() {
     let workload = scene.file("w.yaml", "type: register\nphases: [{ healthy: 3s }]\n");
     let output = splitbrain().args(["plan", &workload, "--target", "rabbitmq"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("no registers") && said.contains("`type: queue`, or"), "{said}");
+    assert!(
+        said.contains("does not support registers") && said.contains("`type: queue`, or"),
+        "{said}"
+    );
 }
 
 #[test]
