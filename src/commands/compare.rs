@@ -8,7 +8,7 @@ use super::{fault, refuse};
 use crate::cli::CompareArguments;
 use crate::conclude::NoVerdict;
 use crate::exit::Exit;
-use crate::judge::{RunData, Summary, judge_run};
+use crate::judge::{Outcome, RunData, Status, Summary, judge_run};
 use crate::report::compare as report;
 use crate::screen::{Screen, say};
 use crate::store::RunFolder;
@@ -30,14 +30,24 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
         let names = [&first.0.scope.folder, &second.0.scope.folder].map(|folder| name(folder));
         print!("{}", report::table(&comparison, names, Screen::stdout()));
     }
-    exit(comparison.verdicts)
+    let statuses = [first.0.outcome.status, second.0.outcome.status];
+    if statuses != [Status::Pass; 2] {
+        for (data, _) in [&first, &second] {
+            let Outcome { status, headline, .. } = &data.outcome;
+            say(format!("{}: {}: {headline}", name(&data.scope.folder), status.as_str()));
+        }
+    }
+    exit(comparison.verdicts, statuses)
 }
 
-fn exit(verdicts: [Kind; 2]) -> Exit {
-    match verdicts {
-        [Kind::Inconclusive, _] | [_, Kind::Inconclusive] => Exit::Unknown,
-        [first, second] if first == second => Exit::Valid,
-        _ => Exit::Invalid,
+/// Equal CAP verdicts are not enough: one of the runs may have had a crash or an unverified fault.
+fn exit(verdicts: [Kind; 2], statuses: [Status; 2]) -> Exit {
+    match (verdicts, statuses) {
+        ([Kind::Inconclusive, _] | [_, Kind::Inconclusive], _) => Exit::Unknown,
+        ([first, second], _) if first != second => Exit::Invalid,
+        (_, [Status::Unknown, _] | [_, Status::Unknown]) => Exit::Unknown,
+        (_, [first, second]) if first != second => Exit::Invalid,
+        _ => Exit::Valid,
     }
 }
 
@@ -76,7 +86,10 @@ mod tests {
             ([CP, Inconclusive], Exit::Unknown),
             ([Inconclusive, Inconclusive], Exit::Unknown),
         ] {
-            assert_eq!(exit(verdicts), expected, "{verdicts:?}");
+            assert_eq!(exit(verdicts, [Status::Pass; 2]), expected, "{verdicts:?}");
         }
+        assert_eq!(exit([CP, CP], [Status::Pass, Status::Fail]), Exit::Invalid);
+        assert_eq!(exit([CP, CP], [Status::Pass, Status::Unknown]), Exit::Unknown);
+        assert_eq!(exit([AP, AP], [Status::Fail, Status::Fail]), Exit::Valid);
     }
 }

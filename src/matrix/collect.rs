@@ -66,7 +66,7 @@ pub fn collect(
         let of_these: Vec<_> = rows.iter_mut().filter(is_uncut).collect();
         if of_these.is_empty() {
             left_out.push(format!(
-                "{}: of no row that was asked for, or of an older recipe",
+                "{}: matches no requested row, or was run with an older recipe",
                 path.display()
             ));
         }

@@ -31,7 +31,7 @@ pub fn words(row: &Isolated) -> Words {
         true => none.to_string(),
         false => levels.into_iter().map(named).collect::<Vec<_>>().join("; "),
     };
-    let not_run = || if row.runs.is_empty() { "not run" } else { "not known" }.to_string();
+    let not_run = || if row.runs.is_empty() { "not run" } else { "unknown" }.to_string();
     Words {
         settings: row.settings_in_words(),
         promised: match &row.promised.called {
@@ -57,7 +57,7 @@ pub fn lines(systems: &[System], screen: Screen) -> Vec<String> {
         for row in system.isolated.iter().filter(|row| !row.runs.is_empty()) {
             let Words { settings, promised, held, refuted, state, .. } = words(row);
             let told = format!(
-                "{} {} {settings}: promised {promised}; held {held}; refuted {refuted}",
+                "{} {} {settings}: documented as {promised}. Held: {held}. Violated: {refuted}",
                 state.mark(),
                 system.name
             );

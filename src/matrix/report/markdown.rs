@@ -28,7 +28,7 @@ const CUTS: Table = Table {
     begin: "<!-- matrix: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix -->",
     head: "\
-| system | claimed | with | behaved | PACELC | what was seen |
+| system | claimed | settings | measured | PACELC | details |
 | --- | --- | --- | --- | --- | --- |
 ",
     rows: in_cuts,
@@ -38,7 +38,7 @@ const UNCUT: Table = Table {
     begin: "<!-- matrix, nothing cut: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix, nothing cut -->",
     head: "\
-| system | with | a read waits for | a write waits for | stale reads | so it chose |
+| system | settings | round trips per read | round trips per write | stale reads | trade-off |
 | --- | --- | --- | --- | --- | --- |
 ",
     rows: uncut,
@@ -48,7 +48,7 @@ const ISOLATED: Table = Table {
     begin: "<!-- matrix, isolation: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix, isolation -->",
     head: "\
-| system | with | promised | held | refuted | transactions |
+| system | settings | documented | held | violated | transactions |
 | --- | --- | --- | --- | --- | --- |
 ",
     rows: isolated,
@@ -64,8 +64,8 @@ const END: &str = " |";
 /// There is no place for a table.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "there is no place for a table; put these two lines where that of cuts should be:\n{}\n{}\nand these where \
-     that of what consistency costs should be:\n{}\n{}\nand these where that of isolation should be:\n{}\n{}",
+    "the file has no table markers. Add these two lines for the partition table:\n{}\n{}\nThese for the latency \
+     table:\n{}\n{}\nThese for the isolation table:\n{}\n{}",
     CUTS.begin, CUTS.end, UNCUT.begin, UNCUT.end, ISOLATED.begin, ISOLATED.end
 )]
 pub struct NoMarks;
@@ -161,7 +161,7 @@ fn in_cuts(system: &System, old: &Block) -> Block {
     let row = |(position, row): (usize, &Row)| {
         let claimed = if position == 0 { claimed(system.claim.as_ref()) } else { String::new() };
         let settings = match system.rows.len() {
-            several @ 2.. if never_run => format!("{several} choices of settings"),
+            several @ 2.. if never_run => format!("{several} configurations"),
             _ => row.settings_in_words(),
         };
         let cells = [

@@ -57,7 +57,7 @@ pub fn table(systems: &[System], screen: Screen) -> String {
     }
     if !isolated.is_empty() {
         lines.extend((!lines.is_empty()).then(String::new));
-        lines.push(screen.bold("How isolated transactions were"));
+        lines.push(screen.bold("Transaction isolation"));
         lines.extend(isolated);
     }
     text::ended(&lines)
@@ -82,7 +82,7 @@ fn rows_with_verdicts(systems: &[System], screen: Screen) -> Vec<String> {
         });
         cells.collect::<Vec<_>>().join(" ").trim_end().to_string()
     };
-    let heads = ["system", "settings", "claimed", "behaved", "PACELC", "weakest refuted"];
+    let heads = ["system", "settings", "claimed", "measured", "PACELC", "weakest violated"];
     let mut lines = vec![screen.bold(&line(heads, None))];
     for system in systems {
         let claimed = claimed(system.claim.as_ref());
@@ -150,14 +150,13 @@ fn stale_in_words(cost: &Cost) -> String {
     }
 }
 
-/// `12 of 14 rows as expected, 1 with another verdict, 1 not run here. What 11 chose while nothing was cut is
-/// known.`
+/// `12 of 14 rows as expected, 1 unexpected, 1 not run here. Latency trade-off measured for 11 rows.`
 fn summary(systems: &[System]) -> String {
     let rows = || systems.iter().flat_map(|system| &system.rows);
     let count = |standing| rows().filter(|row| row.standing == standing).count();
     let all = text::count(rows().count(), "row", "rows");
     let others = [
-        (Standing::Another, "with another verdict"),
+        (Standing::Another, "unexpected"),
         (Standing::Unknown, "without a verdict"),
         (Standing::NotRunHere, "not run here"),
     ];
@@ -169,7 +168,10 @@ fn summary(systems: &[System]) -> String {
     }
     let told = rows().filter(|row| row.uncut.told().next().is_some()).count();
     match rows().any(|row| !row.uncut.runs.is_empty()) {
-        true => format!("{summary}. What {told} chose while nothing was cut is known."),
+        true => format!(
+            "{summary}. Latency trade-off measured for {}.",
+            text::count(told, "row", "rows")
+        ),
         false => summary + ".",
     }
 }
@@ -189,9 +191,7 @@ fn remarks(systems: &[System]) -> Vec<String> {
             }
             if let Some(why) = row.uncut.why_open() {
                 let name = format!("{} {}", system.name, row.settings_in_words());
-                remarks.push(format!(
-                    "{name}: what it chooses while nothing is cut is not known: {why}."
-                ));
+                remarks.push(format!("{name}: latency trade-off unknown: {why}."));
             }
         }
     }
@@ -201,14 +201,13 @@ fn remarks(systems: &[System]) -> Vec<String> {
 /// What has to be said of a row beside its verdict; empty if nothing has.
 fn remark(row: &Row) -> String {
     let mut remarks = Vec::new();
-    if row.standing == Standing::Another {
+    if row.verdicts.iter().any(|tally| !row.expected.contains(&tally.verdict)) {
         let expected: Vec<&str> = row.expected.iter().map(|kind| kind.as_str()).collect();
         remarks.push(format!("expected {}", expected.join(" or ")));
     }
     if let Some(last) = row.undecided().last() {
         let runs = text::count(row.undecided().count(), "run", "runs");
-        remarks
-            .push(format!("{runs} without a verdict, the last because {}", last.why_undecided()));
+        remarks.push(format!("{runs} without a verdict, most recently: {}", last.why_undecided()));
     }
     if row.standing == Standing::Unknown
         && let Some(last) = row.failure.as_ref().and_then(|said| said.lines().next())

@@ -46,19 +46,19 @@ fn outline(Shares(shares): &Shares) -> String {
     path + &format!("H{}V{HEIGHT}Z", shares.len())
 }
 
-/// `100 % before, down to 0 % while links were cut`.
+/// `on the least available node: at least 100 % before the first partition, 0 % during partitions`.
 fn words(cuts: &[(f64, f64)], Shares(shares): &Shares) -> String {
     let least = |within: &dyn Fn(f64) -> bool| {
         let slices = shares.iter().enumerate().filter(|(at, _)| within(*at as f64));
         slices
             .filter_map(|(_, share)| *share)
             .min()
-            .map_or("not asked".to_string(), |share| format!("{share} %"))
+            .map_or("no requests".to_string(), |share| format!("{share} %"))
     };
     let first = cuts.iter().map(|(from, _)| *from).fold(f64::INFINITY, f64::min);
     let cut = |at: f64| cuts.iter().any(|(from, to)| (*from..*to).contains(&at));
     format!(
-        "at the node that was served worst: at least {} before the first cut, {} in a cut",
+        "on the least available node: at least {} before the first partition, {} during partitions",
         least(&|at| at + 1.0 < first),
         least(&cut)
     )

@@ -13,11 +13,11 @@ const FOLDER: &str = "/results";
 #[test]
 fn the_table_fits_the_terminal_and_says_what_is_behind_it() {
     let wide = table(&systems(), Screen { columns: 120, ..Screen::PLAIN });
-    assert!(wide.lines().next().is_some_and(|head| head.ends_with("weakest refuted")), "{wide}");
+    assert!(wide.lines().next().is_some_and(|head| head.ends_with("weakest violated")), "{wide}");
     let table = table(&systems(), Screen::PLAIN);
     assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
     let expected = "\
-system  settings               claimed  behaved          PACELC
+system  settings               claimed  measured         PACELC
 etcd    default settings       CP       CP 3x            PC/?
         read=serializable               mixed            mixed/mixed
 redis   default settings       CP, AP   ✗ neither        neither/?";
@@ -30,13 +30,13 @@ redis   default settings       CP, AP   ✗ neither        neither/?";
         "✗ neither",
         "CP 3x",
         "not run here",
-        "2 of 5 rows as expected, 1 with another verdict, 1 without a verdict, 1 not run",
-        "What 1 chose while nothing was cut is known.",
+        "2 of 5 rows as expected, 1 unexpected, 1 without a verdict, 1 not run here.",
+        "Latency trade-off measured for 1 row.",
         "redis default settings: expected CP.",
-        "slow default settings: 2 runs without a verdict, the last because ",
+        "slow default settings: 2 runs without a verdict, most recently: ",
         "mongodb: mongod is missing; install it: see its site.",
     ] {
-        assert!(table.contains(part), "{part}\n{table}");
+        assert!(table.replace('\n', " ").contains(part), "{part}\n{table}");
     }
 }
 
@@ -128,7 +128,7 @@ fn what_is_promised_of_transactions_stands_beside_what_held() {
     assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [row]);
     assert_eq!(into_markdown(&text, &systems).unwrap(), text);
     let table = table(&systems, Screen::PLAIN);
-    assert!(table.contains("✗ etcd default settings: promised repeatable read"), "{table}");
+    assert!(table.contains("✗ etcd default settings: documented as repeatable read"), "{table}");
     let page = page(&systems, Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
     assert!(page.contains("<td>repeatable read (G2-item)</td>"), "{page}");
 }
@@ -157,7 +157,7 @@ fn a_system_that_cannot_be_run_has_one_line_in_the_markdown() {
     let mut absent = system("absent", &[Kind::CP], rows);
     absent.missing = vec!["it is missing".to_string()];
     let text = into_markdown(&readme(""), &[absent]).unwrap();
-    let line = "| **absent** | CP | 2 choices of settings | not run here | ? | it is missing |";
+    let line = "| **absent** | CP | 2 configurations | not run here | ? | it is missing |";
     assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [line]);
 }
 

@@ -12,7 +12,7 @@ use crate::matrix::System;
 use crate::matrix::report::page::{address, kind_style};
 use crate::plan::Claim;
 
-const RULED_OUT: &str = "up here on the right can be nobody, says the CAP theorem";
+const RULED_OUT: &str = "the CAP theorem rules out this corner";
 
 /// Rows that have a place on the map, and those that have none.
 #[derive(Default)]
@@ -42,30 +42,30 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
         lines.extend(from.map(|ghost| line(ghost, &points[point])));
     }
     let mut notes = vec![
-        "A ring is where texts put a system; a dashed line leads from there to where its default settings \
-         were measured, if that is another verdict."
+        "A ring marks a claimed verdict. A dashed line leads to the measured default settings if their \
+         verdict differs."
             .to_string(),
-        "↑: it may stand higher, a stronger model was not decided in time.".to_string(),
+        "↑: the check of a stronger model timed out, so the point may belong higher.".to_string(),
     ];
     if !others.is_empty() {
         notes.push(format!(
-            "Not on the map, because CAP says nothing of what they did: {}.",
+            "Not shown, because they have no CP or AP position: {}.",
             others.join(", ")
         ));
     }
     let tick = |percent: u32| (place(f64::from(percent) / 100.0), format!("{percent} %"));
     Map {
-        title: "What databases do when the network is cut",
-        lead: "Upwards: the strongest consistency model that a complete check did not refute. To the right: how \
-               much the live node that was served worst still answered in a cut, reads and writes weighing the \
-               same.",
+        title: "Consistency and availability during a network partition",
+        lead: "Vertical: the strongest consistency model that held in a complete check. Horizontal: the share \
+               of operations that got a response on the least available live node, with reads and writes \
+               weighted equally.",
         height: foot + 40.0,
         bands,
         points,
         ghosts,
         lines,
         ticks: [0, 25, 50, 75, 100].map(tick).into(),
-        axis: "answered by the live node that was served worst in a cut",
+        axis: "availability of the least available live node during a partition",
         foot,
         ruled_out: RULED_OUT,
         legend: Kind::ALL.map(in_the_legend).into(),

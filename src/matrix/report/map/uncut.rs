@@ -17,9 +17,9 @@ const BANDS: [(&str, f64); 6] = [
     ("stale by ≤ 10 ms", 10.0),
     ("stale by ≤ 100 ms", 100.0),
     ("stale by ≤ 1 s", 1_000.0),
-    ("stale for longer", f64::INFINITY),
+    ("stale by > 1 s", f64::INFINITY),
 ];
-const RULED_OUT: &str = "up here on the right can be nobody, says PACELC";
+const RULED_OUT: &str = "PACELC rules out this corner";
 /// The map has room for at least so many round trips.
 const LEAST_WIDTH: f64 = 2.0;
 
@@ -60,20 +60,19 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
     let (bands, foot) =
         arrange(&BANDS.map(|(name, _)| name), RULED_OUT, points.iter_mut().collect());
     let tick = |trips: u32| (place(1.0 - f64::from(trips) / width), trips.to_string());
-    let unplaced =
-        "Not on the map, because it is not known for how long all of its operations waited";
+    let unplaced = "Not shown, because the round trips of some operations could not be determined";
     Map {
-        title: "What databases choose while nothing is cut",
-        lead: "Upwards: how old the stalest read was, with round trips between nodes of up to 40 ms. To the right: \
-               for how few of these round trips operations waited, the mean of all nodes, reads and writes \
-               weighing the same.",
+        title: "Consistency and latency without partitions",
+        lead: "Vertical: the maximum read staleness, with round-trip times between nodes of up to 40 ms. \
+               Horizontal: round trips per operation (fewer to the right), averaged over all nodes with \
+               reads and writes weighted equally.",
         height: foot + 40.0,
         bands,
         points,
         ghosts: Vec::new(),
         lines: Vec::new(),
         ticks: (0..=width as u32).map(tick).collect(),
-        axis: "round trips between nodes that an operation waited for",
+        axis: "latency in round trips between nodes",
         foot,
         ruled_out: RULED_OUT,
         legend: Choice::ALL.map(in_the_legend).into(),
@@ -86,10 +85,10 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
 
 fn in_the_legend(choice: Choice) -> Meaning {
     let meaning = match choice {
-        Choice::EC => "linearizable, and something waits for that",
-        Choice::EL => "not linearizable, and nothing waits",
+        Choice::EC => "linearizable, at the cost of round trips",
+        Choice::EL => "not linearizable, no round trips",
         Choice::ByClass => "writes wait, reads are stale",
-        Choice::Neither => "reads wait, and it is not linearizable",
+        Choice::Neither => "reads wait, but are not linearizable",
     };
     Meaning { style: choice_style(choice), name: choice.as_str(), meaning }
 }
