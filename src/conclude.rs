@@ -3,9 +3,11 @@
 mod no_verdict;
 
 use crate::exit::Exit;
-use crate::judge::{RunData, Summary, judge_run};
+use crate::judge::{RunData, Status, Summary, judge_run};
+use crate::node_data::NodeData;
 use crate::plan::Plan;
 use crate::report::{badge, html, json, junit};
+use crate::screen::say;
 use crate::store::{COST, FINDINGS, RunFolder, SUMMARY};
 pub use no_verdict::NoVerdict;
 
@@ -19,7 +21,22 @@ pub struct Conclusion {
 /// Checks what the folder holds, and writes findings, verdict and reports into it. The plan is that of
 /// the run; more may be expected of it by now.
 pub fn conclude(folder: &RunFolder, plan: Plan) -> anyhow::Result<Conclusion> {
-    let (data, summary) = judge_run(folder, plan)?;
+    conclude_keeping(folder, plan, None)
+}
+
+/// The same for a run that has just ended: if it failed, the data of its nodes is kept.
+pub fn conclude_keeping(
+    folder: &RunFolder,
+    plan: Plan,
+    node_data: Option<NodeData>,
+) -> anyhow::Result<Conclusion> {
+    let (mut data, summary) = judge_run(folder, plan)?;
+    if let Some(node_data) = node_data.filter(|_| data.outcome.status == Status::Fail) {
+        match node_data.keep(&data.plan.target.node_names(), folder) {
+            Ok(kept) => data.diagnosis.kept = kept,
+            Err(error) => say(format!("splitbrain: cannot keep the nodes' data: {error}")),
+        }
+    }
     folder.write(FINDINGS, json::findings(&data)?.as_bytes())?;
     folder.write("verdict.json", json::verdict(&data)?.as_bytes())?;
     folder.write("report.html", html::html(&data)?.as_bytes())?;

@@ -4,10 +4,10 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Why there can be no verdict. Each message says what happened, where, and what to look at.
+/// A harness error. Each message says what happened, where, and what to look at.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum HarnessFault {
-    #[error("{} died on its own ({status}){}\n{last_words}", last_words.node, in_the_background(status))]
+    #[error("{} exited unexpectedly ({status}){}\n{last_words}", last_words.node, in_the_background(status))]
     NodeDied { status: String, last_words: LastWords },
     #[error("{} was not ready within {within:?}: {reason}\n{last_words}", last_words.node)]
     NeverReady { within: Duration, reason: String, last_words: LastWords },
@@ -20,11 +20,11 @@ pub enum HarnessFault {
     #[error("the driver panicked at {node} during {operation}: {message}")]
     DriverPanic { node: String, operation: String, message: String },
     #[error(
-        "nothing is concluded, because the driver's program at {node} cannot be relied on. During \
-         {operation}: {why}\n`splitbrain driver-test TARGET` looks for mistakes"
+        "the external driver at {node} failed during {operation}: {why}\nThe run has no result. \
+         Check the driver with `splitbrain driver-test TARGET`"
     )]
     DriverBroken { node: String, operation: String, why: String },
-    #[error("the history could not be written: {0}; free some space and run again")]
+    #[error("the history could not be written: {0}\nFree some disk space and run again")]
     History(String),
     #[error("{0}")]
     Sandbox(String),
@@ -45,8 +45,8 @@ impl HarnessFault {
 fn in_the_background(status: &str) -> &'static str {
     match status {
         "exit code 0" => {
-            "\nits command ended without an error: does the server go into the background? It has to \
-             stay in the foreground, without `&` and without an option like `--daemonize`"
+            "\nThe start command succeeded. The server has to stay in the foreground: do not use `&` \
+             or an option like `--daemonize`"
         }
         _ => "",
     }
@@ -62,7 +62,7 @@ pub struct LastWords {
 
 impl fmt::Display for LastWords {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the log of {} is {}\n{}", self.node, self.log.display(), quoted(&self.tail))
+        write!(f, "log of {}: {}\n{}", self.node, self.log.display(), quoted(&self.tail))
     }
 }
 
@@ -88,7 +88,7 @@ mod tests {
         assert!(died("exit code 0").contains("has to stay in the foreground"));
         assert_eq!(
             died("exit code 1"),
-            "n1 died on its own (exit code 1)\nthe log of n1 is log\n  (empty)"
+            "n1 exited unexpectedly (exit code 1)\nlog of n1: log\n  (empty)"
         );
     }
 }

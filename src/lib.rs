@@ -31,6 +31,7 @@ mod driver_test;
 mod drivers;
 pub mod duration;
 pub mod exit;
+mod exits;
 pub mod fault;
 pub mod faults;
 pub mod generator;
@@ -42,6 +43,8 @@ mod link_log;
 mod logging;
 mod matrix;
 pub mod nemesis;
+mod node_data;
+mod node_logs;
 #[cfg(test)]
 mod one_way;
 pub mod plan;

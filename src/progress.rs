@@ -11,7 +11,7 @@ use crate::screen::shows_progress;
 /// Where a run is.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
-    /// In words: `bringing up 3 nodes`, `isolate n1 (primary)`.
+    /// In words: `starting 3 nodes`, `isolate n1 (primary)`.
     pub phase: String,
     pub elapsed_seconds: f64,
     pub total_seconds: f64,
@@ -57,9 +57,9 @@ impl Progress {
     }
 }
 
-/// An empty bar that fits 80 columns.
+/// An empty bar. Its message takes the rest of the terminal's width.
 pub fn bar() -> ProgressBar {
-    let style = ProgressStyle::with_template("{prefix:22!} {bar:16} {msg:40!}")
+    let style = ProgressStyle::with_template("{prefix:20!} {bar:10} {wide_msg}")
         .unwrap_or_else(|_| ProgressStyle::default_bar());
     ProgressBar::new(1000).with_style(style)
 }
@@ -81,13 +81,13 @@ pub const INTERVAL: Duration = Duration::from_millis(200);
 
 /// What something of unknown length does at the moment, for how long already.
 pub fn spinner() -> ProgressStyle {
-    ProgressStyle::with_template("{prefix:22!} {elapsed:>4} {msg:50!}")
+    ProgressStyle::with_template("{prefix:22!} {elapsed:>4} {wide_msg}")
         .unwrap_or_else(|_| ProgressStyle::default_spinner())
 }
 
 /// A bar over so many files, on a terminal; hidden elsewhere, as indicatif does by itself.
 pub fn files(count: usize) -> ProgressBar {
-    let style = ProgressStyle::with_template("{pos:>6} of {len:6} {bar:16} {msg:40!}")
+    let style = ProgressStyle::with_template("{pos:>6} of {len:6} {bar:16} {wide_msg}")
         .unwrap_or_else(|_| ProgressStyle::default_bar());
     ProgressBar::new(count as u64).with_style(style)
 }

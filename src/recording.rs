@@ -12,6 +12,7 @@ use tokio::sync::watch;
 
 use crate::cluster::command;
 use crate::exit::Exit;
+use crate::fault::HarnessFault;
 use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::sandbox::{Inside, Running};
@@ -19,8 +20,8 @@ use crate::screen::say;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::{drivers, logging, run};
 
-/// Records a run in its folder. Valid if it was recorded, whole or up to an interrupt; what
-/// went wrong otherwise is in `run.json` and on standard error.
+/// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
+/// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
 pub fn record(
     inside: Option<&Inside>,
     folder: &RunFolder,
@@ -28,9 +29,9 @@ pub fn record(
     verbose: u8,
 ) -> Exit {
     match try_to_record(inside, folder, progress_json, verbose) {
-        Ok(Ending::Complete | Ending::Interrupted) => Exit::Valid,
-        Ok(Ending::Fault { message, .. }) => {
-            say(format!("splitbrain: {message}"));
+        Ok(Ok(())) => Exit::Valid,
+        Ok(Err(fault)) => {
+            say(format!("splitbrain: {fault}"));
             Exit::HarnessFault
         }
         Err(error) => {
@@ -45,7 +46,7 @@ fn try_to_record(
     folder: &RunFolder,
     progress_json: bool,
     verbose: u8,
-) -> io::Result<Ending> {
+) -> io::Result<Result<(), HarnessFault>> {
     logging::start(&folder.log(), verbose)?;
     let plan = folder.plan()?;
     if let Some(inside) = inside {
@@ -67,7 +68,7 @@ async fn play(
     plan: &Plan,
     folder: &RunFolder,
     progress_json: bool,
-) -> io::Result<Ending> {
+) -> io::Result<Result<(), HarnessFault>> {
     let mut record = RunRecord {
         splitbrain: env!("CARGO_PKG_VERSION").into(),
         target_version: match plan.target.is_attached() {
@@ -84,16 +85,15 @@ async fn play(
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
     let attached = plan.target.is_attached().then(|| plan.request.target.clone());
     tokio::spawn(listen(signals, stop, attached));
-    tracing::info!(seed = plan.seed, target = %plan.target.name, "the run begins");
-    let ending = match run::run(inside, plan, folder, &progress, stopped).await {
-        Ok(ending) => ending,
-        Err(fault) => Ending::Fault { message: fault.to_string(), log: fault.log() },
-    };
+    tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
+    let result = run::run(inside, plan, folder, &progress, stopped).await;
+    let ending = (result.clone())
+        .unwrap_or_else(|fault| Ending::Fault { message: fault.to_string(), log: fault.log() });
     progress.finish();
-    tracing::info!(?ending, "the run ends");
-    record.ending = Some(ending.clone());
+    tracing::info!(?ending, "run ended");
+    record.ending = Some(ending);
     folder.write_record(&record)?;
-    Ok(ending)
+    Ok(result.map(drop))
 }
 
 /// The first interrupt asks the run to heal and end; the second ends at once, and the kernel
@@ -112,14 +112,16 @@ async fn listen(
         if stop.send_replace(true) {
             if let Some(target) = attached {
                 say(format!(
-                    "splitbrain: guards take the rules out within 30 s; at once: \
+                    "splitbrain: the watchdog removes the firewall rules within 30 s. To remove them now: \
                      splitbrain heal --target {target}"
                 ));
             }
             std::process::exit(i32::from(ENDED_AT_ONCE));
         }
         tracing::info!("interrupted");
-        say("splitbrain: healing, then checking what there is; once more ends at once");
+        say(
+            "splitbrain: healing, then checking the history so far. Press Ctrl-C again to quit now",
+        );
     }
 }
 

@@ -5,6 +5,10 @@
 //! - `plan.yaml`: all that is needed to run it again, seed included
 //! - `history.jsonl`, `links.jsonl`, `partitions.jsonl`, `faults.jsonl`: what happened, written as it
 //!   happened
+//! - `exits.json`: crashes and other exits that were not commanded
+//! - `leaders.jsonl`: samples of who leads
+//! - `log-times.jsonl`: when the logs of the nodes grew
+//! - `data/<node>/`, `data.json`: the data directories of a failed run
 //! - `run.json`: machine, versions, and how the run ended
 //! - `findings.json`, `verdict.json`, `summary.json`, `report.html`, `junit.xml`, `badge.svg`
 //! - `cost.json`: what consistency costs, of runs that were made to tell
@@ -19,8 +23,10 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
+use crate::exits::Exits;
 use crate::faults::FaultRecord;
 use crate::plan::{Plan, stored};
 
@@ -32,6 +38,21 @@ pub const SUMMARY: &str = "summary.json";
 pub const FINDINGS: &str = "findings.json";
 /// The file with what consistency costs, if the run was made to tell.
 pub const COST: &str = "cost.json";
+/// The file that describes the kept data directories.
+pub(crate) const KEPT_DATA: &str = "data.json";
+const EXITS: &str = "exits.json";
+const LEADERS: &str = "leaders.jsonl";
+
+/// One request for the leader: a line of `leaders.jsonl`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LeaderSample {
+    pub asked: Time,
+    pub responded: Time,
+    /// The node that was asked whether it leads; `None` if the whole cluster was asked.
+    pub node: Option<Name>,
+    /// `None` also if there was no response.
+    pub leader: Option<Name>,
+}
 
 /// The folder of one run.
 #[derive(Debug, Clone)]
@@ -47,7 +68,7 @@ pub enum Ending {
     Complete,
     /// Somebody pressed Ctrl-C; everything was healed and what there is can be checked.
     Interrupted,
-    /// The harness or the cluster failed: no verdict.
+    /// The harness failed or a server crashed. Only a crash is judged; it is in `exits.json`.
     Fault {
         message: String,
         /// The log that tells more, if there is one but the harness's own.
@@ -112,7 +133,7 @@ impl RunFolder {
     /// leaves the link as it was.
     pub fn become_latest(&self) -> io::Result<()> {
         let (Some(family), Some(name)) = (self.path.parent(), self.path.file_name()) else {
-            return Err(io::Error::other("a folder without a name"));
+            return Err(io::Error::other("the run directory has no name"));
         };
         // Replaced in one step, so that a reader always finds a link.
         let fresh = family.join(format!(".latest-{}", name.to_string_lossy()));
@@ -126,7 +147,7 @@ impl RunFolder {
         if !folder.path.join(PLAN).is_file() {
             return Err(io::Error::new(
                 io::ErrorKind::NotFound,
-                "no plan.yaml in it: not the folder of a run",
+                "not a run directory: it has no plan.yaml",
             ));
         }
         Ok(folder)
@@ -160,6 +181,40 @@ impl RunFolder {
 
     pub fn nodes(&self) -> PathBuf {
         self.path.join("nodes")
+    }
+
+    pub(crate) fn log_times(&self) -> PathBuf {
+        self.path.join("log-times.jsonl")
+    }
+
+    pub(crate) fn data(&self) -> PathBuf {
+        self.path.join("data")
+    }
+
+    /// Deletes the kept data directories.
+    pub(crate) fn remove_data(&self) -> io::Result<()> {
+        fs::remove_file(self.path.join(KEPT_DATA))?;
+        fs::remove_dir_all(self.data())
+    }
+
+    pub(crate) fn write_exits(&self, exits: &Exits) -> io::Result<()> {
+        self.write_json(EXITS, exits)
+    }
+
+    /// Empty if the run has no such file.
+    pub(crate) fn exits(&self) -> io::Result<Exits> {
+        match self.read_json(EXITS) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Exits::default()),
+            read => read,
+        }
+    }
+
+    pub(crate) fn append_leader(&self, sample: &LeaderSample) -> io::Result<()> {
+        self.append(LEADERS, sample)
+    }
+
+    pub(crate) fn leaders(&self) -> io::Result<Vec<LeaderSample>> {
+        self.lines(LEADERS)
     }
 
     pub fn driver_logs(&self) -> PathBuf {

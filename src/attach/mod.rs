@@ -18,6 +18,7 @@ mod filter;
 mod firewall;
 pub mod keeper;
 mod leftovers;
+mod liveness;
 mod local;
 mod marks;
 mod nemesis;

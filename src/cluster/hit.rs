@@ -73,7 +73,7 @@ impl Server for RunningNode {
     }
 
     fn membership(&self) -> io::Result<Membership> {
-        self.members()?.ok_or_else(|| io::Error::other("the recipe has no `members`"))
+        self.members()?.ok_or_else(|| io::Error::other("the target has no `members` section"))
     }
 
     async fn join(&self) -> io::Result<()> {
@@ -104,31 +104,32 @@ impl Server for RunningNode {
     async fn run(&self, command: &str) -> io::Result<()> {
         let command = &command.replace("{at}", &self.address());
         let output = timeout(RUNS_WITHIN, RunningNode::run(self, command)).await;
-        let late = || io::Error::other(format!("`{command}` took longer than {RUNS_WITHIN:?}"));
+        let late = || io::Error::other(format!("`{command}` timed out after {RUNS_WITHIN:?}"));
         let output = output.map_err(|_| late())??;
         if output.status.success() {
             return Ok(());
         }
         let said = [output.stdout, output.stderr].concat();
         let said = String::from_utf8_lossy(&said).trim().to_string();
-        Err(io::Error::other(format!("`{command}` ended with {}: {said}", output.status)))
+        Err(io::Error::other(format!("`{command}` failed ({}): {said}", output.status)))
     }
 
     async fn hurt(&self) -> io::Result<()> {
-        self.processes().for_each(RunningProcess::hurt);
         Ok(())
     }
 
     fn disk(&self) -> io::Result<&NodeDisk> {
-        RunningNode::disk(self).ok_or_else(|| io::Error::other("its disk cannot fail"))
+        RunningNode::disk(self)
+            .ok_or_else(|| io::Error::other("the node has no fault-injecting disk"))
     }
 
     fn memory(&self) -> io::Result<Arc<MemoryGroup>> {
-        RunningNode::memory(self).ok_or_else(|| io::Error::other("it has the machine's memory"))
+        RunningNode::memory(self).ok_or_else(|| io::Error::other("the node has no memory cgroup"))
     }
 
     fn clock(&self) -> io::Result<NodeClock> {
-        RunningNode::clock(self)?.ok_or_else(|| io::Error::other("it has the machine's clock"))
+        RunningNode::clock(self)?
+            .ok_or_else(|| io::Error::other("the node has no clock of its own"))
     }
 }
 
@@ -150,7 +151,7 @@ impl RunningNode {
             if Instant::now() >= deadline {
                 let processes = others.len();
                 let what =
-                    format!("{signal} changed nothing for {processes} processes in {WITHIN:?}");
+                    format!("{processes} processes did not react to {signal} within {WITHIN:?}");
                 return Err(io::Error::other(what));
             }
             for process in others.keys() {

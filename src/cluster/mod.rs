@@ -1,22 +1,21 @@
-//! The cluster under test: its nodes up, watched, ready and down.
+//! The cluster under test: starts its nodes, waits until they are ready, watches and stops them.
 //!
-//! A node is a server, and what runs beside it, inside the node's own namespaces. Configuration,
-//! logs and exit statuses are kept in the results; data are in memory that vanishes with the
-//! sandbox.
+//! A node is a server and the processes beside it, in the node's own namespaces. Configuration,
+//! logs and exit statuses go to the results. Data is on the sandbox's tmpfs.
 
 pub mod command;
 mod family;
 mod hit;
+pub mod monitor;
 mod node;
 mod process;
 mod ready;
 
 use std::fs::File;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use splitbrain_checkers::history::Name;
-use tokio::sync::mpsc;
 
 use crate::fault::HarnessFault;
 use crate::faults::{self, Needs};
@@ -24,6 +23,7 @@ use crate::plan::{NodePlan, Server, Site, Target};
 use crate::sandbox::{Network, NodeDisk};
 
 pub use node::RunningNode;
+pub use process::Reporting;
 
 /// Where the files of the nodes' disks are, for nobody else.
 const BEHIND_DISKS: &str = "/run/splitbrain-disks";
@@ -37,15 +37,14 @@ pub struct RunningCluster {
 }
 
 impl RunningCluster {
-    /// Starts every node, runs the recipe's `prepare`, and waits until the cluster says that it
-    /// works. `nodes_folder` is where configuration and logs are kept. Whatever dies on its own
-    /// from now on is sent to `faults`. The nodes get what faults `need`.
+    /// Starts every node, runs the recipe's `prepare`, and waits for the ready checks.
+    /// Configuration and logs go to `nodes_folder`. The nodes get what the planned faults `need`.
     pub async fn start(
         target: &Target,
         need: Needs,
         network: &Arc<Network>,
         nodes_folder: &Path,
-        faults: &mpsc::UnboundedSender<HarnessFault>,
+        reporting: &Reporting,
     ) -> Result<RunningCluster, HarnessFault> {
         if target.second_ip {
             let added = network.add_second_addresses();
@@ -53,10 +52,11 @@ impl RunningCluster {
         }
         let mut nodes = Vec::new();
         for (number, (plan, server)) in servers(target).enumerate() {
-            let (name, folder) = (&plan.name, nodes_folder.join(&*plan.name));
-            let disk = if need.disk { Some(disk(name, number as u64).await?) } else { None };
-            let node = RunningNode::start(name, server, network, &folder, disk, faults)?;
-            tracing::info!("{name} is started");
+            let name = &plan.name;
+            let disk =
+                if need.disk { Some(disk(name, number as u64, reporting).await?) } else { None };
+            let node = RunningNode::start(name, server, network, nodes_folder, disk, reporting)?;
+            tracing::info!("{name} started");
             if let (Some(ready), true) = (&server.ready, target.in_turn) {
                 ready::wait(ready, &node).await?;
                 tracing::info!("{name} is ready");
@@ -89,7 +89,7 @@ impl RunningCluster {
 
     /// What the command says goes to `log`.
     async fn prepare(&self, command: &str, log: &Path) -> Result<(), HarnessFault> {
-        let failed = |error| HarnessFault::Sandbox(format!("sh cannot be run: {error}"));
+        let failed = |error| HarnessFault::Sandbox(format!("cannot run sh: {error}"));
         let command = command::fill(command).map_err(failed)?;
         let mut shell = command::shell(&command, Path::new(node::DATA_ROOT));
         let output = File::create(log).map_err(failed)?;
@@ -113,6 +113,10 @@ impl RunningCluster {
         self.nodes.iter().map(server).collect()
     }
 
+    pub fn nodes(&self) -> &[Arc<RunningNode>] {
+        &self.nodes
+    }
+
     /// Ends every node and waits for it; keeps how each ended beside its log.
     pub async fn stop(self) {
         for node in &self.nodes {
@@ -124,11 +128,26 @@ impl RunningCluster {
     }
 }
 
-/// Mounts the disk of a node. Their number tells them apart.
-async fn disk(name: &str, number: u64) -> Result<NodeDisk, HarnessFault> {
-    let behind = Path::new(BEHIND_DISKS).join(name);
+/// Where the files of a node may be in the sandbox: behind its FUSE disk, else in its data directory.
+pub fn data_directories(node: &str) -> [PathBuf; 2] {
+    let behind = Path::new(BEHIND_DISKS).join(node);
+    [behind.join("data"), node::data_of(node)]
+}
+
+/// Mounts the disk of a node. `number` tells the disks apart. A failure of the disk itself is a
+/// harness error.
+async fn disk(name: &Name, number: u64, reporting: &Reporting) -> Result<NodeDisk, HarnessFault> {
+    let behind = Path::new(BEHIND_DISKS).join(&**name);
     let disk = NodeDisk::mount(&node::data_of(name), &behind, number).await;
-    disk.map_err(|error| HarnessFault::Sandbox(format!("{name}: {error}")))
+    let disk = disk.map_err(|error| HarnessFault::Sandbox(format!("{name}: {error}")))?;
+    let (failure, faults, name) = (disk.failure(), reporting.faults.clone(), name.clone());
+    tokio::spawn(async move {
+        if let Some(reason) = failure.await {
+            // A closed channel means that the run is over already.
+            let _ = faults.send(HarnessFault::Sandbox(format!("{name}: {reason}")));
+        }
+    });
+    Ok(disk)
 }
 
 /// The nodes that a run starts.

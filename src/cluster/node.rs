@@ -1,19 +1,22 @@
-//! A node: its files, and its processes from the first to the last.
+//! A node: its files and its processes.
 
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::sync::Arc;
+use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
-use tokio::sync::mpsc;
 
 use super::command;
-use super::process::{Launch, RunningProcess};
+use super::monitor::Monitor;
+use super::process::{Launch, Reporting, RunningProcess};
 use crate::fault::{HarnessFault, LastWords};
 use crate::faults::Membership;
+use crate::node_logs::LogFile;
 use crate::plan::{Ready, Server};
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
 
@@ -24,6 +27,7 @@ pub const DATA_ROOT: &str = "/run/splitbrain";
 pub struct RunningNode {
     name: Name,
     network: Arc<Network>,
+    monitor: Arc<Monitor>,
     data: PathBuf,
     disk: Option<NodeDisk>,
     members: Option<Membership>,
@@ -36,36 +40,37 @@ pub struct RunningNode {
 
 impl RunningNode {
     /// Starts a server, and what runs beside it, inside the namespaces of the node of that name.
-    /// `folder` (created here) gets configuration, logs and exit statuses; its data are on `disk`, if
-    /// there is one, and else in memory.
+    /// Configuration, logs and exit statuses go to its directory under `nodes`. Its data is on
+    /// `disk`, if there is one, and else on tmpfs.
     pub fn start(
         name: &Name,
         server: &Server,
         network: &Arc<Network>,
-        folder: &Path,
+        nodes: &Path,
         disk: Option<NodeDisk>,
-        faults: &mpsc::UnboundedSender<HarnessFault>,
+        reporting: &Reporting,
     ) -> Result<RunningNode, HarnessFault> {
         let start = || -> io::Result<RunningNode> {
-            let home = Home::new(name, server, network, folder)?;
+            let home = Home::new(name, server, network, nodes)?;
             let mut beside = Vec::new();
             for process in &server.beside {
-                let launch = home.launch(&process.start, &format!("{}.", process.name))?;
-                beside.push(RunningProcess::start(launch, faults)?);
+                let launch = home.launch(&process.start, Some(&process.name))?;
+                beside.push(RunningProcess::start(launch, reporting)?);
             }
             Ok(RunningNode {
                 name: name.clone(),
                 network: Arc::clone(network),
+                monitor: Arc::clone(&reporting.monitor),
                 disk,
                 members: server.members.clone(),
                 recover: server.recover.clone(),
                 ready: server.ready.clone(),
-                server: RunningProcess::start(home.launch(&server.start, "")?, faults)?,
+                server: RunningProcess::start(home.launch(&server.start, None)?, reporting)?,
                 beside,
                 data: home.data,
             })
         };
-        start().map_err(|error| HarnessFault::Sandbox(format!("{name} cannot be started: {error}")))
+        start().map_err(|error| HarnessFault::Sandbox(format!("cannot start {name}: {error}")))
     }
 
     pub fn name(&self) -> &Name {
@@ -116,12 +121,30 @@ impl RunningNode {
 
     /// Starts its processes again, the server by that command, and waits until the node is ready.
     pub async fn start_as(&self, command: String) -> Result<(), HarnessFault> {
+        self.monitor.set_joining(&self.name, true);
         self.beside.iter().for_each(RunningProcess::let_up);
         self.server.let_up_by(command);
-        match &self.ready {
-            Some(ready) => super::ready::wait(ready, self).await,
-            None => Ok(()),
+        if let Some(ready) = &self.ready {
+            super::ready::wait(ready, self).await?;
         }
+        self.monitor.set_joining(&self.name, false);
+        Ok(())
+    }
+
+    /// How long its ready check may take, if it has one.
+    pub fn ready_within(&self) -> Option<Duration> {
+        self.ready.as_ref().map(|ready| ready.within)
+    }
+
+    /// Whether it has a ready check that passes now.
+    pub async fn is_ready(&self) -> bool {
+        let Some(ready) = &self.ready else { return false };
+        super::ready::wait(&Ready { within: Duration::ZERO, ..ready.clone() }, self).await.is_ok()
+    }
+
+    /// The bytes of the server's log since it last started.
+    pub fn current_log(&self) -> Range<u64> {
+        self.server.current_log()
     }
 
     /// Runs a shell command as the node's processes run: in its namespaces and its folder.
@@ -169,8 +192,8 @@ struct Home<'a> {
     server: &'a Server,
     network: &'a Arc<Network>,
     data: PathBuf,
-    /// In the results.
-    folder: &'a Path,
+    /// The `nodes/` directory of the results.
+    nodes: &'a Path,
 }
 
 impl<'a> Home<'a> {
@@ -179,14 +202,14 @@ impl<'a> Home<'a> {
         name: &'a Name,
         server: &'a Server,
         network: &'a Arc<Network>,
-        folder: &'a Path,
+        nodes: &'a Path,
     ) -> io::Result<Home<'a>> {
-        let data = data_of(name);
+        let (data, folder) = (data_of(name), nodes.join(name.as_str()));
         fs::create_dir_all(&data)?;
-        fs::create_dir_all(folder)?;
-        let home = Home { name, server, network, data, folder };
+        fs::create_dir_all(&folder)?;
+        let home = Home { name, server, network, data, nodes };
         for (path, content) in &server.files {
-            for root in [home.data.as_path(), folder] {
+            for root in [&home.data, &folder] {
                 let path = root.join(path);
                 if let Some(parent) = path.parent() {
                     fs::create_dir_all(parent)?;
@@ -201,20 +224,25 @@ impl<'a> Home<'a> {
         fill(text, &self.data)
     }
 
-    /// A process of the node. What is kept of it is in files whose names begin with `prefix`.
-    fn launch(&self, start: &str, prefix: &str) -> io::Result<Launch> {
+    /// The server, or the process of that name beside it.
+    fn launch(&self, start: &str, process: Option<&str>) -> io::Result<Launch> {
         let command = self.fill(start)?;
-        let file = |name: &str| self.folder.join(format!("{prefix}{name}"));
+        let prefix = process.map_or(String::new(), |process| format!("{process}."));
+        let file = |name: &str| self.nodes.join(self.name.as_str()).join(format!("{prefix}{name}"));
         fs::write(file("start"), format!("{command}\n"))?;
         let environment = self.server.environment.iter();
         Ok(Launch {
-            node: self.name.clone(),
+            log: LogFile {
+                node: self.name.clone(),
+                process: process.map(str::to_string),
+                errors: self.server.errors.clone(),
+            },
+            nodes: self.nodes.to_path_buf(),
             command,
             environment: environment
                 .map(|(name, value)| Ok((name.clone(), self.fill(value)?)))
                 .collect::<io::Result<_>>()?,
             data: self.data.clone(),
-            log: file("log"),
             endings: file("exit-status"),
             restart: self.server.restart,
             network: Arc::clone(self.network),

@@ -1,152 +1,300 @@
-//! One process of a node: start, watch, start again if the recipe wants that, end.
+//! One process of a node: start it, watch it, restart it, kill it.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
+use std::ops::Range;
 use std::os::unix::process::ExitStatusExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
-use splitbrain_checkers::history::Name;
 use tokio::process::Child;
 use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinHandle;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-use super::command;
+use super::monitor::{ExitKind, Monitor, Observed, Reaction};
+use super::{command, family};
 use crate::fault::{HarnessFault, LastWords};
+use crate::node_logs::{LogFile, Logs};
 use crate::sandbox::Network;
 
 /// Lines of a log that an error quotes.
 const TAIL_LINES: usize = 12;
-/// Pause before a process that ended is started again.
+/// Delay before a process that exited by itself is restarted.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How a process is started, for the first time or again.
+/// How a process is started and restarted.
 pub struct Launch {
-    pub node: Name,
-    /// Shell command, with everything filled in.
+    pub log: LogFile,
+    /// The `nodes/` directory of the results.
+    pub nodes: PathBuf,
+    /// Shell command, with all placeholders filled in.
     pub command: String,
     pub environment: BTreeMap<String, String>,
     pub data: PathBuf,
-    pub log: PathBuf,
-    /// Gets a line each time that it ends.
+    /// Gets a line for each exit.
     pub endings: PathBuf,
     pub restart: bool,
     pub network: Arc<Network>,
 }
 
+/// Where the watchers of processes report.
+#[derive(Clone)]
+pub struct Reporting {
+    pub monitor: Arc<Monitor>,
+    /// Ends the run as a harness error.
+    pub faults: mpsc::UnboundedSender<HarnessFault>,
+}
+
 /// A process that has been started.
 pub struct RunningProcess {
-    node: Name,
-    log: PathBuf,
-    state: Arc<std::sync::Mutex<State>>,
-    /// Told when something else is wanted.
-    changed: Arc<Notify>,
+    watched: Arc<Watched>,
     watcher: Mutex<JoinHandle<()>>,
 }
 
-/// What its watcher and whoever ends it agree on.
-struct State {
-    /// The group of all that it started.
-    group: Pid,
-    /// Set before we end it, so that its end is not taken for one of its own.
-    wanted: Wanted,
-    /// Whether an end of its own follows from a fault.
-    is_hurt: bool,
-    /// How it is started the next time, if in another way than usual.
-    next: Option<String>,
+/// What the watcher shares with the faults.
+struct Watched {
+    launch: Launch,
+    state: std::sync::Mutex<State>,
+    /// Notified when `wanted` changes.
+    changed: Notify,
 }
 
-/// What is to become of a process.
+struct State {
+    /// Its process group.
+    group: Pid,
+    /// Set before we signal it, so that the exit is not taken for a crash.
+    wanted: Wanted,
+    /// The command for the next start, if not the usual one.
+    next: Option<String>,
+    /// The size of its log when it last started.
+    log_start: u64,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wanted {
     Up,
-    /// A fault ends it, and will have it started again.
+    /// A fault stops it and will restart it.
     Down,
-    /// It was ended by a fault that is over: it is to be started, as soon as its end is noticed.
+    /// It exited on a fault, and restarts when that is over.
+    Excused,
+    /// Restart it as soon as its exit is noticed.
     Again,
     /// The run is over.
     Gone,
 }
 
 impl RunningProcess {
-    /// Starts it in the namespaces of its node. If it ends on its own, that goes to `faults`,
-    /// unless it is to be started again.
-    pub fn start(
-        launch: Launch,
-        faults: &mpsc::UnboundedSender<HarnessFault>,
-    ) -> io::Result<RunningProcess> {
+    /// Starts it in the namespaces of its node.
+    pub fn start(launch: Launch, reporting: &Reporting) -> io::Result<RunningProcess> {
         let child = launch.spawn(&launch.command)?;
-        let state = State { group: group(&child), wanted: Wanted::Up, is_hurt: false, next: None };
-        let state = Arc::new(std::sync::Mutex::new(state));
-        let (node, log) = (launch.node.clone(), launch.log.clone());
-        let changed = Arc::new(Notify::new());
-        let watch = launch.watch(child, Arc::clone(&state), Arc::clone(&changed), faults.clone());
-        Ok(RunningProcess { node, log, state, changed, watcher: Mutex::new(tokio::spawn(watch)) })
+        let state = State { group: group(&child), wanted: Wanted::Up, next: None, log_start: 0 };
+        let state = std::sync::Mutex::new(state);
+        let watched = Arc::new(Watched { launch, state, changed: Notify::new() });
+        let watcher = tokio::spawn(Arc::clone(&watched).watch(child, reporting.clone()));
+        Ok(RunningProcess { watched, watcher: Mutex::new(watcher) })
     }
 
-    /// The group of all that it started.
+    /// Its process group.
     pub fn group(&self) -> Pid {
-        lock(&self.state).group
+        self.watched.state().group
     }
 
-    /// From now on its end is a fault's doing, and it is not started again by itself.
+    /// Its next exit is a fault's doing, and it stays down until [`let_up`](Self::let_up).
     pub fn keep_down(&self) {
-        lock(&self.state).wanted = Wanted::Down;
+        self.watched.state().wanted = Wanted::Down;
     }
 
-    /// From now on it may end by itself, because a fault has damaged what it needs; then it stays down
-    /// until it is let up.
-    pub fn hurt(&self) {
-        lock(&self.state).is_hurt = true;
-    }
-
-    /// Lets it be started again.
+    /// Restarts it if a fault has brought it down. A running process is left alone, so that its
+    /// next exit is still a crash.
     pub fn let_up(&self) {
-        lock(&self.state).wanted = Wanted::Again;
-        self.changed.notify_one();
+        let mut state = self.watched.state();
+        if matches!(state.wanted, Wanted::Down | Wanted::Excused) {
+            state.wanted = Wanted::Again;
+            self.watched.changed.notify_one();
+        }
     }
 
-    /// Lets it be started again, this once by another command.
+    /// Restarts it, this once with another command.
     pub fn let_up_by(&self, command: String) {
-        let mut state = lock(&self.state);
-        (state.next, state.is_hurt) = (Some(command), false);
-        drop(state);
+        self.watched.state().next = Some(command);
         self.let_up();
     }
 
-    /// What it wrote last.
+    /// The tail of its log.
     pub fn last_words(&self) -> LastWords {
-        last_words(&self.node, &self.log)
+        self.watched.launch.last_words(None)
     }
 
-    /// Ends it and all that it started.
+    /// The bytes of its log since it last started.
+    pub fn current_log(&self) -> Range<u64> {
+        self.watched.current_log()
+    }
+
+    /// Kills its process group at the end of the run.
     pub fn end(&self) {
-        let mut state = lock(&self.state);
+        let mut state = self.watched.state();
         state.wanted = Wanted::Gone;
-        self.changed.notify_one();
+        self.watched.changed.notify_one();
         if state.group.as_raw() > 0 {
             // An error means that the group is gone already.
             let _ = killpg(state.group, Signal::SIGKILL);
         }
     }
 
-    /// Waits until it has ended.
+    /// Waits until it has exited for good.
     pub async fn ended(&self) {
         // An error means that the watcher was cancelled with the runtime.
         let _ = (&mut *self.watcher.lock().await).await;
     }
 }
 
+impl Watched {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn current_log(&self) -> Range<u64> {
+        let (start, end) = (self.state().log_start, self.launch.log_size());
+        // A process that reopens /dev/stdout truncates the log.
+        if start <= end { start..end } else { 0..end }
+    }
+
+    async fn watch(self: Arc<Self>, mut child: Child, reporting: Reporting) {
+        let launch = &self.launch;
+        loop {
+            let exit = child.wait().await;
+            let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
+            let wanted = self.state().wanted;
+            match wanted {
+                Wanted::Gone => return launch.note(&format!("{status}, at the end of the run")),
+                Wanted::Down | Wanted::Excused | Wanted::Again => {
+                    launch.note(&format!("{status}, by a fault"));
+                }
+                Wanted::Up => {
+                    let log = self.current_log();
+                    if !self.react(exit.ok(), status, log, &reporting).await {
+                        return;
+                    }
+                }
+            }
+            match self.restart(&reporting.monitor).await {
+                Ok(Some(restarted)) => child = restarted,
+                Ok(None) => return,
+                Err(error) => {
+                    let why = format!("cannot restart {}: {error}", launch.log.label());
+                    // A closed channel means that the run is over already, here and below.
+                    let _ = reporting.faults.send(HarnessFault::Sandbox(why));
+                    return;
+                }
+            }
+            tracing::info!("{} restarted", launch.log.label());
+        }
+    }
+
+    /// Handles an exit that we did not command. Returns whether the process is to be restarted.
+    async fn react(
+        &self,
+        exit: Option<ExitStatus>,
+        status: String,
+        log: Range<u64>,
+        reporting: &Reporting,
+    ) -> bool {
+        let launch = &self.launch;
+        let reaction = reporting.monitor.exited(Observed {
+            node: launch.log.node.clone(),
+            process: launch.log.process.clone(),
+            status: status.clone(),
+            kind: exit.map_or(ExitKind::Other, |exit| self.kind(exit)),
+            restarts: launch.restart,
+            log: log.clone(),
+        });
+        let by = if reaction == Reaction::AwaitHeal { "by a fault" } else { "on its own" };
+        launch.note(&format!("{status}, {by}"));
+        match reaction {
+            Reaction::Restart => {
+                sleep(PAUSE).await;
+                true
+            }
+            Reaction::AwaitHeal => {
+                let mut state = self.state();
+                if state.wanted == Wanted::Up {
+                    state.wanted = Wanted::Excused;
+                }
+                true
+            }
+            Reaction::StayDown => false,
+            Reaction::Abort(why) => {
+                let died =
+                    HarnessFault::NodeDied { status, last_words: launch.last_words(Some(log)) };
+                let fault = match why {
+                    Some(why) => HarnessFault::Sandbox(format!("{died}\n{why}")),
+                    None => died,
+                };
+                let _ = reporting.faults.send(fault);
+                false
+            }
+        }
+    }
+
+    fn kind(&self, exit: ExitStatus) -> ExitKind {
+        const SIGKILL: i32 = Signal::SIGKILL as i32;
+        let left_children = || family::of(&[self.state().group]).is_ok_and(|rest| !rest.is_empty());
+        match (exit.code(), exit.signal()) {
+            // A shell reports the signal of its child as 128 + signal.
+            (Some(code), _) if code == 128 + SIGKILL => ExitKind::Killed,
+            (_, Some(SIGKILL)) => ExitKind::Killed,
+            (Some(0), _) if self.launch.log.process.is_some() || left_children() => {
+                ExitKind::Finished
+            }
+            _ => ExitKind::Other,
+        }
+    }
+
+    /// Starts it again as soon as no fault keeps it down. `None` if the run ends first.
+    async fn restart(&self, monitor: &Monitor) -> io::Result<Option<Child>> {
+        let mut has_paused = false;
+        loop {
+            let is_healed = has_paused && !monitor.is_impaired(&self.launch.log.node);
+            {
+                // Locked, so that nobody kills the old group while there is a new one.
+                let mut state = self.state();
+                match state.wanted {
+                    Wanted::Gone => return Ok(None),
+                    Wanted::Down => {}
+                    Wanted::Excused if !is_healed => {}
+                    Wanted::Up | Wanted::Again | Wanted::Excused => {
+                        let next = state.next.take();
+                        state.log_start = self.launch.log_size();
+                        let child =
+                            self.launch.spawn(next.as_ref().unwrap_or(&self.launch.command))?;
+                        (state.group, state.wanted) = (group(&child), Wanted::Up);
+                        return Ok(Some(child));
+                    }
+                }
+            }
+            has_paused = timeout(PAUSE, self.changed.notified()).await.is_err();
+        }
+    }
+}
+
 impl Launch {
+    fn log_path(&self) -> PathBuf {
+        self.nodes.join(self.log.path())
+    }
+
+    fn log_size(&self) -> u64 {
+        self.log_path().metadata().map_or(0, |file| file.len())
+    }
+
     fn spawn(&self, command: &str) -> io::Result<Child> {
-        let output = File::options().create(true).append(true).open(&self.log)?;
-        let entry = self.network.entry(&self.node);
+        let output = File::options().create(true).append(true).open(self.log_path())?;
+        let entry = self.network.entry(&self.log.node);
         command::at_node(command, &self.data, entry)
             .envs(&self.environment)
             .stdout(output.try_clone()?)
@@ -155,95 +303,42 @@ impl Launch {
             .spawn()
     }
 
-    /// Until it ends for good.
-    async fn watch(
-        self,
-        mut child: Child,
-        state: Arc<std::sync::Mutex<State>>,
-        changed: Arc<Notify>,
-        faults: mpsc::UnboundedSender<HarnessFault>,
-    ) {
-        loop {
-            let status = child.wait().await.map_or_else(|error| error.to_string(), said);
-            let wanted = self.after_its_end(&mut lock(&state));
-            match wanted {
-                Wanted::Gone => return self.note(&format!("{status}, at the end of the run")),
-                Wanted::Down | Wanted::Again => {
-                    self.note(&format!("{status}, by a fault"));
-                    while lock(&state).wanted == Wanted::Down {
-                        changed.notified().await;
-                    }
-                }
-                Wanted::Up => {
-                    self.note(&format!("{status}, on its own"));
-                    if !self.restart {
-                        return self.report(status, &faults);
-                    }
-                    sleep(PAUSE).await;
-                }
-            }
-            // Locked, so that nobody ends the old group while there is a new one.
-            let mut state = lock(&state);
-            if state.wanted == Wanted::Gone {
-                return;
-            }
-            let next = state.next.take();
-            child = match self.spawn(next.as_ref().unwrap_or(&self.command)) {
-                Ok(child) => child,
-                Err(error) => return self.report(error.to_string(), &faults),
-            };
-            (state.group, state.wanted) = (group(&child), Wanted::Up);
-            tracing::info!("{}: {} is started again", self.node, self.log.display());
-        }
-    }
-
-    /// What is to become of it now that it has ended.
-    fn after_its_end(&self, state: &mut State) -> Wanted {
-        if state.wanted == Wanted::Up && state.is_hurt && !self.restart {
-            state.wanted = Wanted::Down;
-        }
-        state.wanted
-    }
-
-    fn report(&self, status: String, faults: &mpsc::UnboundedSender<HarnessFault>) {
-        let last_words = last_words(&self.node, &self.log);
-        // A closed channel means that the run is over already.
-        let _ = faults.send(HarnessFault::NodeDied { status, last_words });
-    }
-
     fn note(&self, ending: &str) {
         let file = File::options().create(true).append(true).open(&self.endings);
         if let Err(error) = file.and_then(|mut file| writeln!(file, "{ending}")) {
             tracing::warn!("{}: {error}", self.endings.display());
         }
     }
-}
 
-fn lock(state: &std::sync::Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The last lines of the log. `exited` is the output of a process that exited: its panic line
+    /// comes first if a stack trace has pushed it out of the tail.
+    fn last_words(&self, exited: Option<Range<u64>>) -> LastWords {
+        let content = std::fs::read(self.log_path()).unwrap_or_default();
+        let text = String::from_utf8_lossy(&content);
+        let lines: Vec<&str> = text.lines().collect();
+        let skipped = lines.len().saturating_sub(TAIL_LINES);
+        let mut tail = lines[skipped..].join("\n");
+        let panic =
+            exited.and_then(|bytes| Logs::without_times(&self.nodes).panic_line(&self.log, &bytes));
+        if let Some(panic) = panic.filter(|panic| panic.number <= skipped) {
+            tail = format!("{}\n...\n{tail}", panic.text);
+        }
+        LastWords { node: self.log.node.to_string(), log: self.log_path(), tail }
+    }
 }
 
 fn group(child: &Child) -> Pid {
     Pid::from_raw(child.id().map_or(0, |id| id as i32))
 }
 
-/// An exit status in words.
-fn said(status: ExitStatus) -> String {
+/// `exit code 2`, `signal SIGABRT`.
+fn describe(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
         (Some(code), _) => format!("exit code {code}"),
         (None, Some(signal)) => match Signal::try_from(signal) {
             Ok(signal) => format!("signal {signal}"),
             Err(_) => format!("signal {signal}"),
         },
-        (None, None) => "ended".into(),
+        (None, None) => "unknown status".into(),
     }
-}
-
-/// The last lines of a log; none if there is none.
-fn last_words(node: &Name, log: &Path) -> LastWords {
-    let content = std::fs::read(log).unwrap_or_default();
-    let text = String::from_utf8_lossy(&content);
-    let lines: Vec<&str> = text.lines().collect();
-    let tail = lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n");
-    LastWords { node: node.to_string(), log: log.to_path_buf(), tail }
 }

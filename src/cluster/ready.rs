@@ -28,12 +28,12 @@ pub async fn wait(ready: &Ready, node: &RunningNode) -> Result<(), HarnessFault>
     let client = client_builder(None)
         .timeout(PATIENCE)
         .build()
-        .map_err(|error| HarnessFault::Sandbox(format!("no http client: {error}")))?;
+        .map_err(|error| HarnessFault::Sandbox(format!("cannot create an HTTP client: {error}")))?;
     loop {
         let reason = match ask(&ready.probe, node, &client).await {
             Ok(answer) if answer.contains(&ready.contains) => return Ok(()),
             Ok(answer) => format!(
-                "the ready check answered without {:?}: {}",
+                "the response to the ready check lacks {:?}: {}",
                 ready.contains,
                 shortened(&answer)
             ),
@@ -57,11 +57,11 @@ pub async fn wait_for_port(node: &Name, address: SocketAddr) -> Result<(), Harne
         let reason = match timeout(PATIENCE, TcpStream::connect(address)).await {
             Ok(Ok(_)) => return Ok(()),
             Ok(Err(error)) => error.to_string(),
-            Err(_) => format!("no answer in {PATIENCE:?}"),
+            Err(_) => format!("no response within {PATIENCE:?}"),
         };
         if Instant::now() >= deadline {
             return Err(HarnessFault::Sandbox(format!(
-                "`prepare` waits for `listens`, but {node} does not listen at {address} within \
+                "cannot run `prepare`: {node} did not listen on {address} (`listens`) within \
                  {PORT_WITHIN:?}: {reason}"
             )));
         }
@@ -87,12 +87,12 @@ async fn ask(
             }
         }
         ReadyProbe::Command(command) => {
-            let failed = |error| format!("sh cannot be run: {error}");
+            let failed = |error| format!("cannot run sh: {error}");
             let command = node.fill(command).map_err(failed)?;
             let mut shell = tokio::process::Command::from(command::shell(&command, node.data()));
             let output = timeout(PATIENCE, shell.kill_on_drop(true).output())
                 .await
-                .map_err(|_| format!("no answer in {PATIENCE:?}: {command}"))?
+                .map_err(|_| format!("no response within {PATIENCE:?}: {command}"))?
                 .map_err(failed)?;
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
             if output.status.success() {

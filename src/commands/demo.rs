@@ -181,6 +181,7 @@ fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interru
     for _ in 0..REPEATS {
         for (run, outcome) in runs.iter().zip(outcomes.iter_mut()) {
             let why = match outcome {
+                Some(Ok(run)) if run.server_failure().is_some() => continue,
                 Some(Ok(run)) if run.kind == VerdictKind::Inconclusive => run.why_undecided(),
                 _ => continue,
             };
@@ -244,10 +245,17 @@ fn row(mode: &Mode, summary: Summary, results: &Path) -> DemoRow {
 /// Writes the page, prints the table, and says how it ended.
 fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bool) -> Exit {
     let mut rows = Vec::new();
-    let mut failed = false;
+    let (mut failed, mut crashed) = (false, false);
     for (mode, outcome) in finished {
         match outcome {
-            Ok(summary) => rows.push(row(mode, summary, results)),
+            Ok(summary) => {
+                if let Some(failure) = summary.server_failure() {
+                    crashed = true;
+                    let failure = crate::text::plain(failure);
+                    say(format!("{}: FAIL: {failure}, see {}", mode.name, summary.report));
+                }
+                rows.push(row(mode, summary, results));
+            }
             Err(said) => {
                 failed = true;
                 eprint!("{said}");
@@ -271,7 +279,9 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
         println!("{}  (seed {seed})", page_path.display());
     }
     let undecided = |row: &DemoRow| row.verdict == VerdictKind::Inconclusive;
-    if failed {
+    if crashed {
+        Exit::Invalid
+    } else if failed {
         Exit::HarnessFault
     } else if rows.iter().all(DemoRow::as_expected) {
         Exit::Valid

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use super::loading::{programs_present, target};
 use super::{fault, refuse};
 use crate::cli::DriverTestArguments;
-use crate::cluster::RunningCluster;
+use crate::cluster::{Reporting, RunningCluster};
 use crate::doctor::{Check, render};
 use crate::driver_test::{Subject, failed};
 use crate::drivers::{self, NewTables};
@@ -110,10 +110,11 @@ async fn checks(
     let network = Network::create(inside, &addresses, &target.sysctl);
     let network = network.map_err(|error| error.to_string())?.into();
     let (faults, mut faulted) = mpsc::unbounded_channel();
+    let reporting = Reporting { monitor: Default::default(), faults };
     let tested = async {
         let nodes = folder.join("nodes");
         let running =
-            RunningCluster::start(target, Needs::default(), &network, &nodes, &faults).await;
+            RunningCluster::start(target, Needs::default(), &network, &nodes, &reporting).await;
         let running = running.map_err(|fault| fault.to_string())?;
         let checks = subject.test().await;
         running.stop().await;

@@ -1,5 +1,5 @@
-//! `splitbrain hunt`: random schedules of faults until something is refuted, and then the smallest case
-//! that still does it; or a plan for many machines, and what came back from them.
+//! `splitbrain hunt`: runs random fault schedules until one fails, then shrinks it. Also plans a hunt
+//! for several machines and collects their results.
 
 mod search;
 
@@ -12,12 +12,12 @@ use crate::exit::Exit;
 use crate::hunt::{Asked, Part, Shown, Together, again, collect};
 use crate::plan::{Request, command, load};
 use crate::screen::say;
-use crate::text::count;
+use crate::text::{count, plain};
 use search::search;
 
 pub fn hunt(arguments: &HuntArguments) -> Exit {
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
-        return refuse(format!("--collect: there is no folder {}", folder.display()));
+        return refuse(format!("--collect: no such directory: {}", folder.display()));
     }
     if !arguments.collect.is_empty() {
         return put_together(&arguments.collect);
@@ -58,8 +58,11 @@ fn fits(arguments: &HuntArguments, is_planned: bool) -> Result<(), Exit> {
     let plan = with_registry(|registry| load(&request, registry))?;
     if plan.target.is_attached() {
         return Err(refuse(
-            "faults are hunted for on clusters that splitbrain starts, not on yours",
+            "`hunt` does not support existing clusters. Use a target with `start:`",
         ));
+    }
+    if let Some(line) = plan.adaptation() {
+        say(format!("splitbrain: note: {line}"));
     }
     if is_planned { Ok(()) } else { programs_present(&plan.target, &target) }
 }
@@ -69,10 +72,7 @@ fn put_together(folders: &[PathBuf]) -> Exit {
     let hunts = match collect(folders) {
         Ok(hunts) if hunts.is_empty() => {
             let folders: Vec<_> = folders.iter().map(|folder| folder.to_string_lossy()).collect();
-            return refuse(format!(
-                "--collect: no hunt has left anything in {}",
-                folders.join(", ")
-            ));
+            return refuse(format!("--collect: no hunt results in {}", folders.join(", ")));
         }
         Ok(hunts) => hunts,
         Err(error) => return refuse(format!("--collect: {error}")),
@@ -90,31 +90,31 @@ fn put_together(folders: &[PathBuf]) -> Exit {
 
 fn tell(hunt: &Together) {
     let Together { asked, found, runs, cut_short, missing } = hunt;
-    let missing = missing.iter().map(|part| (part, "did not come back"));
-    let unknown = cut_short.iter().map(|part| (part, "has not come to its end")).chain(missing);
+    let missing = missing.iter().map(|part| (part, "is missing"));
+    let unknown = cut_short.iter().map(|part| (part, "did not finish")).chain(missing);
     let unknown: Vec<_> = unknown.collect();
     for (part, what) in &unknown {
         let again = command(&asked.words(**part, "results"));
-        say(format!("splitbrain: part {part} {what}; again: {again}"));
+        say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
     match &found[..] {
         [] => {
             let parts = count(asked.parts as usize, "part", "parts");
             let unknown = match unknown.len() {
                 0 => String::new(),
-                unknown => format!("; of {unknown} it is not known"),
+                unknown => format!(", {unknown} of them without a result"),
             };
-            println!("nothing was refuted in {} of {parts}{unknown}", count(*runs, "run", "runs"));
+            println!("no failures in {} of {parts}{unknown}", count(*runs, "run", "runs"));
         }
         [(smallest, folder), others @ ..] => {
             let parts = count(others.len() + 1, "part", "parts");
-            print_found(smallest, folder, &format!("; {parts} found something"));
+            print_found(smallest, folder, &format!("{parts} found a failure."));
         }
     }
 }
 
-/// What was found, how much is needed to see it, and the command that does.
-fn print_found(shown: &Shown, folder: &Path, beside: &str) {
-    println!("{}\n\n{shown}{beside}", shown.witness);
-    println!("again: {}", again(folder, shown.seed));
+/// Prints the counterexample, the size of the case, a note, and the command that reproduces it.
+fn print_found(shown: &Shown, folder: &Path, note: &str) {
+    println!("FAIL  {}\n\nSmallest case: {shown}.\n{note}", plain(&shown.witness));
+    println!("reproduce: {}", again(folder, shown.seed));
 }

@@ -17,6 +17,7 @@ use crate::matrix::report;
 use crate::matrix::{Part, Standing, System, collect, systems};
 use crate::plan::Plan;
 use crate::screen::{self, Screen};
+use crate::text;
 
 pub fn matrix(arguments: &MatrixArguments) -> Exit {
     let found = with_registry(|registry| systems(&arguments.targets, registry, missing));
@@ -175,6 +176,9 @@ fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Inter
 /// One line for a run that has ended: the whole may take an hour.
 fn say(run: &ChildRun, outcome: &Outcome) {
     match outcome {
+        Ok(summary) if let Some(failure) = summary.server_failure() => {
+            eprintln!("{}: FAIL: {}, see {}", run.name, text::plain(failure), summary.report);
+        }
         Ok(summary) if let Some(isolation) = &summary.isolation => {
             let held: Vec<String> =
                 isolation.strongest().iter().map(|level| level.level.to_string()).collect();
@@ -238,6 +242,14 @@ fn write_readme(path: &Path, systems: &[System]) -> anyhow::Result<()> {
 /// or if there is nothing else, or if it was to come back from other machines. If only the cost or the
 /// isolation was asked for, it has to be known wherever it can be.
 fn exit(systems: &[System], only: Option<Part>, is_collected: bool) -> Exit {
+    let is_asked = |part| only.is_none_or(|only| only == part);
+    let mut cost_runs = systems.iter().flat_map(|it| &it.rows).flat_map(|row| &row.uncut.runs);
+    let mut isolation_runs = systems.iter().flat_map(|it| &it.isolated).flat_map(|row| &row.runs);
+    if is_asked(Part::Cost) && cost_runs.any(|run| run.server_failure.is_some())
+        || is_asked(Part::Isolation) && isolation_runs.any(|run| run.server_failure().is_some())
+    {
+        return Exit::Invalid;
+    }
     let is_due =
         |system: &System| system.named || is_collected && !system.plan().is_some_and(is_lent);
     let rows = systems.iter().flat_map(|system| system.rows.iter().map(move |row| (system, row)));

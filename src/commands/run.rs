@@ -6,9 +6,10 @@ use super::loading::{Planned, faults_possible, planned, programs_present};
 use super::outlook::outlook;
 use super::{again, consent, fault, refuse};
 use crate::cli::RunArguments;
-use crate::conclude::{Conclusion, NoVerdict, conclude};
+use crate::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::exit::Exit;
 use crate::judge::{PURPOSE, Purpose, RunData};
+use crate::node_data::NodeData;
 use crate::recording;
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
@@ -37,6 +38,7 @@ pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
     }
+    let node_data = (!plan.target.is_attached()).then(NodeData::new).transpose().map_err(fault)?;
     let exit_code = if plan.target.is_attached() {
         let exit = recording::record(None, &folder, arguments.progress_json, verbose);
         recording::end_by_interrupts_again();
@@ -44,6 +46,8 @@ pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result
     } else {
         match sandbox::enter() {
             Ok(Side::Inside(inside)) => {
+                // If this fails, the supervisor reports it when it needs the data.
+                let _ = node_data.as_ref().map(NodeData::share);
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);
                 }
@@ -66,7 +70,7 @@ pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result
         screen::say(format!("splitbrain: {why}"));
         return Err(without_verdict(arguments, &folder, exit, &why));
     }
-    match conclude(&folder, plan) {
+    match conclude_keeping(&folder, plan, node_data) {
         Ok(conclusion) => {
             for difference in again::differences(&cut_before, &conclusion.data.partitions) {
                 screen::say(format!("splitbrain: {difference}"));

@@ -52,7 +52,6 @@ impl Act for Disk {
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
         let refused = |unfit: Vec<Unfit>| io::Error::other(unfit[0].message.clone());
         let asked = asked(&hit.options).map_err(refused)?;
-        hit.each(|server| server.hurt()).await?;
         for trouble in &asked.troubles {
             hit.each(|server| async { server.disk()?.begin(*trouble).await }).await?;
         }

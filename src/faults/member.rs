@@ -87,8 +87,6 @@ impl Act for Member {
     }
 
     async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        // Some servers end when they learn that they are no member any more.
-        hit.each(|server| server.hurt()).await?;
         for (name, server) in hit.cluster.iter().filter(|(name, _)| hit.nodes.contains(name)) {
             at_another(&hit, name, &server.membership()?.remove).await?;
         }

@@ -295,10 +295,7 @@ pub trait Server: Send + Sync {
     /// [`start`]: Server::start
     async fn stop(&self) -> io::Result<bool>;
 
-    /// Declares that the processes may exit from now on, because a fault damages something they need.
-    /// They stay down until [`start`].
-    ///
-    /// [`start`]: Server::start
+    /// Has no effect and is not called. Which exits a fault excuses follows from its name and options.
     async fn hurt(&self) -> io::Result<()>;
 
     /// Runs the recipe's recovery command. Called on the first node when all are down, before any restart.

@@ -59,8 +59,6 @@ impl Ongoing for Dark {
         let damage = hit
             .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
             .await?;
-        // They may find that they cannot go on from what is left.
-        hit.each(|server| server.hurt()).await?;
         hit.start().await?;
         let lost: Vec<Lost> = damage.iter().map(|damage| damage.lost).collect();
         // A database that keeps its files elsewhere would survive any power cut.

@@ -97,13 +97,13 @@ impl Shown {
     }
 }
 
-/// `2 faults, 3 nodes, 1 client at each, 4 keys`.
+/// `2 faults, 3 nodes, 1 client per node, 4 keys`.
 impl fmt::Display for Shown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (faults, nodes) =
             (count(self.faults, "fault", "faults"), count(self.nodes, "node", "nodes"));
         let clients = count(self.clients, "client", "clients");
-        write!(f, "{faults}, {nodes}, {clients} at each, {}", count(self.keys, "key", "keys"))
+        write!(f, "{faults}, {nodes}, {clients} per node, {}", count(self.keys, "key", "keys"))
     }
 }
 
@@ -139,7 +139,7 @@ impl FromStr for Part {
             Some(Part { number: number.trim().parse().ok()?, of: of.trim().parse().ok()? })
         });
         let fits = |part: &Part| (1..=part.of.min(MOST_PARTS)).contains(&part.number);
-        part.filter(fits).ok_or("accepted: `3/8`, the third of eight parts")
+        part.filter(fits).ok_or("expected PART/PARTS, such as `3/8` for the third of eight parts")
     }
 }
 

@@ -63,6 +63,8 @@ pub struct RunData {
     pub cost: Option<Cost>,
     /// Why the recording is not the whole run that was planned, if it is not.
     pub incomplete: Option<String>,
+    /// Logs, leaders, exits and kept data.
+    pub diagnosis: super::Diagnosis,
     /// Requested faults that were not shown to have taken effect, a sentence each.
     pub unverified: Vec<String>,
     pub purpose: Purpose,

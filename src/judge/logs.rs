@@ -1,92 +1,88 @@
-//! What the nodes' logs say: lines with a text that the recipe calls an error.
-
-use std::fs;
-use std::io;
-use std::path::{Path, PathBuf};
+//! `error-free`: no log line has one of the recipe's `errors:` patterns.
+//!
+//! Lines that a node wrote while a fault excused it, such as an injected disk error, do not count.
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
-use splitbrain_checkers::history::Name;
 
-use crate::plan::{Plan, Server, Site};
+use crate::exits::Exits;
+use crate::node_logs::{Line, LogFile, Logs, Quote};
+use crate::plan::Target;
 use crate::text;
 
 /// The name of the check, after the recipe's field.
 pub const ERROR_FREE: &str = "error-free";
 
-/// A line with one of the texts.
-struct Found {
-    node: Name,
-    /// In the folder of the nodes.
-    log: PathBuf,
-    number: usize,
-    line: String,
+/// Columns of the line that the summary quotes.
+const QUOTED: usize = 100;
+
+/// The result of searching all logs.
+#[derive(Default)]
+pub struct Search {
+    logs: usize,
+    violations: usize,
+    excused: usize,
+    /// The earliest violation.
+    pub first: Option<(LogFile, Quote)>,
+    unread: Option<String>,
 }
 
-/// Looks for `errors:` in every log under `nodes`, the folder that the run kept them in. `None` if
-/// the recipe has no such texts. A log that cannot be read leaves the answer unknown.
-pub fn check(plan: &Plan, nodes: &Path) -> Option<Finding> {
-    let (mut found, mut unread, mut logs) = (Vec::new(), None, 0);
-    for node in &plan.target.nodes {
-        let Site::Sandbox(server) = &node.site else { continue };
-        if server.errors.is_empty() {
-            continue;
-        }
-        for log in logs_of(&node.name, server) {
-            logs += 1;
-            match search(&node.name, &log, nodes, &server.errors) {
-                Ok(lines) => found.extend(lines),
-                Err(error) => unread = Some(format!("{}: {error}", log.display())),
+pub fn search(target: &Target, exits: &Exits, logs: &Logs) -> Search {
+    let mut search = Search::default();
+    for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
+        search.logs += 1;
+        let visit = |line: Line<'_>| {
+            if !log.is_error(line.text) {
+                return;
             }
+            if line.time.is_some_and(|time| exits.reasons(&log.node, time).next().is_some()) {
+                search.excused += 1;
+                return;
+            }
+            search.violations += 1;
+            if search.first.as_ref().is_none_or(|(_, first)| line.time < first.time) {
+                search.first = Some((log.clone(), Quote::of(&line)));
+            }
+        };
+        if let Err(error) = logs.each_line(log, visit) {
+            search.unread = Some(format!("cannot read nodes/{}: {error}", log.path().display()));
         }
     }
-    (logs > 0).then(|| finding(&found, unread, logs))
+    search
 }
 
-/// The server's and those of what runs beside it, in the folder of the nodes.
-fn logs_of(node: &Name, server: &Server) -> Vec<PathBuf> {
-    let beside = server.beside.iter().map(|process| format!("{}.log", process.name));
-    let names = beside.chain(["log".to_string()]);
-    names.map(|name| Path::new(&**node).join(name)).collect()
-}
-
-fn search(node: &Name, log: &Path, nodes: &Path, errors: &[String]) -> io::Result<Vec<Found>> {
-    let content = fs::read(nodes.join(log))?;
-    let text = String::from_utf8_lossy(&content);
-    let is_error = |line: &str| errors.iter().any(|error| line.contains(error));
-    let lines = text.lines().enumerate().filter(|(_, line)| is_error(line));
-    let found = |(index, line): (usize, &str)| Found {
-        node: node.clone(),
-        log: log.to_path_buf(),
-        number: index + 1,
-        line: line.trim().to_string(),
-    };
-    Ok(lines.map(found).collect())
-}
-
-fn finding(found: &[Found], unread: Option<String>, logs: usize) -> Finding {
-    let validity = match (found.first(), unread) {
-        (Some(first), _) => Validity::Invalid { witness: Box::new(witness(first)) },
-        (None, Some(reason)) => Validity::Unknown { reason },
-        (None, None) => Validity::Valid,
-    };
-    Finding {
-        check: ERROR_FREE.into(),
-        validity,
-        summary: format!(
-            "{} of {} with what the recipe calls an error",
-            text::count(found.len(), "line", "lines"),
-            text::count(logs, "log", "logs")
-        ),
-        operations: 0,
-        violations: found.len(),
-        keys: Vec::new(),
+impl Search {
+    /// `None` if the recipe has no patterns. A log that cannot be read makes the result unknown.
+    pub fn finding(&self) -> Option<Finding> {
+        let (summary, validity) = match (&self.first, &self.unread) {
+            _ if self.logs == 0 => return None,
+            (Some((log, quote)), _) => {
+                let more = match self.violations - 1 {
+                    0 => String::new(),
+                    more => format!(" and {}", text::count(more, "more error", "more errors")),
+                };
+                let line = text::fit(&quote.text, QUOTED);
+                let witness = Box::new(witness(log, quote));
+                (format!("{} logged \"{line}\"{more}", log.node), Validity::Invalid { witness })
+            }
+            (None, Some(reason)) => (reason.clone(), Validity::Unknown { reason: reason.clone() }),
+            (None, None) => {
+                let excused = match self.excused {
+                    0 => String::new(),
+                    lines => format!(", except {} caused by faults", text::thousands(lines as u64)),
+                };
+                let logs = text::count(self.logs, "log", "logs");
+                (format!("no line in {logs} matches `errors:`{excused}"), Validity::Valid)
+            }
+        };
+        let (check, violations) = (ERROR_FREE.into(), self.violations);
+        Some(Finding { check, validity, summary, operations: 0, violations, keys: Vec::new() })
     }
 }
 
-fn witness(first: &Found) -> Witness {
-    let Found { node, log, number, line } = first;
+fn witness(log: &LogFile, Quote { number, text, .. }: &Quote) -> Witness {
+    let (node, path) = (&log.node, log.path());
     Witness {
-        sentence: format!("{node} wrote \"{line}\" (nodes/{}, line {number})", log.display()),
+        sentence: format!("{node} wrote \"{text}\" (nodes/{}, line {number})", path.display()),
         operations: Vec::new(),
         arrows: Vec::new(),
         instead: None,
@@ -95,49 +91,59 @@ fn witness(first: &Found) -> Witness {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_checkers::history::Time;
+
     use super::*;
+    use crate::exits::{Excuse, Reason};
     use crate::judge::synthetic;
+    use crate::node_logs::tests::{append, open};
+    use crate::plan::{Process, Site};
 
-    /// A plan whose first node has two processes, and the folder of its logs.
-    fn scene(errors: &[&str], logs: &[(&str, &str)]) -> (Plan, tempfile::TempDir) {
-        let mut plan = synthetic::stale_reads().plan;
-        plan.target.nodes.truncate(1);
-        let Site::Sandbox(server) = &mut plan.target.nodes[0].site else { panic!("no server") };
+    /// Checks n1, which has an agent, and a disk error from 1 s to 2 s.
+    fn checked(errors: &[&str], writes: &[(&str, u64, &str)]) -> Option<Finding> {
+        let mut target = synthetic::stale_reads().plan.target;
+        target.nodes.truncate(1);
+        let Site::Sandbox(server) = &mut target.nodes[0].site else { panic!("no server") };
         server.errors = errors.iter().map(|error| (*error).to_string()).collect();
-        server.beside = vec![crate::plan::Process { name: "agent".into(), start: String::new() }];
-        let nodes = tempfile::tempdir().unwrap();
-        let folder = nodes.path().join(&*plan.target.nodes[0].name);
-        fs::create_dir(&folder).unwrap();
-        for (name, content) in logs {
-            fs::write(folder.join(name), content).unwrap();
+        server.beside = vec![Process { name: "agent".into(), start: String::new() }];
+        let folder = tempfile::tempdir().unwrap();
+        for (log, time, text) in writes {
+            append(folder.path(), &format!("n1/{log}"), *time, text);
         }
-        (plan, nodes)
+        let (from, to) = (Time(1_000_000_000), Some(Time(2_000_000_000)));
+        let excuses = vec![Excuse { node: "n1".into(), reason: Reason::DiskError, from, to }];
+        search(&target, &Exits { excuses, ..Exits::default() }, &open(folder.path())).finding()
     }
 
     #[test]
-    fn a_line_with_one_of_the_texts_refutes_and_is_quoted() {
-        let logs = [("log", "all is well\n  fatal: no disk\n"), ("agent.log", "panic: x\n")];
-        let (plan, nodes) = scene(&["panic:", "fatal:"], &logs);
-        let finding = check(&plan, nodes.path()).unwrap();
+    fn the_earliest_matching_line_is_quoted() {
+        let writes =
+            [("agent.log", 9, "panic: x\n"), ("log", 5, "all is well\n  fatal: no disk\n")];
+        let finding = checked(&["panic:", "fatal:"], &writes).unwrap();
         assert_eq!((finding.violations, finding.check.as_str()), (2, ERROR_FREE));
+        assert_eq!(finding.summary, "n1 logged \"fatal: no disk\" and 1 more error");
         let sentence = &finding.validity.witness().unwrap().sentence;
-        let node = &plan.target.nodes[0].name;
-        let expected = format!("{node} wrote \"panic: x\" (nodes/{node}/agent.log, line 1)");
-        assert_eq!(*sentence, expected);
+        assert_eq!(sentence, "n1 wrote \"fatal: no disk\" (nodes/n1/log, line 2)");
     }
 
     #[test]
-    fn logs_without_them_are_valid_and_a_missing_log_is_unknown() {
-        let (plan, nodes) = scene(&["panic:"], &[("log", "ok\n"), ("agent.log", "")]);
-        assert!(check(&plan, nodes.path()).unwrap().validity.is_valid());
-        let (plan, nodes) = scene(&["panic:"], &[("log", "ok\n")]);
-        let validity = check(&plan, nodes.path()).unwrap().validity;
+    fn a_fault_excuses_only_the_lines_of_its_time() {
+        for (time, holds) in [(999, false), (1_500, true), (2_001, false)] {
+            let writes = [("log", time, "panic: EIO\n"), ("agent.log", 0, "")];
+            assert_eq!(checked(&["panic:"], &writes).unwrap().validity.is_valid(), holds, "{time}");
+        }
+    }
+
+    #[test]
+    fn clean_logs_are_valid_and_a_missing_log_is_unknown() {
+        let writes = [("log", 1, "ok\n"), ("agent.log", 0, "")];
+        assert!(checked(&["panic:"], &writes).unwrap().validity.is_valid());
+        let validity = checked(&["panic:"], &writes[..1]).unwrap().validity;
         assert!(matches!(validity, Validity::Unknown { reason } if reason.contains("agent.log")));
     }
 
     #[test]
-    fn a_recipe_without_such_texts_asks_for_nothing() {
-        let (plan, nodes) = scene(&[], &[("log", "panic: x\n")]);
-        assert!(check(&plan, nodes.path()).is_none());
+    fn a_recipe_without_patterns_asks_for_nothing() {
+        assert_eq!(checked(&[], &[("log", 1, "panic: x\n")]), None);
     }
 }

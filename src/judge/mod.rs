@@ -7,7 +7,9 @@
 pub mod baseline;
 pub mod cost;
 mod course;
+mod crashes;
 mod data;
+mod diagnosis;
 mod downtime;
 mod durable;
 mod faults;
@@ -45,6 +47,7 @@ use splitbrain_checkers::verdict::{self, Inputs, Verdict};
 use crate::check::{self, Promises};
 use crate::data::REGISTER;
 use crate::faults::FaultRecord;
+use crate::node_logs::Logs;
 use crate::plan::{Check, Phase, Plan};
 use crate::sandbox::LinkEvent;
 use crate::screen::say;
@@ -53,7 +56,10 @@ pub use cost::{Choice, Cost, Step, Wait};
 #[cfg(test)]
 pub use course::Lane;
 pub use course::{Course, Shares};
+pub use crashes::CRASH_FREE;
 pub use data::*;
+use diagnosis::Quoted;
+pub use diagnosis::{Diagnosis, LeaderSpan, RowKind, SevereLines};
 pub use downtime::{Downtime, downtime};
 pub use faults::of as faults_of;
 pub use isolation::{Isolation, Level};
@@ -135,10 +141,20 @@ pub(crate) struct Judged {
 pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Summary)> {
     let recorded = read(folder, plan)?;
     let mut judged = judge(&recorded);
-    let logs = logs::check(&recorded.plan, &folder.nodes());
-    judged.findings.extend(logs.map(|finding| weaken(finding, judged.incomplete.as_deref())));
+    let target = &recorded.plan.target;
+    let exits = folder.exits().context("exits.json")?;
+    let logs = Logs::open(&folder.nodes(), &folder.log_times());
+    let errors = logs::search(target, &exits, &logs);
+    judged.findings.extend(crashes::check(target, &exits, &logs));
+    judged.findings.extend(errors.finding().map(|it| weaken(it, judged.incomplete.as_deref())));
+    let panic = exits.crashes().next().and_then(|exit| crashes::panic_line(target, exit, &logs));
+    let quoted = [(CRASH_FREE, panic), (logs::ERROR_FREE, errors.first)].into_iter();
+    let quoted: Vec<_> = quoted
+        .filter_map(|(check, line)| line.map(|(log, quote)| Quoted { check, log, quote }))
+        .collect();
     let verdict = judged.verdict.clone();
-    let data = view::run_data(recorded, judged, folder);
+    let mut data = view::run_data(recorded, judged, folder);
+    data.diagnosis = diagnosis::diagnose(&data, folder, &logs, exits, &quoted);
     let summary = summary::summary(&data, &verdict, &folder.report());
     Ok((data, summary))
 }
@@ -293,7 +309,7 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
         Some(Ending::Complete) => None,
         Some(Ending::Interrupted) => Some("the run was interrupted".into()),
         Some(Ending::Fault { message, .. }) => {
-            Some(format!("the run failed: {}", message.lines().next().unwrap_or_default()))
+            Some(format!("the run ended early: {}", message.lines().next().unwrap_or_default()))
         }
         None => Some("the run was killed".into()),
     }

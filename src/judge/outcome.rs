@@ -13,12 +13,13 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::verdict::Kind;
 
+use super::crashes::CRASH_FREE;
 use super::logs::ERROR_FREE;
 use super::{Held, Purpose, RunData, baseline, regions};
 use crate::plan::{Check, expect};
 
 /// Checks on the health of the servers, which no expected verdict excuses.
-const SERVER_CHECKS: [&str; 2] = ["crash-free", ERROR_FREE];
+const SERVER_CHECKS: [&str; 2] = [CRASH_FREE, ERROR_FREE];
 
 /// Ordered by precedence: one failure outweighs any unknown, and unknown never passes.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -65,6 +66,13 @@ pub struct Reason {
     /// `Fail` or `Unknown`.
     pub status: Status,
     pub message: String,
+}
+
+impl Reason {
+    /// Whether it is about a crash or an error in a log.
+    pub fn is_of_server(&self) -> bool {
+        self.source == Source::Check && SERVER_CHECKS.contains(&self.name.as_str())
+    }
 }
 
 /// A check that does not hold but does not affect the status.

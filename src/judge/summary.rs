@@ -11,7 +11,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{Isolation, LimitView, Outcome, RunData, Scope};
+use super::{Isolation, LimitView, Outcome, RunData, Scope, SevereLines, Status};
 use crate::plan::Behaviour;
 
 /// What a run came to.
@@ -54,6 +54,8 @@ pub struct Summary {
     /// Every limit that was set, with what was measured.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<LimitView>,
+    #[serde(default, skip_serializing_if = "SevereLines::is_empty")]
+    pub severe_log_lines: SevereLines,
     pub course: Course,
 }
 
@@ -71,10 +73,19 @@ impl Summary {
     /// What it came to in a word.
     pub fn behaviour(&self) -> Behaviour {
         match self.kept {
+            _ if self.server_failure().is_some() => Behaviour::Broken,
             Some(true) => Behaviour::Kept,
             Some(false) => Behaviour::Broken,
             None => self.kind.into(),
         }
+    }
+
+    /// The crash or the error in a log that failed the run, whatever was expected of it.
+    pub fn server_failure(&self) -> Option<&str> {
+        let mut reasons = self.outcome.as_ref()?.reasons.iter();
+        let reason =
+            reasons.find(|reason| reason.status == Status::Fail && reason.is_of_server())?;
+        Some(&reason.message)
     }
 
     /// The verdict's sentence without who behaved how.
@@ -130,6 +141,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
         witness: data.worst_witness().map(|witness| witness.sentence.clone()),
         worst_served: worst_served(&data.availability, verdict),
         limits: data.limits.clone(),
+        severe_log_lines: data.diagnosis.severe.clone(),
         course: course(data),
     }
 }

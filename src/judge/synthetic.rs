@@ -185,6 +185,7 @@ impl Invented {
             promises: Some(promises(self.stale)),
             limits: Vec::new(),
             cost: None,
+            diagnosis: Default::default(),
             isolation: None,
             incomplete: None,
             scope: scope(nodes.len()),

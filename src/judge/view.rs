@@ -41,6 +41,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         unverified: judged.unverified,
         purpose: recorded.purpose,
         outcome: Outcome::default(),
+        diagnosis: Default::default(),
     };
     let expected = expect::limits(&data.plan.workload.expect);
     data.limits = expected.map(|limit| limits::judge(limit, &data)).collect();

@@ -31,12 +31,12 @@ pub struct Tally {
 
 impl Row {
     /// Whether a run decides something: it is complete, and conclusive unless the row expects that
-    /// nothing can be concluded.
+    /// nothing can be concluded. A crash decides too, so that no retry hides it.
     fn is_decided(&self, run: &Summary) -> bool {
         let behaviour = run.behaviour();
         let conclusive =
             behaviour != Kind::Inconclusive.into() || self.expected.contains(&behaviour);
-        conclusive && run.incomplete.is_none()
+        conclusive && run.incomplete.is_none() || run.server_failure().is_some()
     }
 
     /// The runs that came to a verdict, oldest first.
@@ -61,7 +61,8 @@ impl Row {
         }
         verdicts.sort_by_key(|tally| Reverse(tally.runs));
         let decided: usize = verdicts.iter().map(|tally| tally.runs).sum();
-        self.standing = if verdicts.iter().any(|tally| !self.expected.contains(&tally.verdict)) {
+        let is_unexpected = verdicts.iter().any(|tally| !self.expected.contains(&tally.verdict));
+        self.standing = if is_unexpected || self.crashed().is_some() {
             Standing::Another
         } else if decided >= times.max(1) {
             Standing::AsExpected
@@ -82,7 +83,12 @@ impl Row {
         let unexpected = self.verdicts.iter().find(|tally| !self.expected.contains(&tally.verdict));
         let verdict = unexpected.or(self.verdicts.first()).map(|tally| tally.verdict);
         let of_that = |run: &&Summary| verdict.is_none_or(|verdict| run.behaviour() == verdict);
-        self.decided().rev().find(of_that).or(self.runs.last())
+        self.crashed().or_else(|| self.decided().rev().find(of_that)).or(self.runs.last())
+    }
+
+    /// The newest run in which a server crashed or logged an error.
+    fn crashed(&self) -> Option<&Summary> {
+        self.runs.iter().rev().find(|run| run.server_failure().is_some())
     }
 
     /// `CP`; `CP 3x`; `neither 2x, CP 1x`; `inconclusive`; `not run`.

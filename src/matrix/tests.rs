@@ -171,3 +171,20 @@ fn one_copy_has_nobody_to_wait_for() {
     assert!(first.runs_uncut(1, 1).is_empty());
     assert_eq!((first.pacelc.to_string(), second.pacelc.to_string()), ("?/-".into(), "?".into()));
 }
+
+#[test]
+fn a_crash_fails_its_row_although_the_run_is_incomplete_and_a_retry_passes() {
+    use crate::judge::{Outcome, Reason, Source, Status};
+    let mut row = measured(TARGET, &[]).remove(0).rows.remove(0);
+    let (name, message) = ("crash-free".into(), "n2 crashed (exit code 2)".into());
+    let reasons = vec![Reason { source: Source::Check, name, status: Status::Fail, message }];
+    let outcome = Some(Outcome { status: Status::Fail, reasons, ..Outcome::default() });
+    let incomplete = Some("the run ended early".into());
+    let crashed = Summary { outcome, incomplete, ..run(Kind::Inconclusive) };
+    row.runs = vec![crashed.clone(), run(Kind::CP)];
+    row.judge(1, true);
+    assert_eq!((row.standing, row.shown()), (Standing::Another, Some(&crashed)));
+    row.runs.remove(0);
+    row.judge(1, true);
+    assert_eq!(row.standing, Standing::AsExpected);
+}

@@ -32,6 +32,9 @@ pub struct UncutRun {
     pub report: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<String>,
+    /// The crash or the error in a log that failed the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub server_failure: Option<String>,
     pub scope: Scope,
 }
 
@@ -72,8 +75,9 @@ impl Uncut {
 
 impl UncutRun {
     pub fn new(summary: Summary, cost: Option<Cost>) -> UncutRun {
+        let server_failure = summary.server_failure().map(str::to_string);
         let Summary { sentence, report, incomplete, scope, .. } = summary;
-        UncutRun { cost, sentence, report, incomplete, scope }
+        UncutRun { cost, sentence, report, incomplete, server_failure, scope }
     }
 
     /// What was chosen, if the run tells.

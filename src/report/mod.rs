@@ -30,6 +30,7 @@ pub mod json;
 pub mod junit;
 pub(crate) mod labels;
 mod links;
+pub(crate) mod logs;
 mod overview;
 mod promises;
 pub mod regions;

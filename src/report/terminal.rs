@@ -5,7 +5,7 @@
 
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
-use super::regions;
+use super::{logs, regions};
 use crate::judge::{RunData, Status};
 use crate::screen::{Screen, wrap_beside};
 use crate::text;
@@ -26,7 +26,16 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
     let notes = overview.notes.iter().flat_map(|note| paragraph("", note, SENTENCE, screen));
     let counterexample = overview.counterexample.as_ref().map(|it| counterexample(it, screen));
     let above = [header(&overview, screen), checks(&overview.checks, screen), notes.collect()];
-    let below = [counterexample.unwrap_or_default(), where_and_again(data, screen)];
+    let leads = logs::terminal_lines(data).into_iter().flat_map(|(label, line)| {
+        paragraph(
+            &text::left(label, 11),
+            &line,
+            if label == "crash" { SENTENCE } else { 2 },
+            screen,
+        )
+    });
+    let end = leads.chain(where_and_again(data, screen)).collect();
+    let below = [counterexample.unwrap_or_default(), end];
     let parts = above.iter().chain(&below).filter(|part| !part.is_empty());
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum()).max(1 + FAULTS);
     // A run with regions is about their latencies.
@@ -124,6 +133,11 @@ fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
     if shown < rows.len() {
         let more = text::count(rows.len() - shown, "more fault", "more faults");
         lines.push(screen.soft(&format!("{more} in the report")));
+        // A fault's last note is its caveat, which must be shown even if the fault is not.
+        let mut caveats = rows[shown..].iter().filter_map(|row| row.notes.last());
+        if let Some(caveat) = caveats.find(|caveat| !noted.contains(caveat)) {
+            lines.extend(paragraph("  ", caveat, 3, screen));
+        }
     }
     lines
 }

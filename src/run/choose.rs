@@ -73,12 +73,12 @@ async fn primary(shared: &Shared) -> Result<Name, HarnessFault> {
     loop {
         let reason = match shared.driver.primary(&shared.cluster).await {
             Ok(Some(primary)) => return Ok(primary),
-            Ok(None) => "nobody leads".to_string(),
+            Ok(None) => "no node is the leader".to_string(),
             Err(reason) => reason,
         };
         if Instant::now() >= deadline {
             return Err(HarnessFault::Sandbox(format!(
-                "the workload has a fault of the primary or a replica, but no primary was found \
+                "a fault targets the primary or a replica, but no primary was found \
                  within {PRIMARY_WITHIN:?}: {reason}"
             )));
         }

@@ -6,19 +6,23 @@
 mod choose;
 pub mod clients;
 mod enough;
+mod leaders;
 mod pace;
 pub mod record;
+mod restarts;
 mod settle;
 mod stage;
 #[cfg(test)]
 mod tests;
 mod timeline;
 
+use std::fs::File;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures::future::select_ok;
+use splitbrain_checkers::history::Value;
 use splitbrain_injectors::links::LinksError;
 use splitbrain_targets::driver::{Cluster, Driver};
 use tokio::sync::{mpsc, watch};
@@ -26,12 +30,14 @@ use tokio::sync::{mpsc, watch};
 use crate::access::namespace;
 use crate::attach::AttachedCluster;
 use crate::clock::Clock;
-use crate::cluster::RunningCluster;
+use crate::cluster::monitor::Monitor;
+use crate::cluster::{Reporting, RunningCluster};
 use crate::data::{Create, Heard, Keys, Objects};
 use crate::drivers;
 use crate::fault::HarnessFault;
 use crate::link_log::LinkLog;
 use crate::nemesis::SandboxNemesis;
+use crate::node_logs::{LogFile, Timestamper};
 use crate::plan::{self, NodePlan, Plan, Workload};
 use crate::progress::{Progress, Update};
 use crate::sandbox::{Inside, Network, Prober, SandboxLinks, try_links};
@@ -39,18 +45,26 @@ use crate::screen::say;
 use crate::store::{Ending, RunFolder};
 use crate::sweeper::Sweeper;
 use clients::{NodeClients, Shared, Tally};
-use record::Recorder;
-use stage::World;
+use leaders::LeaderSampler;
+use record::{Entry, Recorder};
+use stage::{World, stopped};
 use timeline::Timeline;
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
 /// How long it may take until probes get through on every link.
 const LINKS_UP: Duration = Duration::from_secs(10);
+/// How long killed servers may take to exit at the end.
+const TEARDOWN: Duration = Duration::from_secs(10);
 
-/// Brings the cluster up or attaches to it, plays the timeline, and takes down or lets go. `stop`
-/// turns true when somebody wants the run to end early: it is healed and ends as interrupted.
-/// `inside` is there unless the cluster runs already.
+/// Starts the cluster or attaches to it, plays the timeline, and stops or releases the cluster.
+/// `inside` is `None` for an attached cluster.
+///
+/// When `stop` turns true the faults are healed and the run ends as interrupted. A crash ends it
+/// in the same way, with `Ok(Ending::Fault)`.
+///
+/// # Errors
+/// If the harness failed, so that nothing can be judged.
 pub async fn run(
     inside: Option<&Inside>,
     plan: &Plan,
@@ -59,7 +73,7 @@ pub async fn run(
     stop: watch::Receiver<bool>,
 ) -> Result<Ending, HarnessFault> {
     let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
-    let verb = if inside.is_some() { "bringing up" } else { "attaching to" };
+    let verb = if inside.is_some() { "starting" } else { "attaching to" };
     progress.show(&Update {
         phase: format!("{verb} {} nodes", plan.target.nodes.len()),
         ..Update::default()
@@ -69,13 +83,29 @@ pub async fn run(
         false => None,
     };
     let sweeper = sweeper.transpose().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-    let run = Run { plan, folder, driver, sweeper: sweeper.map(Arc::new), progress, stop };
+    let monitor = Arc::new(Monitor::new(folder.clone()));
+    let stop = or_crash(stop, Arc::clone(&monitor));
+    let run = Run { plan, folder, driver, sweeper: sweeper.map(Arc::new), progress, stop, monitor };
     let ending = match inside {
         Some(inside) => sandboxed(&run, inside).await?,
         None => attached(&run).await?,
     };
     progress.finish();
     Ok(ending)
+}
+
+/// Turns true with `stop`, or at the first crash.
+fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiver<bool> {
+    let (sender, receiver) = watch::channel(*stop.borrow());
+    tokio::spawn(async move {
+        tokio::select! {
+            () = stopped(&stop) => {}
+            () = monitor.crashed() => {}
+            () = sender.closed() => {}
+        }
+        sender.send_replace(true);
+    });
+    receiver
 }
 
 /// What every part of a run needs.
@@ -87,7 +117,10 @@ struct Run<'a> {
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
     stop: watch::Receiver<bool>,
+    monitor: Arc<Monitor>,
 }
+
+type Faulted = mpsc::UnboundedReceiver<HarnessFault>;
 
 async fn sandboxed(run: &Run<'_>, inside: &Inside) -> Result<Ending, HarnessFault> {
     let target = &run.plan.target;
@@ -100,11 +133,22 @@ async fn sandboxed(run: &Run<'_>, inside: &Inside) -> Result<Ending, HarnessFaul
     }
     run.begin()?;
     let network = Arc::new(network);
-    let (faults, faulted) = mpsc::unbounded_channel();
+    let (faults, mut faulted) = mpsc::unbounded_channel();
     let nodes = run.folder.nodes();
-    let brought_up = async {
-        let cluster = RunningCluster::start(target, needs, &network, &nodes, &faults).await?;
-        let clock = Clock::start();
+    let reporting = Reporting { monitor: Arc::clone(&run.monitor), faults: faults.clone() };
+    let started = RunningCluster::start(target, needs, &network, &nodes, &reporting);
+    let Some(cluster) = run.prepare(started, &mut faulted).await? else {
+        return Ok(Ending::Interrupted);
+    };
+    let clock = Clock::start();
+    run.monitor.set_clock(clock);
+    let timestamper =
+        Timestamper::start(&nodes, &LogFile::all(target), &run.folder.log_times(), clock)
+            .map_err(|error| HarnessFault::History(error.to_string()))?;
+    if target.nodes.iter().all(|node| node.site.tells_when_ready()) {
+        run.monitor.cluster_is_ready();
+    }
+    let prepared = async {
         let mut links = LinkLog::create(&run.folder.links())
             .map_err(|error| HarnessFault::History(error.to_string()))?;
         let prober = Prober::start(&network.stations(), clock, move |event| links.write(&event))
@@ -121,34 +165,41 @@ async fn sandboxed(run: &Run<'_>, inside: &Inside) -> Result<Ending, HarnessFaul
             nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),
             servers: cluster.servers(),
             links: Some(Arc::new(links)),
+            nodes: cluster.nodes().to_vec(),
+            monitor: Arc::clone(&run.monitor),
         };
-        Ok((cluster, run.timeline(world, shared, clients)))
+        Ok(run.timeline(world, shared, clients))
     };
-    match run.play(brought_up, faulted).await? {
-        Some((cluster, ending)) => {
-            cluster.stop().await;
-            Ok(ending)
-        }
-        None => Ok(Ending::Interrupted),
-    }
+    let played = run.play(prepared, clock, &mut faulted).await;
+    run.monitor.close();
+    // Whatever is left goes with the sandbox.
+    let _ = tokio::time::timeout(TEARDOWN, cluster.stop()).await;
+    drop(timestamper);
+    run.ending(played?, clock)
+}
+
+fn no_thread(error: std::io::Error) -> HarnessFault {
+    HarnessFault::Sandbox(format!("cannot start a thread: {error}"))
 }
 
 fn no_links(error: LinksError) -> HarnessFault {
     HarnessFault::Sandbox(format!(
-        "slow and lossy links take queues for packets, which cannot be had here: {error}; to allow it: \
+        "link faults require NFQUEUE, which is not available: {error}\nLoad the kernel modules: \
          sudo modprobe -a nfnetlink_queue xt_NFQUEUE xt_mark iptable_mangle ip6table_mangle"
     ))
 }
 
 /// Whatever happens, the machines are released before this returns.
 async fn attached(run: &Run<'_>) -> Result<Ending, HarnessFault> {
-    let (faults, faulted) = mpsc::unbounded_channel();
+    let (faults, mut faulted) = mpsc::unbounded_channel();
     let cluster = AttachedCluster::attach(run.plan, &faults)
         .await
         .map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+    let before = cluster.sightings().await;
+    let clock = Clock::start();
+    run.monitor.set_clock(clock);
     let prepared = async {
         run.begin()?;
-        let clock = Clock::start();
         let servers = cluster.servers(run.plan).await;
         let servers = servers.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         let nemesis = cluster.nemesis(run.plan, clock, &run.folder.links()).await?;
@@ -158,14 +209,18 @@ async fn attached(run: &Run<'_>) -> Result<Ending, HarnessFault> {
             Box::new(move || if beside { namespace::enter(&site) } else { Ok(()) })
         };
         let (shared, clients) = run.clients(clock, faults.clone(), enter).await?;
-        let world = World { nemesis, servers, links: None };
-        Ok(((), run.timeline(world, shared, clients)))
+        let monitor = Arc::clone(&run.monitor);
+        let world = World { nemesis, servers, links: None, nodes: Vec::new(), monitor };
+        Ok(run.timeline(world, shared, clients))
     };
-    let ending = run.play(prepared, faulted).await;
+    let played = run.play(prepared, clock, &mut faulted).await;
+    if played.is_ok() {
+        cluster.record_exits(&before, &run.monitor, clock).await;
+    }
     let released = cluster.release().await;
     run.sweep(released.is_ok()).await;
     // What went wrong in the run comes first: the rest often follows from it.
-    let ending = ending?.map_or(Ending::Interrupted, |((), ending)| ending);
+    let ending = run.ending(played?, clock)?;
     released.map(|()| ending)
 }
 
@@ -178,46 +233,105 @@ impl Run<'_> {
         self.folder.become_latest().map_err(|error| HarnessFault::History(error.to_string()))
     }
 
-    /// Prepares and plays the timeline; `None` if somebody wanted it to end before.
-    async fn play<T>(
+    /// Awaits a step before the timeline. `None` if the run is stopped first.
+    async fn prepare<T>(
         &self,
-        prepare: impl Future<Output = Result<(T, Timeline), HarnessFault>>,
-        mut faulted: mpsc::UnboundedReceiver<HarnessFault>,
-    ) -> Result<Option<(T, Ending)>, HarnessFault> {
-        let mut early = self.stop.clone();
-        // A fault first: the others often follow from it.
-        let (prepared, mut timeline) = tokio::select! {
+        step: impl Future<Output = Result<T, HarnessFault>>,
+        faulted: &mut Faulted,
+    ) -> Result<Option<T>, HarnessFault> {
+        // A reported error first: the others often follow from it.
+        tokio::select! {
             biased;
-            Some(fault) = faulted.recv() => return Err(fault),
-            _ = early.wait_for(|&stop| stop) => return Ok(None),
-            prepared = prepare => prepared?,
-        };
-        let ending = tokio::select! {
-            biased;
-            Some(fault) = faulted.recv() => return Err(fault),
-            ending = timeline.play(self.progress, self.stop.clone()) => ending?,
-        };
-        // A fault that came with the very last operation still counts.
-        match faulted.try_recv() {
-            Ok(fault) => Err(fault),
-            Err(_) => Ok(Some((prepared, ending))),
+            Some(fault) = faulted.recv() => Err(fault),
+            () = stopped(&self.stop) => Ok(None),
+            done = step => done.map(Some),
         }
+    }
+
+    /// Prepares and plays the timeline. A crash can explain the inner error, such as a leader that
+    /// cannot be found, but not the outer one, such as a failure of the FUSE disk.
+    async fn play(
+        &self,
+        prepare: impl Future<Output = Result<Timeline, HarnessFault>>,
+        clock: Clock,
+        faulted: &mut Faulted,
+    ) -> Result<Result<Ending, HarnessFault>, HarnessFault> {
+        let play = async {
+            let mut timeline = tokio::select! {
+                biased;
+                () = stopped(&self.stop) => return Ok(Ending::Interrupted),
+                timeline = prepare => timeline?,
+            };
+            let _sampler =
+                LeaderSampler::start(self.plan, self.folder, clock).map_err(no_thread)?;
+            let played = timeline.play(self.progress, self.stop.clone()).await;
+            if played.is_err() && self.monitor.first_crash().is_some() {
+                timeline.end().await?;
+            }
+            played
+        };
+        let reported = tokio::select! {
+            biased;
+            Some(fault) = faulted.recv() => fault,
+            // An error that came with the very last operation still counts.
+            played = play => match faulted.try_recv() {
+                Ok(fault) => fault,
+                Err(_) => return Ok(played),
+            },
+        };
+        match reported {
+            HarnessFault::DriverPanic { .. }
+            | HarnessFault::DriverBroken { .. }
+            | HarnessFault::NodeDied { .. } => Ok(Err(reported)),
+            _ => {
+                self.monitor.close();
+                self.monitor.withdraw_crashes();
+                Err(reported)
+            }
+        }
+    }
+
+    /// How the run ended, given that a crash is a finding and not a harness error.
+    fn ending(
+        &self,
+        played: Result<Ending, HarnessFault>,
+        clock: Clock,
+    ) -> Result<Ending, HarnessFault> {
+        let unwritten = |error: std::io::Error| HarnessFault::History(error.to_string());
+        let flushed = self.monitor.flush().map_err(unwritten);
+        let ending = match (self.monitor.first_crash(), played) {
+            (None, played)
+            | (_, played @ (Ok(Ending::Complete) | Err(HarnessFault::History(_)))) => played?,
+            (Some(crash), played) => {
+                if let Err(error) = played {
+                    tracing::warn!("after the crash: {error}");
+                }
+                if !self.folder.has_history() {
+                    // It crashed during the warm-up.
+                    let file = File::create(self.folder.history()).map_err(unwritten)?;
+                    let end = Entry::nemesis("end", Value::Nil);
+                    Recorder::to(file, clock).record(end).map_err(unwritten)?;
+                }
+                Ending::Fault { message: format!("{} crashed", crash.subject()), log: None }
+            }
+        };
+        flushed.map(|()| ending)
     }
 
     /// Leaves no key in a cluster that others use, or says what stays. `healed`: no link is cut.
     async fn sweep(&self, healed: bool) {
         let stay = match self.sweeper.clone() {
-            None => "they stay: this driver cannot delete".to_string(),
+            None => "not deleted, because this driver cannot delete keys".to_string(),
             Some(sweeper) => {
                 let swept = tokio::task::spawn_blocking(move || sweeper.sweep(healed)).await;
                 match swept.unwrap_or_else(|error| Err(error.to_string())) {
                     Ok(0) => return,
-                    Ok(left) => format!("{left} stay, which could not be deleted"),
+                    Ok(left) => format!("{left} could not be deleted"),
                     Err(why) => why,
                 }
             }
         };
-        say(format!("splitbrain: keys that begin with `{}`: {stay}", self.key_prefix()));
+        say(format!("splitbrain: keys with the prefix `{}`: {stay}", self.key_prefix()));
     }
 
     /// A cluster that runs already may hold the keys of an earlier run. Whoever finds them can tell
@@ -266,14 +380,16 @@ impl Run<'_> {
             faults,
             next_process: AtomicU64::new(0),
         });
+        let observed = Arc::clone(&shared);
+        self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
         let mut clients = Vec::new();
         for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
             clients.push(
-                NodeClients::start(shared.clone(), node.clone(), enter(plan))
-                    .map_err(|error| HarnessFault::Sandbox(format!("no thread: {error}")))?,
+                NodeClients::start(shared.clone(), node.clone(), enter(plan)).map_err(no_thread)?,
             );
         }
         self.first_answers(&clients).await?;
+        self.monitor.cluster_is_ready();
         clients.iter().for_each(NodeClients::warm_up);
         tokio::time::sleep(plan.target.warm_up).await;
         clients.iter().for_each(NodeClients::pause);
@@ -298,7 +414,7 @@ impl Run<'_> {
                 create.at(&*self.driver, cluster, FIRST_ANSWER).await.map_err(|why| {
                     let kind = data_type.name;
                     HarnessFault::Sandbox(format!(
-                        "no {kind} could be put into a register within {FIRST_ANSWER:?}: {why}"
+                        "cannot create the {kind} in a register within {FIRST_ANSWER:?}: {why}"
                     ))
                 })?
             }
@@ -312,11 +428,11 @@ impl Run<'_> {
         for node in clients {
             node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
                 let look = match self.plan.target.is_attached() {
-                    true => "is the cluster healthy? `splitbrain doctor --target FILE`".to_string(),
-                    false => format!("see the log under {}", self.folder.nodes().display()),
+                    true => "Check the cluster: splitbrain doctor --target FILE".to_string(),
+                    false => format!("See the logs in {}", self.folder.nodes().display()),
                 };
                 HarnessFault::Sandbox(format!(
-                    "a client at {} got no answer within {FIRST_ANSWER:?}: {reason}; {look}",
+                    "a client at {} got no response within {FIRST_ANSWER:?}: {reason}\n{look}",
                     node.node
                 ))
             })?;
@@ -327,8 +443,8 @@ impl Run<'_> {
         let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));
         select_ok(writes).await.map(|_| ()).map_err(|reason| {
             HarnessFault::Sandbox(format!(
-                "no node took a write that could be read within {FIRST_ANSWER:?}: {reason}; see \
-                 the logs under {}",
+                "no node accepted a write and returned it within {FIRST_ANSWER:?}: {reason}\nSee \
+                 the logs in {}",
                 self.folder.nodes().display()
             ))
         })

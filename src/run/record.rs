@@ -29,6 +29,8 @@ struct Inner {
     next_index: u64,
     /// Lines that the kernel does not have yet.
     waiting: Vec<u8>,
+    /// When an operation last succeeded at each node.
+    last_ok: Vec<(Name, Time)>,
 }
 
 /// An event but for its index and time, which the recorder gives.
@@ -69,7 +71,8 @@ impl Recorder {
 
     /// Records to an open file.
     pub fn to(file: File, clock: Clock) -> Recorder {
-        let inner = Inner { file, next_index: 0, waiting: Vec::with_capacity(1024) };
+        let inner =
+            Inner { file, next_index: 0, waiting: Vec::with_capacity(1024), last_ok: Vec::new() };
         Recorder { clock, inner: Mutex::new(inner) }
     }
 
@@ -93,18 +96,33 @@ impl Recorder {
             error: entry.error,
         };
         write_content(&event, &mut content);
-        let mut inner = self.inner.lock().map_err(|_| io::Error::other("a recorder panicked"))?;
+        let mut inner = self
+            .inner
+            .lock()
+            .map_err(|_| io::Error::other("a thread panicked while writing the history"))?;
         let inner = &mut *inner;
         let time = self.clock.now();
         write_place(inner.next_index, time, &mut inner.waiting);
         inner.waiting.extend_from_slice(&content);
         inner.next_index += 1;
+        if let (true, Some(node)) = (may_wait, event.node) {
+            match inner.last_ok.iter_mut().find(|(name, _)| *name == node) {
+                Some((_, last)) => *last = time,
+                None => inner.last_ok.push((node, time)),
+            }
+        }
         if !may_wait {
             let written = inner.file.write_all(&inner.waiting);
             inner.waiting.clear();
             written?;
         }
         Ok(time)
+    }
+
+    /// When an operation last succeeded at this node.
+    pub(crate) fn last_ok(&self, node: &Name) -> Option<Time> {
+        let inner = self.inner.lock().ok()?;
+        inner.last_ok.iter().find(|(name, _)| name == node).map(|(_, time)| *time)
     }
 }
 

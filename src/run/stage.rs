@@ -1,5 +1,6 @@
 //! What faults are done to, and how each begins and ends: a cut, or something that is done to nodes.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,12 +12,16 @@ use super::choose::{self, choose};
 use super::clients::{NodeClients, Shared};
 use super::enough::Begun;
 use super::record::Entry;
+use crate::cluster::RunningNode;
+use crate::cluster::monitor::{Injection, Monitor};
+use crate::exits::Exit;
 use crate::fault::HarnessFault;
 use crate::faults::{self, FaultRecord, Hit, Leaves, Server};
 use crate::nemesis::{Active, Cut, Nemesis};
 use crate::plan::{NodeFault, Phase, Turn};
 use crate::pulse::Heart;
 use crate::sandbox::SandboxLinks;
+use crate::screen::say;
 use crate::store::RunFolder;
 
 /// What faults are done to.
@@ -26,6 +31,15 @@ pub struct World {
     pub servers: Arc<[(Name, Arc<dyn Server>)]>,
     /// Between the nodes, if they are ours.
     pub links: Option<Arc<SandboxLinks>>,
+    /// Empty for an attached cluster.
+    pub nodes: Vec<Arc<RunningNode>>,
+    pub monitor: Arc<Monitor>,
+}
+
+impl World {
+    pub fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {
+        self.nodes.iter().find(|node| node.name() == name)
+    }
 }
 
 pub struct Stage {
@@ -43,7 +57,17 @@ pub struct Stage {
 pub enum Ongoing {
     Cut(Active),
     /// What is known of it until it ends, and what undoes it.
-    Nodes(Box<FaultRecord>, Box<dyn faults::Ongoing>),
+    Nodes(Box<FaultRecord>, Box<dyn faults::Ongoing>, Injection),
+}
+
+impl Ongoing {
+    /// With the nodes that were hit: `isolate n1 (primary)`.
+    pub fn label(&self, cluster: &[Name]) -> String {
+        match self {
+            Ongoing::Cut(active) => active.cut.name.clone(),
+            Ongoing::Nodes(record, ..) => record.label(cluster),
+        }
+    }
 }
 
 impl Stage {
@@ -85,15 +109,18 @@ impl Stage {
                     Some(self.heart.between(partition.began, partition.heal_commanded));
                 self.tell_clients(None);
                 self.mark("healed", Value::Text(name.into()))?;
-                tracing::info!(?partition.proof, name = %partition.name, "whether the cut was real");
+                tracing::info!(?partition.proof, name = %partition.name, "partition verification");
                 self.folder.append_partition(&partition)
             }
-            Ongoing::Nodes(mut record, ongoing) => {
+            Ongoing::Nodes(mut record, ongoing, injection) => {
                 let name = Value::Text(record.name.as_str().into());
                 let outside = self.outside(&record.fault, &record.nodes);
                 self.mark("heal", name.clone())?;
                 record.heal_commanded = self.shared.clock.now();
-                let seen = ongoing.end().await.map_err(|error| failed(&record.name, error))?;
+                self.world.monitor.healing(&injection);
+                let (seen, effect) =
+                    ongoing.heal().await.map_err(|error| self.not_healed(&record, error))?;
+                self.world.monitor.healed(injection);
                 record.seen = seen.words;
                 (record.one_way, record.one_way_at_most) = (seen.one_way, seen.one_way_at_most);
                 record.healed = self.shared.clock.now();
@@ -102,12 +129,30 @@ impl Stage {
                     record.heal_commanded = record.healed;
                 }
                 outside.for_each(NodeClients::resume);
+                record.set_effect(effect);
                 self.mark("healed", name)?;
                 record.pulse = self.heart.between(record.began, record.heal_commanded);
                 self.folder.append_fault(&record)
             }
         };
         kept.map_err(|error| HarnessFault::History(error.to_string()))
+    }
+
+    /// A timeout means that the supervisor of an attached server could not bring it back.
+    fn not_healed(&self, record: &FaultRecord, error: io::Error) -> HarnessFault {
+        let is_down =
+            faults::fault(&record.fault).is_some_and(|fault| fault.leaves == Leaves::Ended);
+        if is_down && self.world.nodes.is_empty() && error.kind() == io::ErrorKind::TimedOut {
+            let message = error.to_string();
+            let is_named =
+                |node: &&Name| message.split([' ', ':']).any(|word| word == node.as_str());
+            if let Some(node) = record.nodes.iter().find(is_named) {
+                say(format!("splitbrain: {message}"));
+                let exit = Exit::crash(node.clone(), self.shared.clock.now(), "it is still down");
+                self.world.monitor.record(Exit { after: Some(record.fault.clone()), ..exit });
+            }
+        }
+        failed(&record.name, error)
     }
 
     async fn cut(&self, cut: Cut) -> Result<Ongoing, HarnessFault> {
@@ -129,7 +174,7 @@ impl Stage {
         name: String,
     ) -> Result<Ongoing, HarnessFault> {
         let known = faults::fault(&fault.fault)
-            .ok_or_else(|| HarnessFault::Sandbox(format!("no fault `{}`", fault.fault)))?;
+            .ok_or_else(|| HarnessFault::Sandbox(format!("unknown fault `{}`", fault.fault)))?;
         for clients in self.outside(known.name, &nodes) {
             clients.pause();
             clients.drained().await;
@@ -145,6 +190,8 @@ impl Stage {
         let (options, cluster) = (fault.options.clone(), Arc::clone(&self.world.servers));
         let (nodes_hit, links, seed) = (nodes.clone(), self.world.links.clone(), self.shared.seed);
         let hit = Hit { options: options.clone(), seed, nodes: nodes_hit, cluster, links };
+        let all: Vec<Name> = self.world.servers.iter().map(|(name, _)| name.clone()).collect();
+        let injection = self.world.monitor.injecting(known.name, &options, &nodes, &all);
         let ongoing = known.begin(hit).await.map_err(|error| failed(&name, error))?;
         let began = clock.now();
         let record = FaultRecord {
@@ -162,7 +209,7 @@ impl Stage {
             leader,
             pulse: Pulse { wanted: 0, kept: 0, idle_percent: None },
         };
-        Ok(Ongoing::Nodes(Box::new(record), ongoing))
+        Ok(Ongoing::Nodes(Box::new(record), ongoing, injection))
     }
 
     /// The clients of nodes that such a fault takes out of the cluster: nobody asks these meanwhile.
@@ -199,7 +246,7 @@ pub async fn stopped(stop: &watch::Receiver<bool>) {
     }
 }
 
-fn failed(name: &str, error: std::io::Error) -> HarnessFault {
+fn failed(name: &str, error: io::Error) -> HarnessFault {
     HarnessFault::Sandbox(format!("{name}: {error}"))
 }
 

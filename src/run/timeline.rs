@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep_until};
 use super::clients::{NodeClients, Shared};
 use super::enough::Seen;
 use super::pace::Pace;
+use super::restarts;
 use super::settle::{ask_last, settle};
 use super::stage::{Ongoing, Stage, World, stopped};
 use crate::fault::HarnessFault;
@@ -103,9 +104,25 @@ impl Timeline {
                 break;
             }
         }
+        self.end().await?;
+        if *stop.borrow() {
+            return Ok(Ending::Interrupted);
+        }
+        self.report("waiting for restarted nodes", progress);
+        tokio::select! {
+            biased;
+            () = restarts::confirm(&self.stage) => {}
+            // Every phase has run, whatever the node does now.
+            () = self.stage.world.monitor.crashed() => {}
+            () = stopped(&stop) => return Ok(Ending::Interrupted),
+        }
+        Ok(Ending::Complete)
+    }
+
+    /// Waits for the operations in flight and closes the history.
+    pub async fn end(&self) -> Result<(), HarnessFault> {
         self.pause().await;
-        self.stage.mark("end", Value::Nil)?;
-        Ok(if *stop.borrow() { Ending::Interrupted } else { Ending::Complete })
+        self.stage.mark("end", Value::Nil)
     }
 
     fn resume(&self) {
@@ -130,13 +147,12 @@ impl Timeline {
     ) -> Result<(), HarnessFault> {
         let nodes: Vec<Name> =
             self.stage.clients.iter().map(|clients| clients.node.clone()).collect();
-        let name = phase.faults_in_words();
         let mut ongoing: Vec<(Turn, Ongoing)> = Vec::new();
         // What begins with the phase belongs to its beginning, however long that takes.
         let mut began = Instant::now();
         for (at, moment) in schedule(phase) {
             let least = at.saturating_sub(began.elapsed());
-            let stretch = Stretch { name: &name, least, most: least };
+            let stretch = Stretch { name: &labels(&ongoing, &nodes), least, most: least };
             self.wait(stretch, |_, _| true, progress, stop).await?;
             if *stop.borrow() {
                 break;
@@ -161,6 +177,7 @@ impl Timeline {
         let most = phase.longest().saturating_sub(began.elapsed());
         let is_judged = phase.node_faults().is_empty();
         let is_enough = |seen: &Seen, now| !is_judged || seen.is_enough(&nodes, now);
+        let name = labels(&ongoing, &nodes);
         self.wait(Stretch { name: &name, least, most }, is_enough, progress, stop).await?;
         while let Some((_, fault)) = ongoing.pop() {
             self.stage.end(fault).await?;
@@ -218,7 +235,7 @@ impl Timeline {
                 return Ok(());
             }
             if until >= began + most {
-                tracing::info!(name, "not enough was seen");
+                tracing::info!(name, "phase ended with too few operations to judge");
                 return Ok(());
             }
             let next = (until + INTERVAL).min(began + most);
@@ -255,6 +272,12 @@ impl Timeline {
             info: tally.info.load(Ordering::Relaxed),
         });
     }
+}
+
+/// The faults in progress, with the nodes that they hit.
+fn labels(ongoing: &[(Turn, Ongoing)], cluster: &[Name]) -> String {
+    let labels: Vec<String> = ongoing.iter().map(|(_, fault)| fault.label(cluster)).collect();
+    if labels.is_empty() { "between faults".into() } else { labels.join(", ") }
 }
 
 /// Whether it is no use to slow its clients down: they wait for answers anyway, or ask seldom.

@@ -1,5 +1,7 @@
 //! When the cluster, its recipe or the machine fails: no verdict, and a message that says where.
 
+mod crashes;
+
 use serde_json::Value;
 
 use crate::scene::{Scene, text};
@@ -21,7 +23,7 @@ fn said_without_verdict(replacements: &[(&str, &str)]) -> String {
     let folder = run.run();
     let said = run.stderr();
     assert!(
-        said.contains(&format!("no verdict; what was recorded is in {}", folder.display())),
+        said.contains(&format!("no verdict; the recording is in {}", folder.display())),
         "{said}"
     );
     let printed: Value = serde_json::from_str(&run.stdout()).unwrap();
@@ -44,13 +46,13 @@ fn said_without_verdict(replacements: &[(&str, &str)]) -> String {
     said
 }
 
+/// As by the host's OOM killer.
 #[test]
-fn a_node_that_dies_during_the_run() {
-    let dies =
-        "--log {log} & sleep 4; [ {index} = 2 ] || wait; echo the disk is full; kill -9 $!; exit 3";
+fn a_node_that_is_killed_from_outside() {
+    let dies = "--log {log} & sleep 4; [ {index} = 2 ] || wait; echo a big request; kill -9 $! $$";
     let said = said_without_verdict(&[(SERVE, "{self} reference-node"), (LAST_ARGUMENT, dies)]);
-    assert!(said.contains("n2 died on its own (exit code 3)"), "{said}");
-    assert!(said.contains("nodes/n2/log\n  | the disk is full\n"), "{said}");
+    assert!(said.contains("n2 exited unexpectedly (signal SIGKILL)"), "{said}");
+    assert!(said.contains("nodes/n2/log\n  | a big request\n"), "{said}");
 }
 
 /// The others do not get ready without it, but it is the one to look at.
@@ -58,7 +60,7 @@ fn a_node_that_dies_during_the_run() {
 fn a_node_that_dies_while_the_cluster_comes_up() {
     let dies = "[ {index} = 2 ] && {{ echo no such device; exit 4; }}; exec {self} reference-node";
     let said = said_without_verdict(&[(SERVE, dies)]);
-    assert!(said.contains("n2 died on its own (exit code 4)"), "{said}");
+    assert!(said.contains("n2 exited unexpectedly (exit code 4)"), "{said}");
     assert!(said.contains("nodes/n2/log\n  | no such device\n"), "{said}");
 }
 

@@ -46,5 +46,5 @@ fn of_two_random_minutes_at_most_three_steps_are_left() {
     let together = splitbrain().args(["hunt", "--collect"]).arg(&results).output().unwrap();
     let told = said(&together);
     assert_eq!(together.status.code(), Some(1), "{told}");
-    assert!(told.contains("part 2/2 did not come back") && told.contains("again: "), "{told}");
+    assert!(told.contains("part 2/2 is missing") && told.contains("reproduce: "), "{told}");
 }

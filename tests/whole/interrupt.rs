@@ -109,7 +109,7 @@ fn an_interrupt_ends_a_run_whose_cluster_never_gets_ready() {
     let mut run = scene.start(&["run", &workload, "--target", &target]);
     run.until("three nodes", |run| run.run().join("nodes/n3/log").exists());
     run.until("its readiness for interrupts", |run| {
-        text(&run.run().join("log")).contains("n3 is started")
+        text(&run.run().join("log")).contains("n3 started")
     });
     run.signal(Signal::SIGINT);
     assert_eq!(run.end(), 2, "{}", run.stderr());

@@ -4,7 +4,7 @@ use crate::scene::{Scene, text};
 use crate::support::splitbrain;
 
 /// The program beside each server ends after a moment, again and again, and nobody minds, but for
-/// what one of them writes. Each node is started when the one before it has been asked.
+/// what one of them writes. Each node started when the one before it has been asked.
 #[test]
 fn processes_beside_a_server_are_started_again_and_nodes_in_turn() {
     let scene = Scene::new();
@@ -37,7 +37,7 @@ fn processes_beside_a_server_are_started_again_and_nodes_in_turn() {
     }
     let log = text(&run.run().join("log"));
     let at = |words: &str| log.find(words).unwrap_or_else(|| panic!("{words}: {log}"));
-    assert!(at("n1 is ready") < at("n2 is started") && at("n2 is ready") < at("n3 is started"));
+    assert!(at("n1 is ready") < at("n2 started") && at("n2 is ready") < at("n3 started"));
     scene.assert_nothing_is_left();
 }
 

@@ -1,25 +1,21 @@
-//! One schedule after the other until something is refuted, which is then made smaller.
+//! Runs one schedule after another until a run fails, then shrinks that schedule.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{fs, io};
-
-use splitbrain_checkers::finding::Finding;
-use splitbrain_checkers::history::Time;
 
 use super::print_found;
 use crate::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::commands::fault;
 use crate::commands::loading::with_registry;
 use crate::exit::Exit;
-use crate::hunt::{Asked, Case, Ended, Part, Record, Shown, around, found, shrink};
+use crate::hunt::{Asked, Case, Ended, Failure, Part, Record, Shown, around, found, shrink};
 use crate::interrupt::Interrupt;
-use crate::judge::Summary;
+use crate::judge::{Reason, SevereLines, Source, Status, Summary};
 use crate::plan::{Plan, Registry, Request, Workload, as_drawn, load_target, written};
 use crate::screen::say;
-use crate::store::{FINDINGS, RunFolder};
+use crate::store::RunFolder;
 use crate::text;
 
 /// A smaller case has to show it so often, in as many runs at once.
@@ -32,7 +28,7 @@ pub fn search(asked: &Asked, part: Part, folder: &Path) -> Exit {
         Err(error) => return fault(error),
     };
     let search = Search { asked, part, folder, interrupt: &interrupt };
-    let kept = fs::create_dir_all(folder).and_then(|()| search.until_refuted());
+    let kept = fs::create_dir_all(folder).and_then(|()| search.until_failure());
     kept.unwrap_or_else(|error| fault(format!("{}: {error}", folder.display())))
 }
 
@@ -52,12 +48,13 @@ struct Clusters {
 impl Search<'_> {
     /// # Errors
     /// If something cannot be kept.
-    fn until_refuted(&self) -> io::Result<Exit> {
+    fn until_failure(&self) -> io::Result<Exit> {
         self.keep(Ended::CutShort)?;
         let began = Instant::now();
         let first = self.part.seed(self.asked);
         // One that failed says nothing of the next, but several after each other do.
         let (mut runs, mut undecided, mut failed) = (0, 0, 0);
+        let mut severe = SevereLines::default();
         while runs == 0 || began.elapsed() < self.asked.length {
             let seed = first.wrapping_add(runs as u64);
             let request = Request {
@@ -76,14 +73,21 @@ impl Search<'_> {
                 }
                 _ => 0,
             };
+            if let Some(Ok(summary)) = &outcome {
+                severe.merge(&summary.severe_log_lines);
+                if let Some(failure) = failures(summary)?.into_iter().next() {
+                    say_severe(&severe);
+                    return self.found(summary, failure, seed);
+                }
+            }
             match outcome {
-                Some(Ok(summary)) if summary.witness.is_some() => return self.found(summary, seed),
                 Some(Ok(summary)) if has_decided(&summary) => {}
                 Some(_) if failed > REPEATS => return Ok(Exit::HarnessFault),
                 Some(_) => undecided += 1,
                 None => {
                     let runs = text::count(runs, "run", "runs");
-                    say(format!("splitbrain: interrupted after {runs}; nothing was refuted"));
+                    say_severe(&severe);
+                    say(format!("splitbrain: interrupted after {runs} without a failure"));
                     return Ok(Exit::Unknown);
                 }
             }
@@ -92,10 +96,11 @@ impl Search<'_> {
         let seeds = format!("seeds {first} to {}", first.wrapping_add(runs as u64 - 1));
         let others = match undecided {
             0 => String::new(),
-            count => format!("; {count} of them decided nothing"),
+            count => format!(". The result of {count} of them is unknown"),
         };
         let told = text::count(runs, "run", "runs");
-        say(format!("splitbrain: nothing was refuted in {told}, {seeds}{others}"));
+        say_severe(&severe);
+        say(format!("splitbrain: no failures in {told}, {seeds}{others}"));
         if undecided == runs {
             return Ok(Exit::Unknown);
         }
@@ -103,12 +108,12 @@ impl Search<'_> {
         Ok(Exit::Valid)
     }
 
-    /// Makes the case smaller, and says what is left of it.
-    fn found(&self, summary: Summary, seed: u64) -> io::Result<Exit> {
-        let witness = summary.witness.clone().unwrap_or_default();
-        say(format!("splitbrain: seed {seed}: {witness}"));
-        let run = RunFolder::open(Path::new(&summary.scope.folder))?;
-        let plan = run.plan()?;
+    /// Shrinks the case and prints the smallest one.
+    fn found(&self, summary: &Summary, failure: Failure, seed: u64) -> io::Result<Exit> {
+        let witness = failure.evidence.clone();
+        say(format!("splitbrain: seed {seed} failed: {}", text::plain(&witness)));
+        say(format!("splitbrain: report: {}", summary.report));
+        let plan = folder_of(summary)?.plan()?;
         let clusters = Clusters::of(&plan);
         let Plan { workload, target, .. } = plan;
         let nodes = target.node_names();
@@ -123,7 +128,7 @@ impl Search<'_> {
             if Instant::now() >= until {
                 return None;
             }
-            let witness = self.shows(smaller, &clusters, seed, &summary)?;
+            let witness = self.shows(smaller, &clusters, seed, &failure)?;
             if let Some(witness) = &witness {
                 let shown = Shown::new(smaller, seed, witness.clone());
                 // What cannot be kept now cannot be at the end, where that is said.
@@ -133,7 +138,7 @@ impl Search<'_> {
             Some(witness.is_some())
         };
         let sizes: Vec<usize> = clusters.set.keys().copied().collect();
-        let mut first = around(&whole, &violation(&run)?).into_iter();
+        let mut first = around(&whole, &failure.during).into_iter();
         let first = first.find(|smaller| still_shows(smaller) == Some(true));
         let smallest = shrink(first.unwrap_or_else(|| whole.clone()), &sizes, &mut still_shows);
         if smallest == whole {
@@ -143,21 +148,25 @@ impl Search<'_> {
         let shown = repeated.unwrap_or_else(|| Shown::new(&whole, seed, witness));
         self.keep_case(&smallest, &clusters, &shown, times)?;
         let before = text::count(whole.steps(), "fault", "faults");
-        print_found(&shown, self.folder, &format!("; {}, of {before} at first", how_often(times)));
+        print_found(
+            &shown,
+            self.folder,
+            &format!("The first case had {before}. {}", how_often(times)),
+        );
         Ok(Exit::Invalid)
     }
 
-    /// What proves it, if a smaller case shows in each of several runs what was refuted before. `None` if
+    /// The counterexample, if each of several runs of a smaller case fails like `before`. `None` if
     /// they were interrupted.
     fn shows(
         &self,
         smaller: &Case,
         clusters: &Clusters,
         seed: u64,
-        before: &Summary,
+        before: &Failure,
     ) -> Option<Option<String>> {
         let path = self.folder.join("smaller.yaml");
-        let text = clusters.written(smaller, "What is tried now.");
+        let text = clusters.written(smaller, "The case that `splitbrain hunt` is trying.");
         if let Err(error) = fs::write(&path, text) {
             say(format!("splitbrain: {}: {error}", path.display()));
             return None;
@@ -172,10 +181,13 @@ impl Search<'_> {
         let outcomes: Option<Vec<Outcome>> = outcomes.into_iter().collect();
         let witness = |outcome: Outcome| {
             let summary = outcome.ok()?;
-            let is_that = before.violated.is_none() || summary.violated == before.violated;
-            summary.witness.filter(|_| is_that)
+            // The data of the first failure is enough. An error means that none was kept.
+            let _ = folder_of(&summary).and_then(|run| run.remove_data());
+            let same = failures(&summary).ok()?.into_iter().find(|it| it.is_like(before));
+            same.map(|failure| failure.evidence)
         };
-        let witnesses: Option<Vec<String>> = outcomes?.into_iter().map(witness).collect();
+        let witnesses: Vec<Option<String>> = outcomes?.into_iter().map(witness).collect();
+        let witnesses: Option<Vec<String>> = witnesses.into_iter().collect();
         Some(witnesses.and_then(|mut witnesses| witnesses.pop()))
     }
 
@@ -196,7 +208,7 @@ impl Search<'_> {
         times: usize,
     ) -> io::Result<()> {
         let about = format!(
-            "Found by `splitbrain hunt`, and {}:\n{}",
+            "Found by `splitbrain hunt`. {}\n{}",
             how_often(times),
             text::plain(&shown.witness)
         );
@@ -205,21 +217,28 @@ impl Search<'_> {
     }
 }
 
-/// From when to when the worst violation of a run took, by what proves it.
-fn violation(run: &RunFolder) -> io::Result<Range<Duration>> {
-    let findings: Vec<Finding> = run.read_json(FINDINGS)?;
-    let witness = findings.iter().find_map(|finding| finding.validity.witness());
-    let operations = witness.map_or(&[][..], |witness| &witness.operations);
-    let begins = operations.iter().map(|operation| operation.invoke).min();
-    let ends = operations.iter().filter_map(|operation| operation.complete).max();
-    let time = |time: Option<Time>| Duration::from_nanos(time.unwrap_or_default().0);
-    Ok(time(begins)..time(ends))
+fn folder_of(summary: &Summary) -> io::Result<RunFolder> {
+    RunFolder::open(Path::new(&summary.scope.folder))
+}
+
+/// Empty unless the run failed.
+fn failures(summary: &Summary) -> io::Result<Vec<Failure>> {
+    match summary.outcome.as_ref().filter(|outcome| outcome.status == Status::Fail) {
+        Some(outcome) => Failure::of_run(outcome, &folder_of(summary)?),
+        None => Ok(Vec::new()),
+    }
+}
+
+fn say_severe(severe: &SevereLines) {
+    if let Some(lines) = severe.in_short() {
+        say(format!("splitbrain: {}", text::fit(&lines, 200)));
+    }
 }
 
 fn how_often(times: usize) -> String {
     match times {
-        1 => format!("shown once, not yet in {SHOWN} runs out of {SHOWN}"),
-        _ => format!("shown in {times} runs out of {times}"),
+        1 => format!("It failed once, but not in {SHOWN} of {SHOWN} reruns."),
+        _ => format!("It failed in {times} of {times} runs."),
     }
 }
 
@@ -259,16 +278,15 @@ impl Clusters {
     }
 }
 
-/// Whether a run that refuted nothing could have: it was not cut short, and if linearizability was asked
-/// for, some model was checked to the end.
+/// Whether a run without a failure counts as clean. A hunt is for safety violations, so it needs
+/// neither a CAP verdict nor a result for `available`.
 fn has_decided(summary: &Summary) -> bool {
-    let is_checked = summary.ladder.is_empty() || summary.strongest_kept().is_some();
-    summary.incomplete.is_none() && is_checked
+    let is_irrelevant = |it: &Reason| it.source == Source::Verdict || it.name == "available";
+    summary.outcome.as_ref().is_some_and(|outcome| outcome.reasons.iter().all(is_irrelevant))
 }
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::ladder::{Model, Standing};
     use splitbrain_checkers::verdict::Kind;
 
     use super::*;
@@ -293,14 +311,25 @@ mod tests {
 
     #[test]
     fn a_run_that_could_not_judge_does_not_speak_for_the_system() {
-        let with = |standing| {
-            let ladder = [(Model::Linearizable, standing)].into();
-            has_decided(&Summary { ladder, ..sample::run(Kind::Inconclusive) })
+        let with = |unknown: &[(Source, &str)]| {
+            let reason = |&(source, name): &(Source, &str)| Reason {
+                source,
+                name: name.into(),
+                status: Status::Unknown,
+                message: String::new(),
+            };
+            let reasons = unknown.iter().map(reason).collect();
+            let outcome = Some(crate::judge::Outcome { reasons, ..Default::default() });
+            has_decided(&Summary { outcome, ..sample::run(Kind::Inconclusive) })
         };
-        assert!(with(Standing::NotRefuted) && !with(Standing::Unknown));
-        let incomplete = Some("the run was killed".into());
-        let ladder = [(Model::Linearizable, Standing::NotRefuted)].into();
-        let killed = Summary { incomplete, ladder, ..sample::run(Kind::Inconclusive) };
-        assert!(!has_decided(&killed));
+        assert!(with(&[]) && with(&[(Source::Verdict, "verdict"), (Source::Check, "available")]));
+        for unknown in [
+            (Source::Check, "linearizable"),
+            (Source::Check, "crash-free"),
+            (Source::Incomplete, "complete"),
+            (Source::Fault, "faults"),
+        ] {
+            assert!(!with(&[unknown]), "{unknown:?}");
+        }
     }
 }

@@ -50,8 +50,6 @@ impl Act for Load {
                 continue;
             }
             if let Some(share) = asked.memory {
-                // Some of its processes may find no memory any more, and end.
-                server.hurt().await?;
                 let memory = server.memory()?;
                 let neighbour = memory.take(share).await?;
                 large.push((memory, neighbour));

@@ -1,0 +1,226 @@
+//! Logs, leader changes, exits and kept data: fragments of the page and lines for the terminal.
+
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::history::Time;
+
+use crate::exits::Cause;
+use crate::judge::{CRASH_FREE, LeaderSpan, RowKind, RunData};
+use crate::node_data::KeptData;
+use crate::text::{self, escape};
+
+/// The style of the fragments.
+pub const STYLE: &str = include_str!("logs.css");
+
+/// Rows of the tables of leaders and exits, and names of omitted files.
+const ROWS: usize = 30;
+
+/// The merged logs around the counterexample of a finding; empty if there are none.
+pub fn excerpt(data: &RunData, finding: &Finding) -> String {
+    let excerpts = &data.diagnosis.excerpts;
+    let Some(index) = excerpts.iter().position(|excerpt| excerpt.check == finding.check) else {
+        return String::new();
+    };
+    let excerpt = &excerpts[index];
+    let rows = excerpt.rows.iter().map(|it| {
+        let (class, from) = match it.kind {
+            RowKind::Log(None) => ("", it.source.clone()),
+            RowKind::Log(Some(_)) => ("severe", it.source.clone()),
+            RowKind::Operation => ("operation", format!("{} client", it.source)),
+            RowKind::Event => ("event", it.source.clone()),
+        };
+        row(class, &[&time(it.time), &from], &it.text)
+    });
+    let omitted = match excerpt.omitted {
+        0 => String::new(),
+        lines => format!(" Omitted: {} further from it.", text::count(lines, "line", "lines")),
+    };
+    format!(
+        "<details class=\"logs\"{}><summary>Logs of all nodes, {} to {}</summary>{}\
+         <p class=\"note\">A line has the time at which it reached its log file. Highlighted rows \
+         are the counterexample, faults and leader changes.{omitted} The full logs are in \
+         <a href=\"nodes/\">nodes/</a>.</p></details>",
+        if index == 0 { " open" } else { "" },
+        excerpt.window.start(),
+        excerpt.window.end(),
+        table(&["time", "from", "line"], rows),
+    )
+}
+
+/// Exits, severe log lines, leader changes and kept data; empty if there is none of them.
+pub fn section(data: &RunData) -> String {
+    let parts = [exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat();
+    if parts.is_empty() {
+        return parts;
+    }
+    format!("<section id=\"logs\"><h2>Servers and logs</h2>{parts}</section>")
+}
+
+/// Each line with its label.
+pub fn terminal_lines(data: &RunData) -> Vec<(&'static str, String)> {
+    let diagnosis = &data.diagnosis;
+    // Crashes and unclear exits have a check of their own.
+    let is_excused = |cause: &Cause| matches!(cause, Cause::Fault(_) | Cause::Restart);
+    let mut excused = diagnosis.exits.iter().filter(|exit| is_excused(&exit.cause));
+    let exits = excused.next().map(|first| match excused.count() {
+        0 => first.to_string(),
+        more => format!("{first}, and {more} more"),
+    });
+    let kept = diagnosis.kept.as_ref().map(|kept| format!("kept in data/: {}", amount(kept)));
+    // The summary shows only the worst counterexample, but a panic line is always quoted.
+    let crash = data.refuted().into_iter().skip(1).find(|finding| finding.check == CRASH_FREE);
+    let crash = crash.and_then(|it| it.validity.witness()).map(|it| it.sentence.clone());
+    let lines =
+        [("crash", crash), ("exits", exits), ("logs", diagnosis.severe.in_short()), ("data", kept)];
+    lines.into_iter().filter_map(|(label, line)| Some((label, line?))).collect()
+}
+
+fn exits(data: &RunData) -> String {
+    let exits = &data.diagnosis.exits;
+    let rows = exits.iter().take(ROWS).map(|exit| {
+        let class = if exit.cause == Cause::Crash { "severe" } else { "" };
+        row(class, &[&time(exit.time)], &exit.to_string())
+    });
+    part("Server exits", table(&["time", "event"], rows), &more(exits.len()))
+}
+
+fn severe(data: &RunData) -> String {
+    let severe = &data.diagnosis.severe;
+    let rows = severe.groups.iter().map(|group| {
+        let nodes: Vec<&str> = group.nodes.iter().map(|node| node.as_str()).collect();
+        let (count, first) = (text::thousands(group.count as u64), group.first.map(time));
+        let cells =
+            [&count, group.severity.as_str(), &nodes.join(" "), first.as_deref().unwrap_or("-")];
+        row("", &cells, &group.example)
+    });
+    let listed: usize = severe.groups.iter().map(|group| group.count).sum();
+    let unlisted = match severe.total - listed {
+        0 => String::new(),
+        lines => format!(" Not listed: {}.", text::count(lines, "line", "lines")),
+    };
+    let note = format!(
+        "{} at level error or above, grouped by message. Only the target's errors: patterns fail \
+         a run.{unlisted}",
+        text::count(severe.total, "line", "lines")
+    );
+    part("Severe log lines", table(&["count", "level", "nodes", "first", "line"], rows), &note)
+}
+
+fn leaders(spans: &[LeaderSpan]) -> String {
+    let rows = spans.iter().take(ROWS).map(|span| {
+        let rivals = spans.iter().filter(|other| other.node != span.node).filter_map(|other| {
+            let (from, to) = (span.from.max(other.from), span.to.min(other.to));
+            (from <= to).then(|| format!("{} also claimed to lead from {from} to {to}", other.node))
+        });
+        let rivals = rivals.take(3).collect::<Vec<_>>().join(", ");
+        let class = if rivals.is_empty() { "" } else { "severe" };
+        row(class, &[span.node.as_str(), &span.from.to_string(), &span.to.to_string()], &rivals)
+    });
+    let note = format!(
+        "Sampled, so a short term can be missed. A deposed leader may claim to lead until it \
+         notices, which is not a violation by itself. {}",
+        more(spans.len())
+    );
+    part("Leaders", table(&["node", "from", "to", "overlap"], rows), &note)
+}
+
+fn kept(data: &RunData) -> String {
+    let Some(kept) = &data.diagnosis.kept else { return String::new() };
+    let omitted = match kept.omitted.is_empty() {
+        true => String::new(),
+        false => {
+            let names = kept.omitted[..kept.omitted.len().min(ROWS)].join(", ");
+            format!("Omitted: {names}. {}", more(kept.omitted.len()))
+        }
+    };
+    let body = format!(
+        "<p>The nodes' data as of the end of the run is in <a href=\"data/\">data/</a>: {}.</p>",
+        amount(kept)
+    );
+    part("Data directories", body, &omitted)
+}
+
+/// `12 files, 1.2 MiB (limit 100 MiB)`.
+fn amount(kept: &KeptData) -> String {
+    let size = match kept.bytes {
+        bytes @ ..0x10_0000 => format!("{} KiB", bytes.div_ceil(1 << 10)),
+        bytes => format!("{:.1} MiB", bytes as f64 / f64::from(1 << 20)),
+    };
+    let omitted = match kept.omitted.len() {
+        0 => String::new(),
+        files => format!(", {} omitted", text::count(files, "file", "files")),
+    };
+    let files = text::count(kept.files, "file", "files");
+    format!("{files}, {size} (limit {} MiB{omitted})", kept.limit >> 20)
+}
+
+fn more(rows: usize) -> String {
+    match rows.saturating_sub(ROWS) {
+        0 => String::new(),
+        more => format!("{} more are not listed.", text::thousands(more as u64)),
+    }
+}
+
+fn time(time: Time) -> String {
+    if time == Time(0) { "startup".into() } else { time.to_string() }
+}
+
+/// `body` is HTML; without it there is no part.
+fn part(title: &str, body: String, note: &str) -> String {
+    match (body.is_empty(), note.trim()) {
+        (true, _) => body,
+        (false, "") => format!("<h3>{title}</h3>{body}"),
+        (false, note) => format!("<h3>{title}</h3>{body}<p class=\"note\">{}</p>", escape(note)),
+    }
+}
+
+/// Empty without rows.
+fn table(heads: &[&str], rows: impl Iterator<Item = String>) -> String {
+    let rows: String = rows.collect();
+    if rows.is_empty() {
+        return rows;
+    }
+    let heads = heads.join("</th><th>");
+    format!(
+        "<div class=\"log-scroll\" tabindex=\"0\"><table class=\"log\"><thead><tr><th>{heads}</th>\
+         </tr></thead><tbody>\n{rows}</tbody></table></div>"
+    )
+}
+
+/// Short cells, then one that wraps.
+fn row(class: &str, cells: &[&str], last: &str) -> String {
+    let cells = cells.iter().map(|cell| escape(cell)).collect::<Vec<_>>().join("</td><td>");
+    let last = escape(&text::plain(last));
+    format!("<tr class=\"{class}\"><td>{cells}</td><td class=\"text\">{last}</td></tr>\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judge::synthetic;
+
+    #[test]
+    fn a_run_without_any_of_it_shows_nothing() {
+        let data = synthetic::stale_reads();
+        assert_eq!(section(&data) + &excerpt(&data, &data.findings[0]), "");
+        assert_eq!(terminal_lines(&data), []);
+    }
+
+    #[test]
+    fn two_leaders_are_named_and_file_names_are_escaped() {
+        let mut data = synthetic::stale_reads();
+        let span = |node: &str, from: u64, to: u64| LeaderSpan {
+            node: node.into(),
+            from: Time(from * 1_000_000_000),
+            to: Time(to * 1_000_000_000),
+        };
+        data.diagnosis.leaders = vec![span("n1", 1, 5), span("n2", 3, 8), span("n3", 9, 10)];
+        let omitted = vec!["n1/<script>".to_string()];
+        data.diagnosis.kept =
+            Some(KeptData { files: 2, bytes: 3 << 19, limit: 100 << 20, omitted });
+        let html = section(&data);
+        assert!(html.contains("n2 also claimed to lead from 3.000 s to 5.000 s"), "{html}");
+        assert!(!html.contains("n3 also") && !html.contains("<script>"), "{html}");
+        let line = "kept in data/: 2 files, 1.5 MiB (limit 100 MiB, 1 file omitted)";
+        assert_eq!(terminal_lines(&data), [("data", line.to_string())]);
+    }
+}

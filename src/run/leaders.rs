@@ -1,0 +1,223 @@
+//! Samples who leads, for the leader lane of the report.
+//!
+//! The sampler has its own thread, runtime and driver, so faults and clients never wait for it. It
+//! asks from the controller, whose packets no partition drops, with one request per node at a time.
+
+use std::io;
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::{Cluster, Driver, Node};
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+
+use crate::clock::Clock;
+use crate::drivers;
+use crate::plan::{Partition, Phase, Plan};
+use crate::store::{LeaderSample, RunFolder};
+
+/// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
+const ASK_SINGLY: [&str; 8] = [
+    "etcd",
+    "http",
+    "mysql",
+    "postgres",
+    "redis",
+    "redis-sentinel",
+    "reference-store",
+    "zookeeper",
+];
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// The pause is this many times the fastest response, which keeps a node about 1% busy.
+const PAUSE_FACTOR: u32 = 100;
+/// Tries to find a leader at the start. A target without one is not asked again.
+const TRIES: usize = 3;
+
+/// The shortest and the longest pause between two requests to a node.
+#[derive(Clone, Copy)]
+struct Pauses(Duration, Duration);
+
+const SANDBOX: Pauses = Pauses(Duration::from_millis(200), Duration::from_secs(1));
+const ATTACHED: Pauses = Pauses(Duration::from_secs(1), Duration::from_secs(4));
+
+/// Samples until it is dropped.
+pub struct LeaderSampler {
+    running: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
+}
+
+impl LeaderSampler {
+    pub fn start(plan: &Plan, folder: &RunFolder, clock: Clock) -> io::Result<LeaderSampler> {
+        let target = &plan.target;
+        let has_primary = plan.workload.phases.iter().any(needs_primary);
+        // An external driver need not implement `primary` unless the workload uses it.
+        let driver = drivers::driver(target).ok().filter(|driver| {
+            driver.knows_primary() && (has_primary || target.driver != "external")
+        });
+        let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
+        let mut cluster = drivers::cluster(target);
+        cluster.surroundings.logs = Some(folder.driver_logs());
+        let pauses = if target.is_attached() { ATTACHED } else { SANDBOX };
+        let (singly, folder) = (ASK_SINGLY.contains(&target.driver.as_str()), folder.clone());
+        let (stop, stopped) = oneshot::channel();
+        let work = move || {
+            let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+                Ok(runtime) => runtime,
+                Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
+            };
+            let keep = |sample: LeaderSample| {
+                if let Err(error) = folder.append_leader(&sample) {
+                    tracing::warn!("cannot record the leader: {error}");
+                }
+            };
+            runtime.block_on(async move {
+                let sampler = Sampler { driver: &*driver, cluster, clock, pauses, keep: &keep };
+                tokio::select! {
+                    () = sampler.run(singly, has_primary) => {}
+                    _ = stopped => {}
+                }
+            });
+            runtime.shutdown_background();
+        };
+        let thread = thread::Builder::new().name("leaders".into()).spawn(work)?;
+        Ok(LeaderSampler { running: Some((stop, thread)) })
+    }
+}
+
+impl Drop for LeaderSampler {
+    fn drop(&mut self) {
+        if let Some((stop, thread)) = self.running.take() {
+            drop(stop);
+            // A panic has been printed, and costs only the lane.
+            let _ = thread.join();
+        }
+    }
+}
+
+fn needs_primary(phase: &Phase) -> bool {
+    phase.partitions().iter().any(Partition::needs_primary)
+        || phase.node_faults().iter().any(|fault| fault.nodes.needs_primary())
+}
+
+struct Sampler<'a> {
+    driver: &'a dyn Driver,
+    cluster: Cluster,
+    clock: Clock,
+    pauses: Pauses,
+    keep: &'a dyn Fn(LeaderSample),
+}
+
+impl Sampler<'_> {
+    /// Finds out on the healthy cluster how the leader can be asked for, then keeps asking.
+    async fn run(&self, singly: bool, has_primary: bool) {
+        let nodes = if singly { &self.cluster.nodes[..] } else { &[] };
+        for _ in 0..TRIES {
+            let claims = join_all(nodes.iter().map(|node| self.ask(Some(node)))).await;
+            match claims.iter().filter(|claim| claim.leader.is_some()).count() {
+                1 => {
+                    join_all(nodes.iter().map(|node| self.follow(Some(node)))).await;
+                }
+                // Sharded or multi-primary: several claims are no split brain.
+                2.. if !has_primary => return,
+                _ if self.ask(None).await.leader.is_some() => self.follow(None).await,
+                _ => sleep(self.pauses.1).await,
+            }
+        }
+    }
+
+    /// Never returns.
+    async fn follow(&self, node: Option<&Node>) {
+        let Pauses(shortest, longest) = self.pauses;
+        let mut fastest = TIMEOUT;
+        loop {
+            let sample = self.ask(node).await;
+            let took = sample.responded.since(sample.asked);
+            (self.keep)(sample);
+            fastest = fastest.min(took);
+            // Connections to a paused server pile up in its accept queue.
+            let pause = if took >= TIMEOUT { longest } else { fastest * PAUSE_FACTOR };
+            sleep(pause.clamp(shortest, longest)).await;
+        }
+    }
+
+    /// Asks one node whether it leads, or the whole cluster who does.
+    async fn ask(&self, node: Option<&Node>) -> LeaderSample {
+        let mut cluster = self.cluster.clone();
+        cluster.nodes.retain(|other| node.is_none_or(|node| other == node));
+        let node: Option<Name> = node.map(|node| node.name.clone());
+        let asked = self.clock.now();
+        let response = timeout(TIMEOUT, self.driver.primary(&cluster)).await;
+        let leader = response.ok().and_then(Result::ok).flatten();
+        let leader = leader.filter(|leader| node.as_ref().is_none_or(|node| node == leader));
+        LeaderSample { asked, responded: self.clock.now(), node, leader }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use async_trait::async_trait;
+    use splitbrain_targets::driver::Client;
+
+    use super::*;
+
+    /// The nodes that claim to lead.
+    struct Claims(&'static [&'static str]);
+
+    #[async_trait]
+    impl Driver for Claims {
+        async fn connect(&self, _: &Cluster, _: &Node) -> Result<Box<dyn Client>, String> {
+            Err("the sampler opens no client".into())
+        }
+
+        async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
+            let mut names = cluster.nodes.iter().map(|node| node.name.clone());
+            Ok(names.find(|name| self.0.contains(&name.as_str())))
+        }
+    }
+
+    /// The first three samples as `asked:leader`; fewer if the sampler gives up.
+    async fn sampled(claims: &'static [&'static str], singly: bool, has_primary: bool) -> String {
+        let node = |index| Node {
+            name: format!("n{index}").into(),
+            index,
+            ip: [127, 0, 0, 1].into(),
+            port: None,
+        };
+        let samples = RefCell::new(Vec::new());
+        let keep = |sample: LeaderSample| {
+            let name = |name: Option<Name>| name.map_or("-".into(), |name| name.to_string());
+            samples.borrow_mut().push(format!("{}:{}", name(sample.node), name(sample.leader)));
+        };
+        let pause = Duration::from_millis(1);
+        let sampler = Sampler {
+            driver: &Claims(claims),
+            cluster: Cluster::new((1..=3).map(node).collect(), [].into()),
+            clock: Clock::start(),
+            pauses: Pauses(pause, pause),
+            keep: &keep,
+        };
+        let enough = async {
+            while samples.borrow().len() < 3 {
+                sleep(pause).await;
+            }
+        };
+        tokio::select! {
+            () = sampler.run(singly, has_primary) => {}
+            () = enough => {}
+        }
+        let first: Vec<String> = samples.take().into_iter().take(3).collect();
+        first.join(" ")
+    }
+
+    #[tokio::test]
+    async fn nodes_are_asked_singly_only_where_one_claim_is_normal() {
+        assert_eq!(sampled(&["n2"], true, false).await, "n1:- n2:n2 n3:-");
+        assert_eq!(sampled(&["n2"], false, false).await, "-:n2 -:n2 -:n2");
+        assert_eq!(sampled(&["n1", "n3"], true, true).await, "-:n1 -:n1 -:n1");
+        assert_eq!(sampled(&["n1", "n3"], true, false).await, "");
+        assert_eq!(sampled(&[], true, false).await, "");
+    }
+}

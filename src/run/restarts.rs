@@ -1,0 +1,119 @@
+//! After the last phase: did every node that a fault brought down come back?
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_checkers::history::{Name, Time};
+use tokio::time::{sleep, sleep_until};
+
+use super::clients::NodeClients;
+use super::stage::Stage;
+use crate::cluster::monitor::{Monitor, Restart, damaged};
+use crate::exits::{Cause, Exit, Reason};
+use crate::text;
+
+/// How long after the last heal a node has to be back, unless its ready check allows more.
+const BACK_WITHIN: Duration = Duration::from_secs(30);
+/// The run does not end sooner after a restart, so that a crash on startup is seen.
+const SHORTEST_UPTIME: Duration = Duration::from_secs(2);
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// Waits for the nodes at which no client has had a response since their restart, and records
+/// those that do not come back.
+pub async fn confirm(stage: &Stage) {
+    let monitor = &stage.world.monitor;
+    let (corrupted, others): (Vec<_>, Vec<_>) = (stage.clients.iter())
+        .filter_map(|clients| Some((clients, monitor.unconfirmed_restart(&clients.node)?)))
+        .filter(|(clients, _)| !is_given_up(monitor, &clients.node))
+        .partition(|(clients, _)| is_corrupted(monitor, &clients.node));
+    let has_lost_nodes = !corrupted.is_empty()
+        || stage.clients.iter().any(|clients| is_given_up(monitor, &clients.node));
+    for (clients, restart) in corrupted {
+        // It may refuse to serve, but then the rest of the run has to have tested something.
+        let served =
+            |other: &NodeClients| monitor.last_response(&other.node) > Some(restart.time + PAUSE);
+        if !stage.clients.iter().any(served) && probe(stage, clients).await.is_err() {
+            let why = format!("No node responded any more after {}", Reason::Corruption);
+            record(stage, &clients.node, restart, "no response", Cause::Unclear(why));
+        }
+    }
+    let each = others.into_iter().map(|(clients, restart)| async move {
+        let Err(status) = wait(stage, clients, restart.time).await else { return };
+        let pulse = stage.heart.between(monitor.last_heal(), stage.shared.clock.now());
+        let cause = cause(monitor.damage(&clients.node), has_lost_nodes, pulse.is_weak());
+        record(stage, &clients.node, restart, &status, cause);
+    });
+    join_all(each).await;
+}
+
+/// Whether a node that never became ready is to blame.
+fn cause(damage: Option<Reason>, has_lost_nodes: bool, is_overloaded: bool) -> Cause {
+    match damage {
+        Some(reason) => Cause::Unclear(damaged(reason)),
+        None if has_lost_nodes => {
+            Cause::Unclear("It may need a node that a fault has damaged".into())
+        }
+        None if is_overloaded => Cause::Unclear("The machine was overloaded".into()),
+        None => Cause::Crash,
+    }
+}
+
+/// Whether its failure is on record already.
+fn is_given_up(monitor: &Monitor, node: &Name) -> bool {
+    let is_final = |exit: &Exit| exit.node == *node && matches!(exit.cause, Cause::Unclear(_));
+    monitor.exits().exits.iter().any(is_final)
+}
+
+fn is_corrupted(monitor: &Monitor, node: &Name) -> bool {
+    monitor.exits().reasons(node, Time::MAX).any(|reason| reason == Reason::Corruption)
+}
+
+/// The error is the status to record.
+async fn wait(stage: &Stage, clients: &NodeClients, restarted: Time) -> Result<(), String> {
+    let clock = stage.shared.clock;
+    sleep_until(clock.instant(restarted + SHORTEST_UPTIME).into()).await;
+    let allowed = stage.world.node(&clients.node).and_then(|node| node.ready_within());
+    let within = allowed.unwrap_or_default().max(BACK_WITHIN);
+    let deadline = stage.world.monitor.last_heal().max(restarted) + within;
+    loop {
+        match probe(stage, clients).await {
+            Ok(()) => return Ok(()),
+            Err(error) if clock.now() >= deadline => {
+                let error = text::fit(&text::plain(&error), 200);
+                return Err(format!("not ready within {}: {error}", text::duration(within)));
+            }
+            Err(_) => sleep(PAUSE).await,
+        }
+    }
+}
+
+/// Either sign is enough: a ready check may expect a role that has since failed over, and a
+/// follower may refuse reads.
+async fn probe(stage: &Stage, clients: &NodeClients) -> Result<(), String> {
+    let read = clients.first_answer(Duration::ZERO).await;
+    match stage.world.node(&clients.node) {
+        Some(node) if read.is_err() && node.is_ready().await => Ok(()),
+        _ => read,
+    }
+}
+
+fn record(stage: &Stage, node: &Name, restart: Restart, status: &str, cause: Cause) {
+    let exit = Exit::crash(node.clone(), stage.shared.clock.now(), status);
+    let log = stage.world.node(node).map_or(0..0, |node| node.current_log());
+    stage.world.monitor.record(Exit { after: Some(restart.fault), cause, log, ..exit });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_never_gets_ready_is_blamed_only_without_another_explanation() {
+        assert_eq!(cause(None, false, false), Cause::Crash);
+        for (damage, has_lost_nodes, is_overloaded) in
+            [(Some(Reason::DiskError), false, false), (None, true, false), (None, false, true)]
+        {
+            assert!(matches!(cause(damage, has_lost_nodes, is_overloaded), Cause::Unclear(_)));
+        }
+    }
+}
