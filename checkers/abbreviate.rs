@@ -150,4 +150,44 @@ mod tests {
         assert_eq!(value.to_string(), format!("[{long} 7]"));
         assert_eq!(format!("{value:#}"), format!("[{} \"7\"]", name(&long)));
     }
+
+    /// Every model either rejects these histories or finds a violation in one; both quote values.
+    #[test]
+    fn no_checker_prints_a_long_key_value_or_error() {
+        let long = "x".repeat(10_000);
+        let histories = [
+            "0 write@L L1 0..1 \n 0 write@L L2 2..3 \n 0 read@L -> L1 4..5 \n 1 read@L -> L2 4..5",
+            "0 write@L L1 0..1 \n 0 write@L L1 0..1 \n 0 write@L L2 2..3 \n 0 read@L -> L1 4..5",
+            "0 write@L L1 0..1 fail \n 0 read@L -> L1 2..3",
+            "0 write@L L1 0..1 \n 0 cas@L [L1 L2] 2..3 \n 1 cas@L [L1 L3] 2..3",
+            "0 add@L L1 0..1 \n 0 add@L L2 2..3 fail \n 0 read@L -> [L2] 4..5",
+            "0 add@L L1 0..1 \n 0 read@L -> [] 4..5",
+            "0 add@L L1 0..1 \n 0 remove@L L1 2..3 \n 0 contains@L L1 -> true 4..5",
+            "0 enqueue@L L1 0..1 \n 0 enqueue@L L2 2..3 \n 0 dequeue@L -> L2 4..5",
+            "0 push@L L1 0..1 \n 0 push@L L2 2..3 \n 0 pop@L -> L1 4..5 \n 0 pop@L -> L2 6..7",
+            "0 append@L L1 0..1 \n 0 get@L -> L2 2..3",
+            "0 generate -> L 0..1 \n 0 generate -> L 2..3",
+            "0 read -> {L1 1, L2 2} 0..1 \n 0 read -> {L1 2, L2 1, L3 1} 2..3",
+            "0 txn [[append L L1]] 0..1 fail \n 0 txn [[r L nil]] -> [[r L [L1]]] 2..3",
+            "0 txn [[w L L1]] 0..1 fail \n 0 txn [[r L nil]] -> [[r L L1]] 2..3",
+            "0 L L 0..1",
+        ];
+        let mut too_long = Vec::new();
+        for lines in histories {
+            let mut history = crate::notation::history(&lines.replace('L', &long));
+            history.operations.iter_mut().for_each(|o| o.error = Some(long.as_str().into()));
+            for checker in crate::registry::CHECKERS {
+                let finding = checker.run(&history, &Default::default());
+                let witness = finding.validity.witness();
+                let texts =
+                    [witness.map(|w| &w.sentence), witness.and_then(|w| w.instead.as_ref())];
+                for text in texts.into_iter().flatten().chain([&finding.summary]) {
+                    if text.len() > 2000 {
+                        too_long.push(format!("{}: {}", checker.name, message(text)));
+                    }
+                }
+            }
+        }
+        assert_eq!(too_long, [""; 0]);
+    }
 }

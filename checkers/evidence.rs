@@ -3,9 +3,10 @@
 use std::borrow::Borrow;
 use std::cmp::Reverse;
 
+use crate::abbreviate;
 use crate::clock::Clock;
 use crate::finding::{Arrow, Relation, Witness};
-use crate::history::{Operation, Outcome};
+use crate::history::{Operation, Outcome, Value};
 
 /// Before every recorded instant; recorded instants are shifted up by one to make room for it.
 pub(crate) const BEFORE_ALL: u64 = 0;
@@ -31,27 +32,32 @@ impl Span {
     }
 }
 
-/// Why an operation is refused: `operation 7 is ``pop``; a set has add and read`.
-pub(crate) fn refusal(operation: &Operation, object_has: &str) -> String {
-    format!("operation {} is `{}`; {object_has}", operation.index, operation.f)
+/// ``operation 7: `pop` is not supported; a set supports add and read``.
+pub(crate) fn refusal(operation: &Operation, supported: &str) -> String {
+    format!("operation {}: `{}` is not supported; {supported}", operation.index, operation.f)
+}
+
+/// `operation 7: expected an integer, found x`.
+pub(crate) fn malformed(operation: &Operation, expected: &str, found: &Value) -> String {
+    format!("operation {}: expected {expected}, found {found:#}", operation.index)
 }
 
 /// `read at n1`, or `read by process 3` where no node is known.
 pub(crate) fn doer(operation: &Operation) -> String {
     match &operation.node {
-        Some(node) => format!("{} at {node}", operation.f),
+        Some(node) => format!("{} at {}", operation.f, abbreviate::name(node)),
         None => format!("{} by process {}", operation.f, operation.process),
     }
 }
 
-/// `acknowledged at 3.102 s`, or `never answered`, `answered without a result`, `refused`.
+/// `acknowledged at 3.102 s`, or `reported as failed`, `indeterminate`, `never completed`.
 pub(crate) fn answer(operation: &Operation, clock: Clock) -> String {
     match (operation.outcome, operation.complete) {
         (Outcome::Ok, Some(end)) => format!("acknowledged at {}", clock.instant(end)),
         (Outcome::Ok, None) => "acknowledged".to_owned(),
-        (Outcome::Fail, _) => "answered as failed".to_owned(),
-        (Outcome::Info, Some(_)) => "answered without a result".to_owned(),
-        (Outcome::Info, None) => "never answered".to_owned(),
+        (Outcome::Fail, _) => "reported as failed".to_owned(),
+        (Outcome::Info, Some(_)) => "indeterminate".to_owned(),
+        (Outcome::Info, None) => "never completed".to_owned(),
     }
 }
 

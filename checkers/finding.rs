@@ -87,14 +87,14 @@ impl Relation {
         }
     }
 
-    /// What an arrow of it says, for a legend.
+    /// The legend of an arrow from an earlier to a later operation.
     pub fn meaning(self) -> &'static str {
         match self {
-            Relation::RealTime => "ended before the other began",
-            Relation::ReadsFrom => "the value was read",
-            Relation::ProcessOrder => "the same process did one after the other",
-            Relation::Overwrites => "the value was overwritten",
-            Relation::ReadBefore => "what was read was then overwritten",
+            Relation::RealTime => "real time: completed before the other began",
+            Relation::ReadsFrom => "write-read: the other read this write",
+            Relation::ProcessOrder => "process order: earlier in the same process",
+            Relation::Overwrites => "write-write: the other overwrote this write",
+            Relation::ReadBefore => "read-write: the other overwrote the value read",
         }
     }
 }
@@ -107,11 +107,12 @@ pub struct Arrow {
     pub relation: Relation,
 }
 
-/// The smallest set of operations that proves a violation: without any one of them there would
-/// be none.
+/// A counterexample: operations that prove a violation. It is minimal unless its sentence says
+/// otherwise.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Witness {
-    /// One sentence for a person: what was acknowledged where and when, and what contradicts it.
+    /// Why the operations violate the model, in prose. `T1`, `T2`, ... are the transactions in
+    /// `operations`, in order.
     pub sentence: String,
     /// In the order of their invocations.
     pub operations: Vec<Operation>,
@@ -129,7 +130,8 @@ pub struct Finding {
     /// The worst answer over all keys.
     #[serde(flatten)]
     pub validity: Validity,
-    /// One line for a person: how much was checked and what came out.
+    /// A short fragment to print beside the check's name: how much was checked (`10,600 operations
+    /// on 10 keys`), what was violated (`127 of 212 keys`), or why the result is unknown.
     pub summary: String,
     /// How many operations the check looked at.
     pub operations: usize,

@@ -289,7 +289,7 @@ impl Operation {
         let end = self.complete.unwrap_or(Time::MAX);
         if end < self.invoke {
             return Err(format!(
-                "operation {} ends before it begins ({end} and {}); its clock cannot be trusted",
+                "operation {} ends before it begins (completion at {end}, invocation at {})",
                 self.index, self.invoke
             ));
         }
@@ -315,6 +315,9 @@ impl fmt::Display for Operation {
             (Function::Other(name), _, _) if &**name == "txn" => {
                 crate::transactions::Shown(self).fmt(f)
             }
+            (Function::Other(name), _, Outcome::Ok) if &**name == "contains" => {
+                write!(f, "contains({:#}) -> {:#}", self.input, self.output)
+            }
             (other, _, _) if self.input != Value::Nil => write!(f, "{other}({:#})", self.input),
             (other, _, _) if self.output != Value::Nil => write!(f, "{other} -> {:#}", self.output),
             (other, _, _) => write!(f, "{other}"),
@@ -326,17 +329,17 @@ impl fmt::Display for Operation {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryError {
     #[error(
-        "event {index}: process {process} invokes an operation while its operation of event \
-         {open} is still in flight; a process has at most one"
+        "event {index}: process {process} invokes a second operation while its operation from \
+         event {open} is still in flight"
     )]
     InvokedTwice { index: u64, process: u64, open: u64 },
     #[error("event {index}: process {process} completes an operation that it never invoked")]
     NeverInvoked { index: u64, process: u64 },
-    #[error("event {index}: no `{f}` without a process is in flight that this could complete")]
+    #[error("event {index}: this `{f}` completion has no process and no matching invocation")]
     UnnamedNeverInvoked { index: u64, f: Function },
     #[error(
-        "event {index}: {open} `{f}` without a process are in flight, and which of them this \
-         completes is not said; give each event its `process`"
+        "event {index}: this completion has no process and matches {open} `{f}` invocations; add \
+         `process` to every event"
     )]
     UnnamedAmbiguous { index: u64, f: Function, open: usize },
 }

@@ -9,9 +9,10 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use crate::abbreviate;
 use crate::finding::{Finding, Validity};
 use crate::history::{Function, History, Name, Operation};
-use crate::words::count;
+use crate::summary::Totals;
 
 /// What came out for one key.
 #[derive(Debug, Clone, PartialEq)]
@@ -94,26 +95,21 @@ pub fn finding(
             in_key(worst.validity.clone(), key.as_ref())
         }
         _ if observations == 0 => Validity::Unknown {
-            reason: "not exercised: no operation was acknowledged that says what was there"
-                .to_owned(),
+            reason: "not exercised: no operation observed the state".to_owned(),
         },
         _ => Validity::Valid,
     };
     let refuted = || results.iter().filter(|(_, result)| result.validity.is_invalid());
-    let checked = format!("{} on {}", count(operations, "operation"), count(results.len(), "key"));
-    let said = match &validity {
-        Validity::Valid => check.to_owned(),
+    let (keys, invalid_keys) = (results.len(), refuted().count());
+    let totals = Totals { keys, invalid_keys, operations, observations, violations };
+    let summary = match &validity {
+        Validity::Valid => totals.valid(),
         Validity::Unknown { reason } => reason.clone(),
-        Validity::Invalid { .. } => format!(
-            "{} of {} refuted, {}",
-            refuted().count(),
-            results.len(),
-            count(violations, "violation")
-        ),
+        Validity::Invalid { .. } => totals.invalid(check),
     };
     Finding {
         check: check.to_owned(),
-        summary: format!("{checked}: {said}"),
+        summary,
         keys: refuted().filter_map(|(key, _)| key.clone()).collect(),
         validity,
         operations,
@@ -125,7 +121,7 @@ pub fn finding(
 fn in_key(validity: Validity, key: Option<&Name>) -> Validity {
     match (validity, key) {
         (Validity::Unknown { reason }, Some(key)) => {
-            Validity::Unknown { reason: format!("key {key}: {reason}") }
+            Validity::Unknown { reason: format!("key {}: {reason}", abbreviate::name(key)) }
         }
         (other, _) => other,
     }

@@ -1,37 +1,58 @@
-//! Pure checkers for recorded histories of distributed systems.
+//! Consistency checkers for recorded histories of distributed systems, in the tradition of
+//! Jepsen's Knossos and Elle.
 //!
-//! History in, finding out: no file, clock, socket, thread or async runtime anywhere in
-//! this crate. What is written here can be tested with nothing but data.
+//! A checker takes a [`History`](history::History) of client operations and returns a
+//! [`Finding`](finding::Finding) with one of three results:
 //!
-//! What checkers say *valid* of passed a complete check of what was recorded. *Unknown* has a reason:
-//! not exercised, a limit reached, values that cannot be told apart; it never passes. *Invalid* has
-//! a witness, the smallest set of operations that proves it.
+//! - **valid**: a complete check of the history found no violation.
+//! - **invalid**: the finding has a counterexample ([`Witness`](finding::Witness)), a minimal set
+//!   of operations that violates the model.
+//! - **unknown**: the finding has a reason, such as a history that does not exercise the model or
+//!   a search that reached its limit. Unknown is never a pass.
 //!
-//! # The ground floor
+//! Checkers are pure functions. The crate does no I/O, reads no clock and starts no threads.
 //!
-//! - [`history`]: events, operations, and how the one becomes the other
-//! - [`mod@format`]: reading recorded histories from bytes; [`notation`]: writing small ones by hand
-//! - [`checker`], [`registry`]: what can be asked for by name; [`limits`]: what it may cost
-//! - [`finding`]: the answer and its witness; [`keys`]: many objects, one per key
+//! ```
+//! use splitbrain_checkers::{notation, registry};
 //!
-//! # Is it linearizable?
+//! // Process 1 reads 1 after the write of 2 was acknowledged.
+//! let history = notation::history(
+//!     "0 write 1     0..10
+//!      0 write 2    20..30
+//!      1 read -> 1  40..50",
+//! );
+//! let finding = registry::find("register").unwrap().run(&history, &Default::default());
+//! assert!(finding.validity.witness().unwrap().sentence.starts_with("Stale read"));
+//! ```
 //!
-//! - [`register`]: a register with compare-and-set, O(n log n); repeated values by search
-//! - [`queue`], [`stack`], [`priority_queue`], [`set`], [`lock`]: O(n log n), see each
-//! - [`search`], [`model`]: any other object, by search; [`shrink`]: a smallest refuted history
+//! # Histories and results
 //!
-//! # What else was promised?
+//! - [`history`]: events and operations
+//! - [`mod@format`]: parsers for JSON Lines, Jepsen's EDN and logs, CSV and Porcupine histories
+//! - [`notation`]: a compact syntax for histories in tests
+//! - [`checker`], [`registry`]: checkers by name; [`limits`]: time, step and memory limits
+//! - [`finding`]: results and counterexamples; [`abbreviate`]: long values in messages
+//! - [`keys`]: checking each key independently; [`shrink`]: minimising an invalid history
 //!
-//! - [`ladder`]: sequential, causal, PRAM, session guarantees, eventual: registers of many keys
-//! - [`transactions`]: isolation, from read uncommitted to strict serializable
-//! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`]: checked directly
+//! # Linearizability
 //!
-//! # How bad is it, and who stayed available?
+//! - [`register`]: registers with compare-and-set, O(n log n) if written values are unique
+//! - [`queue`], [`stack`], [`priority_queue`], [`set`], [`lock`]: specialised O(n log n) checkers
+//! - [`search`], [`model`]: a general search for any other sequential model
 //!
-//! - [`staleness`]: how old and how many versions behind reads were
-//! - [`convergence`]: agreement, loss, phantoms, resurrection after the heal
-//! - [`partition`], [`availability`]: what was cut, and who answered meanwhile
-//! - [`verdict`]: CP, AP and the others, from all findings
+//! # Weaker models, isolation and invariants
+//!
+//! - [`ladder`]: the consistency hierarchy: sequential, causal, PRAM, session guarantees, eventual
+//! - [`transactions`]: isolation levels from read uncommitted to strict serializable
+//! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`]:
+//!   invariants of specific workloads
+//!
+//! # Behaviour under network partitions
+//!
+//! - [`staleness`]: the age of stale reads, in time and in versions
+//! - [`convergence`]: replica agreement and lost writes after a partition heals
+//! - [`partition`], [`availability`]: recorded partitions, and which nodes responded during them
+//! - [`verdict`]: the CAP classification of a run (CP, AP, neither and others)
 
 pub mod abbreviate;
 pub mod availability;
@@ -68,6 +89,7 @@ pub mod shrink;
 pub mod stack;
 pub mod staleness;
 pub mod stock;
+mod summary;
 #[cfg(test)]
 mod synthetic;
 pub mod transactions;

@@ -89,12 +89,13 @@ impl Pulse {
     }
 }
 
-/// As in `it woke the harness in time 719 of 800 times and had 3 % of its processors' time left`.
+/// `81 of 800 timer wakeups were late and the CPUs were 3 % idle`.
 impl fmt::Display for Pulse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "it woke the harness in time {} of {} times", self.kept, self.wanted)?;
+        let late = self.wanted.saturating_sub(self.kept);
+        write!(f, "{late} of {} timer wakeups were late", self.wanted)?;
         match self.idle_percent {
-            Some(idle) => write!(f, " and had {idle} % of its processors' time left"),
+            Some(idle) => write!(f, " and the CPUs were {idle} % idle"),
             None => Ok(()),
         }
     }

@@ -29,11 +29,10 @@
 
 use rustc_hash::FxHashSet;
 
-use crate::clock::Clock;
-use crate::evidence::{NEVER, Span, answer, doer};
-use crate::history::{Operation, Value};
+use crate::evidence::{NEVER, Span};
 use crate::limits::{Limits, Spent};
 use crate::minimise::minimise;
+use crate::words::{NOT_MINIMAL, count};
 
 /// How many acknowledged operations may be open at once.
 const SLOTS: usize = 128;
@@ -298,13 +297,13 @@ pub(crate) fn prove(events: &[Event], stuck: Event) -> Proof {
     }
 }
 
-/// `the contains at n1 that found it missing (begun at 1.000 s, acknowledged at 1.100 s)`.
-pub(crate) fn told(operation: &Operation, clock: Clock) -> String {
-    let found = match operation.output {
-        Value::Bool(true) if operation.f.as_str() == "contains" => " that found it there",
-        Value::Bool(false) if operation.f.as_str() == "contains" => " that found it missing",
-        _ => "",
-    };
-    let (begun, answer) = (clock.instant(operation.invoke), answer(operation, clock));
-    format!("the {}{found} (begun at {begun}, {answer})", doer(operation))
+impl Proof {
+    /// Sentences to append to the explanation, each with a leading space.
+    pub fn caveats(&self) -> String {
+        let others = match self.others {
+            0 => String::new(),
+            others => format!(" {} nearby cannot explain it.", count(others, "other operation")),
+        };
+        others + if self.is_smallest { "" } else { NOT_MINIMAL }
+    }
 }

@@ -1,26 +1,46 @@
 //! Small pieces of the sentences that findings and verdicts are made of.
 
-use crate::history::{Function, Operation, Value};
+use crate::abbreviate;
+use crate::history::Operation;
+
+/// Appended to a counterexample whose minimisation ran out of steps.
+pub(crate) const NOT_MINIMAL: &str = " This counterexample may not be minimal.";
 
 /// `r -> 5 at n1`, or `r -> 5 by process 3` where no node is known.
 pub(crate) fn who(operation: &Operation) -> String {
     match &operation.node {
-        Some(node) => format!("{operation} at {node}"),
+        Some(node) => format!("{operation} at {}", abbreviate::name(node)),
         None => format!("{operation} by process {}", operation.process),
     }
 }
 
 /// ` at n1`, or nothing where no node is known.
 pub(crate) fn place(operation: &Operation) -> String {
-    operation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default()
+    let node = operation.node.as_deref().map(abbreviate::name);
+    node.map(|node| format!(" at {node}")).unwrap_or_default()
 }
 
-/// What an operation did with the value: `returned 5`, `replaced 5`, `wrote 5`.
-pub(crate) fn found(operation: &Operation, value: &Value) -> String {
-    match (&operation.f, operation.input.as_pair()) {
-        (Function::Read, _) => format!("returned {value:#}"),
-        (Function::Cas, Some((expected, _))) if expected == value => format!("replaced {value:#}"),
-        _ => format!("wrote {value:#}"),
+/// ` (no leader)`, or nothing if the operation has no error text.
+pub(crate) fn error_text(operation: &Operation) -> String {
+    let error = operation.error.as_deref().map(abbreviate::message);
+    error.map(|error| format!(" ({error})")).unwrap_or_default()
+}
+
+/// The clause with a capital letter and a full stop. It must not start with a key or a value.
+pub(crate) fn as_sentence(clause: &str) -> String {
+    let mut letters = clause.chars();
+    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+    first.into_iter().chain(letters).chain(['.']).collect()
+}
+
+/// Joins the sentences that explain the edges of a dependency cycle, and counts those past twelve.
+pub(crate) fn cycle(mut edges: Vec<String>) -> String {
+    const EDGES_MAX: usize = 12;
+    let omitted = edges.len().saturating_sub(EDGES_MAX);
+    edges.truncate(EDGES_MAX);
+    match omitted {
+        0 => format!("{} This is a cycle.", edges.join(" ")),
+        _ => format!("{} The cycle closes after {}.", edges.join(" "), count(omitted, "more edge")),
     }
 }
 

@@ -3,6 +3,7 @@
 //! The checkers are pure and start no thread, so the caller does.
 
 mod beginning;
+mod isolation;
 mod promises;
 mod read;
 mod unpack;
@@ -22,6 +23,7 @@ use splitbrain_checkers::limits::Limits;
 use crate::text::count;
 use beginning::beginnings;
 pub use beginning::{Clue, clue};
+pub(crate) use isolation::isolation_notes;
 pub use promises::{Promises, promises};
 pub use read::{ReadError, read, read_bytes, read_recorded};
 
@@ -50,16 +52,21 @@ pub fn run_from(
         Beginning::Unknown => beginning::clue(checker)?,
     };
     let Scope::Key(check_key) = checker.scope else {
-        // What is no operation on registers is named by the checker.
-        let told = told_by_reads(&reading.history.operations).unwrap_or_default();
-        let pairs = told.into_iter().map(|(key, value)| Value::pair(key.as_str().into(), value));
-        let initial = if pairs.len() == 0 { Value::Nil } else { Value::list(pairs) };
+        let initial = initial_from_reads(&reading.history);
         return Ok(run(checker, reading, &with(initial), time));
     };
     let check_key = |operations: &[&Operation], options: &Options<'_>| {
         from_any(check_key, operations, options, beginnings(clue, operations))
     };
     Ok(finish(reading, check(checker.check, reading, options, time, &check_key)))
+}
+
+/// The `[key value]` pairs that were read before they were written; nil if there are none.
+fn initial_from_reads(history: &History) -> Value {
+    // The checker reports operations that are not register operations.
+    let told = told_by_reads(&history.operations).unwrap_or_default();
+    let pairs = told.into_iter().map(|(key, value)| Value::pair(key.as_str().into(), value));
+    if pairs.len() == 0 { Value::Nil } else { Value::list(pairs) }
 }
 
 /// What comes out for the first beginning that is not refuted, else for the likeliest.
@@ -117,10 +124,9 @@ fn finish(reading: &Reading, finding: Finding) -> Finding {
         return finding;
     }
     let events = count(reading.problems.len(), "event", "events");
-    let reason = format!("{events} could not be read, and what is missing may explain the rest");
-    let operations = count(finding.operations, "operation", "operations");
+    let reason = format!("{events} could not be read, so the history is incomplete");
     Finding {
-        summary: format!("{operations}: {reason}"),
+        summary: reason.clone(),
         validity: Validity::Unknown { reason },
         violations: 0,
         keys: Vec::new(),

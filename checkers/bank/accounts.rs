@@ -2,6 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
+use crate::evidence::malformed;
 use crate::history::{Operation, Value};
 
 /// Numbers accounts by what they read as: the integer 0 and the text "0" are one account.
@@ -68,9 +69,6 @@ pub(super) fn named_by(transfer: &Operation) -> Result<[&Value; 2], String> {
     };
     match (of("from"), of("to")) {
         (Some(from), Some(to)) => Ok([from, to]),
-        _ => Err(format!(
-            "operation {} is a transfer of {}; a transfer has from, to and amount",
-            transfer.index, transfer.input
-        )),
+        _ => Err(malformed(transfer, "a transfer with from, to and amount", &transfer.input)),
     }
 }

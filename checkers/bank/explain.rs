@@ -2,6 +2,7 @@
 
 use super::Why;
 use super::judge::Survey;
+use crate::abbreviate::name;
 use crate::checker::Options;
 use crate::evidence::{doer, witness};
 use crate::finding::Witness;
@@ -18,36 +19,31 @@ pub(super) fn explain(
     let read = *operations.iter().find(|operation| operation.index == wrong.operation)?;
     let end = options.clock.instant(read.complete.unwrap_or(read.invoke));
     let reference = survey.reference.map(|position| operations[position]);
-    let before = |what: &str| match reference {
-        Some(reference) => format!(
-            "the first {}, returned at {}, {what}",
-            doer(reference),
-            options.clock.instant(reference.complete.unwrap_or(reference.invoke))
-        ),
-        None => format!("the bank as given {what}"),
+    let total_is_given = options.initial != crate::history::Value::Nil;
+    let baseline = match reference {
+        Some(reference) => format!("the first {}", doer(reference)),
+        None => "the initial state".to_owned(),
     };
     let said = match &wrong.why {
         Why::UnexpectedAccount { account } => format!(
-            "has the account {account}, but {} and no transfer before named it",
-            before("does not have it")
+            "contains account {}, which is not in {baseline} or in an earlier transfer",
+            name(account)
         ),
         Why::MissingAccount { account } => {
-            format!("has no account {account}, but {}", before("has it"))
+            format!("is missing account {}, which is in {baseline}", name(account))
         }
-        Why::NilBalance { account } => format!("has no balance for the account {account}"),
+        Why::NilBalance { account } => format!("has no balance for account {}", name(account)),
         Why::WrongTotal { sum } => {
             let total = survey.details.total.unwrap_or_default();
-            let given = match options.initial {
-                crate::history::Value::Nil => before(&format!("adds up to {total}")),
-                _ => format!("the bank as given adds up to {total}"),
-            };
-            format!("has balances that add up to {sum}, but {given}")
+            match total_is_given {
+                true => format!("saw a total of {sum} instead of {total}"),
+                false => format!("saw a total of {sum}, but {baseline} saw {total}"),
+            }
         }
         Why::NegativeBalance { account, balance } => {
-            format!("has {balance} in the account {account}; no balance may be below zero")
+            format!("saw a negative balance of {balance} in account {}", name(account))
         }
     };
-    let total_is_given = options.initial != crate::history::Value::Nil;
     let needs_reference = match wrong.why {
         Why::WrongTotal { .. } => !total_is_given,
         Why::UnexpectedAccount { .. } | Why::MissingAccount { .. } => true,
@@ -55,5 +51,5 @@ pub(super) fn explain(
     };
     let mut shown = vec![read];
     shown.extend(reference.filter(|_| needs_reference));
-    Some(witness(format!("the {} that returned at {end} {said}", doer(read)), &shown, &[]))
+    Some(witness(format!("The {} that completed at {end} {said}.", doer(read)), &shown, &[]))
 }

@@ -3,7 +3,7 @@
 use super::accounts::{Accounts, entries, named_by};
 use super::{Details, Why, Wrong};
 use crate::checker::Options;
-use crate::evidence::{Span, refusal};
+use crate::evidence::{Span, malformed, refusal};
 use crate::history::{Operation, Outcome, Value};
 
 /// What was found, and what it rests on.
@@ -48,7 +48,7 @@ pub(super) fn survey(operations: &[&Operation], options: &Options<'_>) -> Result
                 }
             }
             ("read" | "transfer", _) => {}
-            _ => return Err(refusal(operation, "a bank has read and transfer")),
+            _ => return Err(refusal(operation, "a bank supports read and transfer")),
         }
     }
     survey.details.reads = reads.len();
@@ -87,9 +87,7 @@ fn given<'a>(initial: &'a Value, accounts: &mut Accounts<'a>) -> Result<Expected
         Value::Int(total) => expected.total = Some(i128::from(*total)),
         map => {
             let balances = balances(map, accounts).ok_or_else(|| {
-                format!(
-                    "the bank begins with {map}, which is neither a total nor a map of balances"
-                )
+                format!("the initial value must be a total or a map of balances, not {map:#}")
             })?;
             expected.total = Some(sum(&balances));
             expected.required = vec![false; accounts.len()];
@@ -183,9 +181,5 @@ fn balances<'a>(map: &'a Value, accounts: &mut Accounts<'a>) -> Option<Vec<Balan
 }
 
 fn misread(operation: &Operation) -> String {
-    format!(
-        "operation {} returned {}; a read of a bank returns a map of accounts to balances, each \
-         account once",
-        operation.index, operation.output
-    )
+    malformed(operation, "a map of distinct accounts to balances", &operation.output)
 }

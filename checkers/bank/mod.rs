@@ -37,7 +37,7 @@
 //!      0 read -> {0 10, 1 13}                   40..50",
 //! );
 //! let finding = BANK.run(&made, &Default::default());
-//! assert!(finding.validity.witness().unwrap().sentence.contains("add up to 23"));
+//! assert!(finding.validity.witness().unwrap().sentence.contains("a total of 23"));
 //! ```
 
 mod accounts;
@@ -57,7 +57,7 @@ use crate::keys::KeyResult;
 pub const BANK: Checker = Checker {
     name: "bank",
     check: "bank",
-    about: "every read of all accounts adds up to the same total, none below zero; O(n)",
+    about: "every read of all accounts has the same total and no negative balance; O(n)",
     functions: &["read", "transfer"],
     scope: Scope::Key(check_key),
 };

@@ -17,14 +17,14 @@ fn sentence(lines: &str) -> String {
 fn each_rule_has_its_sentence() {
     assert_eq!(
         sentence("0 read -> {0 10, 1 0} 0..10 \n 1 read -> {0 8, 1 0} 20..30"),
-        "the read by process 1 that returned at 30 ns has balances that add up to 8, but the \
-         first read by process 0, returned at 10 ns, adds up to 10"
+        "The read by process 1 that completed at 30 ns saw a total of 8, but the first read by \
+         process 0 saw 10."
     );
     let reads = |second: &str| format!("0 read -> {{a 5, b 5}} 0..10 \n 1 read -> {second} 20..30");
-    assert!(sentence(&reads("{a 11, b -1}")).contains("has -1 in the account b"));
-    assert!(sentence(&reads("{a 10}")).contains("has no account b, but the first read"));
-    assert!(sentence(&reads("{a 10, b nil}")).contains("has no balance for the account b"));
-    assert!(sentence(&reads("{a 5, b 5, c 0}")).contains("has the account c"));
+    assert!(sentence(&reads("{a 11, b -1}")).contains("negative balance of -1 in account b"));
+    assert!(sentence(&reads("{a 10}")).contains("missing account b, which is in the first read"));
+    assert!(sentence(&reads("{a 10, b nil}")).contains("has no balance for account b"));
+    assert!(sentence(&reads("{a 5, b 5, c 0}")).contains("contains account c"));
     assert_eq!(sentence(&reads("{b 3, a 7}")), "");
 }
 
@@ -46,7 +46,7 @@ fn the_total_may_be_given() {
     let map = notation::history("0 read {0 9, 2 0} 0..1").operations[0].input.clone();
     let missing = finding(lines, &given(map));
     let sentence = &missing.validity.witness().unwrap().sentence;
-    assert!(sentence.contains("has the account 1, but the bank as given does not"), "{sentence}");
+    assert!(sentence.contains("account 1, which is not in the initial state"), "{sentence}");
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn accounts_are_the_same_if_they_read_the_same() {
     let lines = "0 read -> {0 10, 1 10} 0..10 \n 1 read -> {\"1\" 10, \"0\" 10} 20..30";
     assert_eq!(sentence(lines), "");
     let lines = "0 read -> {0 10, 1 10} 0..10 \n 1 read -> {\"01\" 10, \"0\" 10} 20..30";
-    assert!(sentence(lines).contains("has the account 01"));
+    assert!(sentence(lines).contains("contains account 01"));
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_transfer_may_open_an_account() {
                  0 read -> {0 6, 1 4} 20..30";
     assert_eq!(sentence(lines), "");
     let failed = lines.replace("5.. info", "5..7 fail");
-    assert!(sentence(&failed).contains("has the account 1"));
+    assert!(sentence(&failed).contains("contains account 1"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The operations of one counter as numbers.
 
-use crate::evidence::{NEVER, Span, refusal};
+use crate::evidence::{NEVER, Span, malformed, refusal};
 use crate::history::{Operation, Outcome, Value};
 
 /// An add that may have taken effect.
@@ -45,7 +45,7 @@ impl Adds {
         let initial = match initial {
             Value::Nil => 0,
             Value::Int(initial) => i128::from(*initial),
-            other => return Err(format!("the counter begins at {other}, which is no integer")),
+            other => return Err(format!("the initial value must be an integer, not {other:#}")),
         };
         let mut counter = Adds { initial, ..Adds::default() };
         for (source, operation) in operations.iter().enumerate() {
@@ -65,12 +65,9 @@ impl Adds {
                 ("add" | "inc" | "increment", Value::Int(amount)) => i128::from(*amount),
                 ("dec" | "decrement", Value::Int(amount)) => -i128::from(*amount),
                 ("add" | "inc" | "increment" | "dec" | "decrement", other) => {
-                    return Err(format!(
-                        "operation {} is {} of {other}, which is no integer",
-                        operation.index, operation.f
-                    ));
+                    return Err(malformed(operation, "an integer", other));
                 }
-                _ => return Err(refusal(operation, "a counter has add, inc, dec and read")),
+                _ => return Err(refusal(operation, "a counter supports add, inc, dec and read")),
             };
             if operation.outcome != Outcome::Fail && amount != 0 {
                 counter.adds.push(Add { delta: amount, span, source });
@@ -97,8 +94,6 @@ fn value(operation: &Operation) -> Result<Option<i128>, String> {
     match &operation.output {
         Value::Int(value) => Ok(Some(i128::from(*value))),
         Value::Nil => Ok(None),
-        other => {
-            Err(format!("operation {} returned {other}, which is no integer", operation.index))
-        }
+        other => Err(malformed(operation, "an integer", other)),
     }
 }

@@ -37,7 +37,7 @@ use crate::settled::final_reads;
 pub const EVENTUAL_COUNTER: Checker = Checker {
     name: "eventual-counter",
     check: "eventual-counter",
-    about: "in the end every copy has the sum of all adds, whatever was read before; O(n log n)",
+    about: "every final read returns the sum of all adds, earlier reads are ignored; O(n log n)",
     scope: Scope::Key(check_key),
     ..COUNTER
 };
@@ -60,7 +60,7 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
     }
     judge(&mut result, &bounds, &tally, &adds, operations, options);
     let missing = match adds.reads.is_empty() {
-        true => "no read was acknowledged that began after the last add had ended",
+        true => "no successful read after the last add",
         false => "nothing was added",
     };
     if result.validity.is_valid() && (adds.reads.is_empty() || adds.adds.is_empty()) {

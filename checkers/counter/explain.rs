@@ -8,7 +8,7 @@ use super::Violation;
 use super::adds::{Add, Adds, Read};
 use super::sums::{self, Sum};
 use crate::checker::Options;
-use crate::evidence::{BEFORE_ALL, NEVER, Span, answer, doer, enough, witness};
+use crate::evidence::{BEFORE_ALL, NEVER, Span, doer, enough, witness};
 use crate::finding::{Relation, Witness};
 use crate::history::Operation;
 use crate::limits::Limits;
@@ -18,7 +18,7 @@ use crate::words::{count, few, who};
 /// Of more adds than this, those that are needed are not searched for.
 const ADDS_TO_MINIMISE: usize = 300;
 
-const NO_SUM: &str = "no sum of the adds that could have counted is that";
+const NO_SUM: &str = "no possible combination of adds has that sum";
 
 pub(super) fn explain(
     violation: &Violation,
@@ -49,10 +49,9 @@ impl<'t> Teller<'t> {
     fn returned(&self, read: &Read) -> String {
         let operation = self.at(read.source);
         format!(
-            "the {} that began at {} and ended at {} returned {}",
+            "The {} that began at {} returned {}",
             doer(operation),
             self.options.clock.instant(operation.invoke),
-            self.options.clock.instant(operation.complete.unwrap_or(operation.invoke)),
             read.value + self.counter.initial
         )
     }
@@ -75,14 +74,14 @@ impl<'t> Teller<'t> {
                 let kept = enough(amounts, value - floor);
                 let raised: i128 = kept.iter().map(|add| add.delta.abs()).sum();
                 let limit = (floor + raised) * sign + self.counter.initial;
-                let said = format!("the counter was {bound} {limit} all the time");
+                let said = format!("the counter was {bound} {limit} throughout that read");
                 return self.with_adds(read, &said, &kept, "");
             }
         }
         let all: Vec<u32> = adds.iter().map(|add| add.source).collect();
         if all.len() > ADDS_TO_MINIMISE {
             let more = format!(
-                "; which of the {} are needed to see that was not searched for",
+                ". The adds are not listed, because {} are too many to minimise",
                 count(all.len(), "add")
             );
             return self.with_adds(read, NO_SUM, &[], &more);
@@ -115,7 +114,7 @@ impl<'t> Teller<'t> {
     fn between(&self, read: &Read, needed: &[u32]) -> Witness {
         let adds: Vec<&Add> =
             self.counter.adds.iter().filter(|add| needed.contains(&add.source)).collect();
-        let more = if adds.is_empty() { ", whenever they were" } else { "" };
+        let more = if adds.is_empty() { ", whenever they took effect" } else { "" };
         self.with_adds(read, NO_SUM, &adds, more)
     }
 
@@ -135,14 +134,14 @@ impl<'t> Teller<'t> {
             }
             shown.push(self.at(add.source));
         }
-        let mut sentence = format!("{}, but {said}{more}", self.returned(read));
+        let mut sentence = format!("{}, but {said}{more}.", self.returned(read));
         for (told, when) in told.iter().zip([
-            "had been acknowledged before",
-            "went on at the same time",
-            "began only later",
+            "Acknowledged before the read",
+            "Concurrent with the read",
+            "Began after the read",
         ]) {
             if !told.is_empty() {
-                sentence += &format!("; {} {when}", few(told, "and"));
+                sentence += &format!(" {when}: {}.", few(told, "and"));
             }
         }
         witness(sentence, &shown, &arrows)
@@ -161,29 +160,16 @@ impl<'t> Teller<'t> {
             .collect();
         let kept = enough(between, (later.value - value) * sign);
         let adds: Vec<String> = kept.iter().map(|add| who(self.at(add.source))).collect();
-        let began = match earlier {
-            Some(earlier) => {
-                let operation = self.at(earlier.source);
-                format!(
-                    "the {}, {}, returned {}",
-                    doer(operation),
-                    answer(operation, self.options.clock),
-                    value + self.counter.initial
-                )
-            }
-            None => format!("the counter began at {}", self.counter.initial),
-        };
-        let then = match adds.len() {
-            0 => String::new(),
-            _ => format!(", and after that {} began and had been acknowledged", few(&adds, "and")),
+        let (first, between) = match earlier {
+            Some(earlier) => (self.returned(earlier), "between the two reads"),
+            None => (format!("The counter started at {}", self.counter.initial), "before the read"),
         };
         let operation = self.at(later.source);
-        let sentence = format!(
-            "{began}{then}, but the {} that began at {} returned {}",
-            doer(operation),
-            self.options.clock.instant(operation.invoke),
-            later.value + self.counter.initial
-        );
+        let returned = later.value + self.counter.initial;
+        let mut sentence = format!("{first}, but a later {} returned {returned}.", doer(operation));
+        if !adds.is_empty() {
+            sentence += &format!(" Invoked and acknowledged {between}: {}.", few(&adds, "and"));
+        }
         let earlier = earlier.map(|read| self.at(read.source));
         let mut shown: Vec<&Operation> = vec![operation];
         shown.extend(kept.iter().map(|add| self.at(add.source)));

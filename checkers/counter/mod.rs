@@ -67,7 +67,8 @@ use sums::Sum;
 pub const COUNTER: Checker = Checker {
     name: "counter",
     check: "counter",
-    about: "reads are sums of adds, none goes back; O(n log n), linearizable if all deltas are equal",
+    about: "every read is a possible sum of the adds; O(n log n), decides linearizability if all \
+            deltas are equal",
     functions: &["add", "inc", "increment", "dec", "decrement", "read"],
     scope: Scope::Key(check_key),
 };
@@ -180,8 +181,8 @@ fn judge(
     } else if let Some(read) = undecided {
         result.validity = Validity::Unknown {
             reason: format!(
-                "operation {} returned {}, which is between the least sum {} and the greatest {}; \
-                 whether it is one of the sums takes a table beyond the limits",
+                "operation {} returned {}, within the bounds {} to {}, but the exact subset-sum \
+                 check exceeds the limits",
                 read.operation, read.value, read.least, read.greatest
             ),
         };

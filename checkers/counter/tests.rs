@@ -34,15 +34,15 @@ fn reads_are_within_their_bounds() {
     }
     assert_eq!(
         sentence(&lines(0)),
-        "the read by process 2 that began at 28 ns and ended at 40 ns returned 0, but the \
-         counter was at least 1 all the time; add(1) by process 0 had been acknowledged before"
+        "The read by process 2 that began at 28 ns returned 0, but the counter was at least 1 \
+         throughout that read. Acknowledged before the read: add(1) by process 0."
     );
     assert!(
         sentence(&lines(10))
-            .contains("at most 7 all the time; add(9) by process 3 began only later")
+            .contains("at most 7 throughout that read. Began after the read: add(9) by process 3")
     );
-    assert!(sentence(&lines(17)).contains("at most 16 all the time"));
-    assert!(sentence(&lines(4)).contains("no sum of the adds"));
+    assert!(sentence(&lines(17)).contains("at most 16 throughout"));
+    assert!(sentence(&lines(4)).contains("no possible combination of adds"));
     let bounds = details(&lines(4)).reads[0];
     assert_eq!((bounds.least, bounds.greatest, bounds.sum), (1, 7, Sum::Impossible));
 }
@@ -56,7 +56,7 @@ fn deltas_of_both_signs_have_exact_sums() {
         assert_eq!(sentence(&lines(value)), "", "{value}");
     }
     for value in [1, 2, 4, 5, 8, 9, -1, -5] {
-        assert!(sentence(&lines(value)).contains("whenever they were"), "{value}");
+        assert!(sentence(&lines(value)).contains("whenever they took effect"), "{value}");
     }
     assert!(sentence(&lines(11)).contains("at most 10"));
     assert!(!details(&lines(0)).is_complete);
@@ -71,7 +71,7 @@ fn an_order_of_adds_within_a_read_is_kept() {
     assert_eq!(sentence(&lines(-2)), "");
     let sentence = sentence(&lines(3));
     assert!(
-        sentence.contains("add(-5) by process 0 and add(3) by process 0 went on at the same time"),
+        sentence.contains("Concurrent with the read: add(-5) by process 0 and add(3) by process 0"),
         "{sentence}"
     );
 }
@@ -81,13 +81,13 @@ fn reads_do_not_go_back() {
     let lines = "0 add 1 0.. \n 0 add 1 0.. \n 1 read -> 2 5..10 \n 2 read -> 1 20..30";
     assert_eq!(
         sentence(lines),
-        "the read by process 1, acknowledged at 10 ns, returned 2, but the read by process 2 \
-         that began at 20 ns returned 1"
+        "The read by process 1 that began at 5 ns returned 2, but a later read by process 2 \
+         returned 1."
     );
     let lines = "0 add 2 0.. \n 1 read -> 2 5..10 \n 3 add 2 11..12 \n 2 read -> 2 20..30";
-    assert!(sentence(lines).contains("returned 2, and after that add(2) by process 3 began"));
+    assert!(sentence(lines).contains("between the two reads: add(2) by process 3"));
     let down = "0 dec 2 0.. \n 1 read -> -2 5..10 \n 3 dec 2 11..12 \n 2 read -> -2 20..30";
-    assert!(sentence(down).contains("and after that dec(2) by process 3 began"));
+    assert!(sentence(down).contains("between the two reads: dec(2) by process 3"));
     assert!(details(lines).is_complete);
 }
 
@@ -97,7 +97,7 @@ fn a_table_that_is_too_large_is_unknown() {
     options.limits.memory_bytes = 10;
     let lines = "0 add 1000 0..50 \n 1 add 3001 0..50 \n 2 read -> 2000 20..30";
     let finding = COUNTER.run(&notation::history(lines), &options);
-    assert!(finding.summary.contains("takes a table beyond the limits"), "{}", finding.summary);
+    assert!(finding.summary.contains("check exceeds the limits"), "{}", finding.summary);
     assert!(run(lines).validity.is_invalid());
 }
 

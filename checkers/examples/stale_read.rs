@@ -1,4 +1,4 @@
-//! A history written by hand, and what the ladder of models says of it.
+//! Checks a history with a stale read against four consistency models.
 //!
 //!     cargo run -p splitbrain-checkers --example stale_read
 
@@ -15,9 +15,9 @@ fn main() {
         let checker = registry::find(name).expect("a name of the registry");
         let finding = checker.run(&history, &Options::default());
         match finding.validity {
-            Validity::Valid => println!("{name}: not refuted"),
+            Validity::Valid => println!("{name}: holds"),
             Validity::Unknown { reason } => println!("{name}: unknown: {reason}"),
-            Validity::Invalid { witness } => println!("{name}: refuted: {}", witness.sentence),
+            Validity::Invalid { witness } => println!("{name}: violated: {}", witness.sentence),
         }
     }
 }

@@ -119,7 +119,7 @@ fn steps_of(object: &Json, line: usize) -> Result<Vec<Call>, String> {
     // Porcupine has no word for what never returned, so people take what cannot be.
     let end = number(&RETURN).filter(|end| *end > 0 && *end < i64::MAX).map(|end| end as u64);
     if end.is_some_and(|end| end < call) {
-        return Err(format!("it returned at {} and was called at {call}", end.unwrap_or_default()));
+        return Err(format!("`Return` ({}) is before `Call` ({call})", end.unwrap_or_default()));
     }
     let client = number(&["clientid", "client", "process"]).unwrap_or_default().unsigned_abs();
     let input = get(object, &["input"]).ok_or("`Input` is missing")?;
@@ -143,7 +143,7 @@ fn step(input: &Json, output: &Json) -> Result<Step, String> {
         (Some("put" | "set" | "write"), _) | (None, Some(1)) => "write",
         (Some("cas" | "compareandset" | "compareandswap"), _) => "cas",
         (Some("append"), _) | (None, Some(2)) => "append",
-        _ => return Err(format!("`{input}` is no operation that is known; {accepted}")),
+        _ => return Err(format!("unknown operation `{input}`; {accepted}")),
     };
     let value = |names: &[&str]| get(input, names).map_or(Value::Nil, scalar);
     let new = value(&["value", "val", "new", "newvalue", "to"]);

@@ -52,6 +52,8 @@ pub struct Chunk {
 
 impl Chunk {
     pub(super) fn problem(&mut self, line: usize, kind: ProblemKind, message: String) {
+        // Messages quote the input, which can be of any length.
+        let message = crate::abbreviate::message(&message).into_owned();
         self.problems.push(Problem { line, kind, message });
     }
 

@@ -94,7 +94,7 @@ impl<'t> Reader<'t> {
 
     fn nested(&mut self, depth: usize) -> Result<Edn, EdnError> {
         if depth > DEEPEST {
-            return Err(self.unexpected("a form nested less deeply"));
+            return Err(self.unexpected("less deeply nested data"));
         }
         match self.peek().ok_or(EdnError::End)? {
             b'"' => self.string(),
@@ -111,11 +111,11 @@ impl<'t> Reader<'t> {
     fn unexpected(&self, expected: &str) -> EdnError {
         let found = match self.text.get(self.position) {
             Some(byte) => format!("`{}`", *byte as char),
-            None => "the end".to_owned(),
+            None => "the end of the input".to_owned(),
         };
         EdnError::Unexpected {
             line: self.line,
-            message: format!("{found} where {expected} was expected"),
+            message: format!("expected {expected}, found {found}"),
         }
     }
 
@@ -141,7 +141,7 @@ impl<'t> Reader<'t> {
         let mut entries = Vec::with_capacity(forms.len() / 2);
         while let Some(key) = forms.next() {
             let Some(value) = forms.next() else {
-                let message = "a map with a key that has no value".to_owned();
+                let message = "a map key has no value".to_owned();
                 return Err(EdnError::Unexpected { line, message });
             };
             entries.push((key, value));
@@ -312,9 +312,9 @@ mod tests {
         }
         let unexpected =
             |line, message: &str| Err(EdnError::Unexpected { line, message: message.to_owned() });
-        assert_eq!(form("[1\n }"), unexpected(2, "`}` where a value was expected"));
-        assert_eq!(form("\n{:a 1 :b}"), unexpected(2, "a map with a key that has no value"));
+        assert_eq!(form("[1\n }"), unexpected(2, "expected a value, found `}`"));
+        assert_eq!(form("\n{:a 1 :b}"), unexpected(2, "a map key has no value"));
         let deep = "[".repeat(1000);
-        assert_eq!(form(&deep), unexpected(1, "`[` where a form nested less deeply was expected"));
+        assert_eq!(form(&deep), unexpected(1, "expected less deeply nested data, found `[`"));
     }
 }

@@ -70,12 +70,14 @@ fn step(
         "put-operation" => {
             let put = part("put");
             if get(put, &["leaseid"]).and_then(Json::as_i64).unwrap_or_default() != 0 {
-                return Err("this put has a lease, so its value may vanish by itself".to_owned());
+                return Err(
+                    "a put with a lease is not supported, because its value may expire".to_owned()
+                );
             }
             (put, get(put, &["value"]).map_or(Value::Nil, value_or_hash))
         }
         "delete-operation" => (part("delete"), Value::Nil),
-        other => return Err(format!("`{other}` is no operation of etcd that is known")),
+        other => return Err(format!("unknown etcd operation `{other}`")),
     };
     let kind = if error.is_some() { Kind::Info } else { Kind::Ok };
     let key = get(change, &["key"]).and_then(Json::as_str).map(str::to_owned);

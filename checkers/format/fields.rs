@@ -241,8 +241,8 @@ fn natural(field: &str, value: &Value) -> Result<Option<u64>, String> {
         Some(number) => Ok(u64::try_from(number).ok()),
         None if matches!(value, Value::Text(text) if text.trim().is_empty()) => Ok(None),
         None => {
-            let unit = if field == "index" { "" } else { " of nanoseconds" };
-            Err(format!("`{field}` is `{value}`; expected a whole number{unit} from 0 on"))
+            let unit = if field == "index" { "" } else { " in nanoseconds" };
+            Err(format!("`{field}` is `{value}`; expected a non-negative integer{unit}"))
         }
     }
 }
@@ -271,9 +271,9 @@ fn process(value: &Value, names: &mut Names) -> Result<(Option<Process>, Option<
     };
     match number.and_then(|number| u64::try_from(number).ok()) {
         Some(number) => Ok((Some(Process::Client(number)), None)),
-        None => {
-            Err(format!("`process` is `{value}`; expected a number from 0 on, a name, or nemesis"))
-        }
+        None => Err(format!(
+            "`process` is `{value}`; expected a non-negative integer, a name, or nemesis"
+        )),
     }
 }
 

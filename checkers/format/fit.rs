@@ -3,8 +3,10 @@
 use super::fields::{TOKENS, plain, whole_number};
 use super::keyed::entry_of;
 use super::steps::take_steps;
+use crate::abbreviate;
 use crate::checker::Checker;
 use crate::history::{Function, History, Operation, Outcome, Value};
+use crate::words::few;
 
 /// Names of the same operation, in the plain form of [`plain`].
 const SAME: [&[&str]; 9] = [
@@ -69,7 +71,7 @@ fn rename(operations: &mut [Operation], checker: &Checker) -> Vec<String> {
     renamed
         .iter()
         .filter(is_other)
-        .map(|(from, to)| format!("`{from}` is taken for `{to}`"))
+        .map(|(from, to)| format!("`{from}` is treated as `{to}`"))
         .collect()
 }
 
@@ -104,7 +106,8 @@ fn take_tokens(operations: &mut [Operation]) -> Option<String> {
     let names = TOKENS.join(", ");
     unknown.map(|field| {
         format!(
-            "acquires returned {field}, which is not looked at; a fencing token is called {names}"
+            "ignored `{}` in acquire results; a fencing token must be named one of: {names}",
+            abbreviate::name(&field)
         )
     })
 }
@@ -137,9 +140,9 @@ fn take_values(operations: &mut [Operation]) -> Option<String> {
         }
         operation.output = value;
     }
-    let others: Vec<String> = others.into_iter().collect();
+    let others: Vec<String> = others.iter().map(|field| abbreviate::name(field).into()).collect();
     (!others.is_empty())
-        .then(|| format!("reads returned maps; not looked at in them: {}", others.join(", ")))
+        .then(|| format!("reads returned maps; ignored fields: {}", few(&others, "and")))
 }
 
 /// Values that are all maps of one key are those of a register of that name.
@@ -267,10 +270,10 @@ mod tests {
                 (shown[0].as_str(), shown[2].as_str()),
                 ("acquire -> 2 2", "acquire -> 1 1")
             );
-            assert_eq!(notes, ["`lock` is taken for `acquire`"]);
+            assert_eq!(notes, ["`lock` is treated as `acquire`"]);
         }
         let (.., notes) = checked("lock", &[(":acquire", "nil", "{:serial 3}")]);
-        assert!(notes[0].starts_with("acquires returned [serial 3], which is not looked at"));
+        assert!(notes[0].starts_with("ignored `[serial 3]` in acquire results"));
     }
 
     #[test]
@@ -278,7 +281,7 @@ mod tests {
         let events = [(":put", "5", "5"), (":get", "nil", "{:value 5 :version 9}")];
         let (rank, shown, notes) = checked("register", &events);
         assert_eq!((rank, shown[1].as_str()), (0, "r -> 5 5"));
-        assert_eq!(notes.last().unwrap(), "reads returned maps; not looked at in them: version");
+        assert_eq!(notes.last().unwrap(), "reads returned maps; ignored fields: version");
     }
 
     #[test]

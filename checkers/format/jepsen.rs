@@ -39,14 +39,13 @@ pub(super) fn parse(bytes: &[u8]) -> Chunk {
                 Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
             },
             Err(EdnError::End) => {
-                let message = "the file ends within this event; the history is read up to the \
-                               event before it";
+                let message = "the file is truncated in this event; all earlier events were read";
                 chunk.problem(line, ProblemKind::CutOff, message.to_owned());
                 open = None;
                 break;
             }
             Err(EdnError::Unexpected { line, message }) => {
-                let message = format!("{message}; events before and after it are read");
+                let message = format!("{message}; skipped to the next event");
                 chunk.problem(line, ProblemKind::Unreadable, message);
                 reader.skip_to_map();
             }
@@ -54,7 +53,7 @@ pub(super) fn parse(bytes: &[u8]) -> Chunk {
     }
     if let Some(close) = open {
         let message = format!(
-            "the file ends before the `{}` that ends the history; it is read up to there",
+            "the file is truncated before the closing `{}`; all earlier events were read",
             close as char
         );
         chunk.problem(reader.line, ProblemKind::CutOff, message);
@@ -72,7 +71,7 @@ fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, String> {
             Edn::Map(fields) => fields,
             _ => Vec::new(),
         },
-        other => return Err(format!("`{other}` is no event; expected a map {{:type ...}}")),
+        other => return Err(format!("expected an event map {{:type ...}}, found `{other}`")),
     };
     let mut draft = Draft::default();
     for (key, form) in fields {

@@ -130,8 +130,7 @@ fn parse_lines(bytes: &[u8]) -> Chunk {
         match entry(event, chunk.lines, &mut chunk.names) {
             Ok(entry) => chunk.entries.push(entry),
             Err(_) if !line.ends_with(b"\n") => {
-                let message = "the file ends within this line; the history is read up to the \
-                               line before it";
+                let message = "the file is truncated in this line; all earlier lines were read";
                 chunk.problem(chunk.lines, ProblemKind::CutOff, message.to_owned());
             }
             Err(message) => chunk.problem(chunk.lines, ProblemKind::Unreadable, message),

@@ -253,10 +253,10 @@ impl Joiner {
 
     fn mixture(&mut self, line: usize, what: &str, has_it: bool) {
         let message = match has_it {
-            true => format!("this event has a {what} and events before it have none"),
-            false => format!("this event has no {what} and events before it have one"),
+            true => format!("this event has a {what}, but earlier events do not"),
+            false => format!("this event has no {what}, but earlier events do"),
         };
-        self.inconsistent(line, format!("{message}; either all events have it or none"));
+        self.inconsistent(line, format!("{message}; set it on all events or on none"));
     }
 
     fn inconsistent(&mut self, line: usize, message: String) {

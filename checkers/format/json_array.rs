@@ -31,8 +31,8 @@ pub(super) fn each_object(
             b'{' => {
                 let rest = &bytes[position..];
                 let Some(length) = object_length(rest) else {
-                    let message = "the file ends within this event; the history is read up to \
-                                   the event before it";
+                    let message =
+                        "the file is truncated in this event; all earlier events were read";
                     chunk.problem(line, ProblemKind::CutOff, message.to_owned());
                     is_closed = true;
                     break;
@@ -47,8 +47,7 @@ pub(super) fn each_object(
             b'[' | b',' => {}
             byte if byte.is_ascii_whitespace() => {}
             other => {
-                let message =
-                    format!("`{}` is not expected here, but an event {{...}}", other as char);
+                let message = format!("expected an event {{...}}, found `{}`", other as char);
                 chunk.problem(line, ProblemKind::Unreadable, message);
                 position = next_line(bytes, position);
                 continue;
@@ -57,7 +56,7 @@ pub(super) fn each_object(
         position += 1;
     }
     if !is_closed {
-        let message = "the file ends before the array does; the history is read up to there";
+        let message = "the file is truncated before the closing `]`; all earlier events were read";
         chunk.problem(line, ProblemKind::CutOff, message.to_owned());
     }
     chunk.lines = line;

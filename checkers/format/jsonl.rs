@@ -81,8 +81,7 @@ fn general_line(line: &[u8], chunk: &mut Chunk) {
     match parse_event(line, &mut chunk.names, Absent::Refused) {
         Ok(entry) => chunk.entries.push(Entry { line: number as u32, ..entry }),
         Err(error) if !is_whole && error.is_eof() => {
-            let message = "the file ends within this line; the history is read up to the line \
-                           before it";
+            let message = "the file is truncated in this line; all earlier lines were read";
             chunk.problem(number, ProblemKind::CutOff, message.to_owned());
         }
         Err(error) => chunk.problem(number, ProblemKind::Unreadable, explain(&error)),
@@ -113,7 +112,7 @@ pub(super) fn parse_event(
 pub(super) fn explain(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let text = text.split(" at line ").next().unwrap_or_default();
-    format!("column {}: {text}; an event is one JSON object", error.column())
+    format!("column {}: {text}; each event must be one JSON object", error.column())
 }
 
 struct EventVisitor<'n> {

@@ -103,19 +103,19 @@ impl Reading {
 /// The bytes are no history in a format that we know.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
-    #[error("the file is empty; a history has at least one event")]
+    #[error("the file is empty; a history needs at least one event")]
     Empty,
     /// Only [`detect`] says so; [`read`] takes it.
-    #[error("the file is UTF-16; accepted is UTF-8: `iconv -f UTF-16 -t UTF-8 FILE` turns it over")]
+    #[error("the file is UTF-16; convert it with `iconv -f UTF-16 -t UTF-8 FILE`")]
     Utf16,
     #[error(
-        "this is no history: it begins with `{beginning}`; accepted are JSON lines ({{\"index\":0,\
-         \"time\":...), a JSON array of such events, Jepsen's EDN ({{:type :invoke, ...), its \
-         history.txt and log (0 :invoke :read nil), a table with a header (process,type,f,value) \
-         and Porcupine's operations ({{\"ClientId\":0,\"Input\":..., \"Call\":...)"
+        "not a history: the file starts with `{beginning}`. Supported formats: JSON Lines \
+         ({{\"index\":0,\"time\":...), a JSON array of such events, Jepsen's EDN ({{:type :invoke, \
+         ...), history.txt and log (0 :invoke :read nil), CSV with a header \
+         (process,type,f,value) and Porcupine operations ({{\"ClientId\":0,\"Input\":...)"
     )]
     Unknown { beginning: String },
-    #[error("this is no history: not one event in it can be read; {first}")]
+    #[error("not a history: no event could be parsed; {first}")]
     NoEvent { first: Problem },
 }
 
@@ -147,7 +147,7 @@ pub fn detect(bytes: &[u8]) -> Result<Format, FormatError> {
 pub fn parse_value(text: &str) -> Result<Value, String> {
     let mut reader = EdnReader::new(text.as_bytes());
     let form = reader.form().map_err(|error| match error {
-        edn::EdnError::End => "it ends too early".to_owned(),
+        edn::EdnError::End => "unexpected end of input".to_owned(),
         edn::EdnError::Unexpected { message, .. } => message,
     })?;
     match (reader.peek(), form) {

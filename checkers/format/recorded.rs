@@ -25,8 +25,8 @@ pub struct Recorded {
 /// Index and time begin again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "a second run begins at line {line}: index or time of a process go back there; check each run \
-     in a file of its own (`head -n {} FILE`, `tail -n +{line} FILE`)", line - 1
+    "a second run begins at line {line}, where a process's index or time goes backwards; split the \
+     file (`head -n {} FILE`, `tail -n +{line} FILE`)", line - 1
 )]
 pub struct SecondRun {
     /// From 1.
@@ -157,9 +157,11 @@ pub fn read_together(
         return Err(refusal.unwrap_or(FormatError::Empty));
     }
     let mut recorded = join(format, all, histories.len())?;
-    recorded.notes.insert(0, format!("one history of {}", few(&histories, "and")));
+    recorded.notes.insert(0, format!("merged {} into one history", few(&histories, "and")));
     if !others.is_empty() {
-        recorded.notes.push(format!("no history, and passed over: {}", few(&others, "and")));
+        recorded
+            .notes
+            .push(format!("skipped files that are not histories: {}", few(&others, "and")));
     }
     Ok(recorded)
 }
@@ -209,27 +211,23 @@ fn join(format: Format, mut chunk: Chunk, files: usize) -> Result<Recorded, Form
     separate_keys(&mut chunk);
     let Arranged { basis, clock, second_run, is_told, only_ends } = arrange(&mut chunk);
     if files > 1 && !is_told {
-        let message = "neither index nor time say how the events of the files go together";
+        let message = "cannot merge the files: neither `index` nor `time` orders their events";
         chunk.problem(1, ProblemKind::Inconsistent, message.to_owned());
     }
     let mut notes = Vec::new();
     if chunk.passed_over > 0 {
         let lines = count(chunk.passed_over, "line");
-        notes.push(format!("{lines} passed over: no operation of a client is told there"));
+        notes.push(format!("skipped {lines} without a client operation"));
     }
     match basis {
         Basis::File => {}
-        Basis::Index => {
-            notes.push("events are in the order of their `index`, not of the file".into())
-        }
-        Basis::Time => {
-            notes.push("events are in the order of their `time`, not of the file".into())
-        }
+        Basis::Index => notes.push("events were reordered by `index`".into()),
+        Basis::Time => notes.push("events were reordered by `time`".into()),
     }
     if only_ends {
         notes.push(
-            "operations were recorded only when they ended; each may have begun at any time after \
-             the one before it of the same process"
+            "the history has only completions; each operation may have begun at any time after its \
+             process's previous one"
                 .into(),
         );
     }
@@ -263,8 +261,8 @@ mod tests {
             let other = client("read", "1", [times[2], times[3]]);
             let files = [("a", one), ("b", other), ("c", b"nothing".to_vec())];
             let read = read_together(files.map(|(name, bytes)| (name.to_owned(), bytes))).unwrap();
-            assert_eq!(read.notes[0], "one history of a and b");
-            assert!(read.notes.last().unwrap().ends_with("passed over: c"), "{:?}", read.notes);
+            assert_eq!(read.notes[0], "merged a and b into one history");
+            assert!(read.notes.last().unwrap().ends_with("not histories: c"), "{:?}", read.notes);
             read.reading
         };
         let reading = files([",\"time\":10", ",\"time\":40", ",\"time\":20", ",\"time\":30"]);
@@ -277,7 +275,7 @@ mod tests {
             .collect();
         assert_eq!(shown, [(0, 10, "w(1)".to_owned()), (1, 20, "r -> 1".to_owned())]);
         let reading = files([""; 4]);
-        assert!(reading.problems[0].message.contains("neither index nor time"), "{reading:?}");
+        assert!(reading.problems[0].message.contains("neither `index` nor `time`"), "{reading:?}");
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub(super) fn take_steps(operations: &mut [Operation]) -> Option<String> {
             *key = Value::Int(number);
         }
     });
-    same.map(|key| format!("the keys \"{key}\" and {key} are taken for one, and others like them"))
+    same.map(|key| format!("keys such as \"{key}\" and {key} are treated as the same key"))
 }
 
 fn each_step(operations: &mut [Operation], mut visit: impl FnMut(&mut Value)) {
@@ -69,7 +69,7 @@ mod tests {
         let note = take_steps(&mut history.operations);
         let shown: Vec<String> = history.operations.iter().map(ToString::to_string).collect();
         assert_eq!(shown, ["T(append 5 1)", "T(r 5 -> [])"]);
-        assert!(note.unwrap().starts_with("the keys \"5\" and 5 are taken for one"));
+        assert!(note.unwrap().starts_with("keys such as \"5\" and 5 are treated as the same"));
         let mut plain = notation::history("0 txn [[append 5 1] [r x nil]] 0..1");
         assert_eq!(take_steps(&mut plain.operations), None);
     }

@@ -14,6 +14,7 @@ use crate::history::{Function, History, Name, Operation};
 use crate::keys;
 use crate::limits::Budget;
 use crate::register;
+use crate::summary::violations_in;
 use crate::words::count;
 
 /// A history, prepared once for all models.
@@ -58,17 +59,13 @@ impl<'a> Asked<'a> {
         };
         let Kept { answer, tests, disagreement } = on_frame.check(&compact.frame, &self.budget);
         let note = match answer {
-            _ if disagreement => {
-                "no session contradicts itself, but they do not agree on one order of versions"
-                    .to_owned()
-            }
-            Answer::Spent(_) => format!("after {}", count(self.budget.used() as usize, "step")),
+            _ if disagreement => "; sessions disagree on the version order".to_owned(),
+            Answer::Spent(_) => format!(" after {}", count(self.budget.used() as usize, "step")),
             Answer::Refuted(_) | Answer::Consistent => String::new(),
         };
         let (validity, violations) = match answer {
             Answer::Refuted(refuted) => {
-                let (evidence, clock) = (&refuted.evidence, self.options.clock);
-                let found = witness(compact, on_frame, evidence, clock, &self.budget);
+                let found = witness(compact, on_frame, &refuted.evidence, &self.budget);
                 (Validity::Invalid { witness: Box::new(found) }, refuted.count)
             }
             Answer::Spent(spent) => (Validity::Unknown { reason: spent.to_string() }, 0),
@@ -103,8 +100,7 @@ impl<'a> Asked<'a> {
         let check = Model::Linearizable.name();
         let is_transaction = |operation: &&Operation| operation.f.as_str() == "txn";
         if self.history.operations.iter().any(|operation| is_transaction(&operation)) {
-            let reason = "transactions are not single operations on one register; whether they are \
-                          strictly serializable is another check";
+            let reason = "the history has transactions; check strict serializability instead";
             let validity = Validity::Unknown { reason: reason.to_owned() };
             return self.answered(Model::Linearizable, validity, true, 0, "");
         }
@@ -124,10 +120,10 @@ impl<'a> Asked<'a> {
         let touching = self.compact.as_ref().is_ok_and(|compact| compact.touching);
         if finding.validity.is_valid() && touching {
             // At such a reading linearizability takes a process's own operations for concurrent.
-            let reason = "a process began an operation at the very reading of the clock at which \
-                          its last one ended, so that real time does not tell their order";
+            let reason = "consecutive operations of a process share a timestamp, so real time does \
+                          not order them";
             finding.validity = Validity::Unknown { reason: reason.to_owned() };
-            finding.summary = format!("{}: {reason}", self.looked_at());
+            finding.summary = reason.to_owned();
         }
         Answered { finding, exercised }
     }
@@ -158,20 +154,18 @@ impl<'a> Asked<'a> {
             }
             other => other,
         };
-        let said = match &validity {
-            Validity::Valid => check.to_owned(),
-            Validity::Unknown { reason } => reason.clone(),
-            Validity::Invalid { .. } => {
-                format!("{check} refuted, {}", count(violations, "violation"))
-            }
-        };
-        let note = if note.is_empty() { String::new() } else { format!("; {note}") };
         let is_looked_at = |operation: &&Operation| operation.f != Function::ReplicaRead;
+        let operations = self.history.operations.iter().filter(is_looked_at).count();
+        let summary = match &validity {
+            Validity::Valid => self.looked_at(),
+            Validity::Unknown { reason } => reason.clone(),
+            Validity::Invalid { .. } => violations_in(violations, operations),
+        };
         let finding = Finding {
             check: check.to_owned(),
-            summary: format!("{}: {said}{note}", self.looked_at()),
+            summary: summary + note,
             keys: validity.witness().map(keys_of).unwrap_or_default(),
-            operations: self.history.operations.iter().filter(is_looked_at).count(),
+            operations,
             violations,
             validity,
         };

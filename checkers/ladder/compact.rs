@@ -198,7 +198,7 @@ impl<'h> Stage<'h> {
             self.session_count += 1;
         } else if operation.invoke < running.busy_until {
             return Err(format!(
-                "process {} had two operations in flight at {}; a session does one thing at a time",
+                "process {} had two operations in flight at {}; a session must be sequential",
                 operation.process, operation.invoke
             ));
         }
@@ -299,8 +299,8 @@ impl<'h> Stage<'h> {
         let ambiguous = ambiguous.map(|(reader, version): (&Operation, u32)| {
             let (key, value) = values[version as usize];
             format!(
-                "process {} read {key}{value} at {}, and more than one write may have left it; \
-                 only values that are written once tell who read what",
+                "process {} read {key}{value:#} at {}, which has several possible writers; this \
+                 check requires unique values",
                 reader.process, reader.invoke
             )
         });

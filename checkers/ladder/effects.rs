@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::beginning::key_name;
+use crate::evidence::{malformed, refusal};
 use crate::history::{Function, Name, Operation, Outcome, Value};
 
 /// A register: named by the operation, or by a micro-operation of a transaction; a name that is
@@ -18,8 +19,8 @@ impl fmt::Display for Key<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Key::Named(None) => Ok(()),
-            Key::Named(Some(name)) => write!(f, "{name}="),
-            Key::Valued(value) => write!(f, "{value}="),
+            Key::Named(Some(name)) => write!(f, "{}=", crate::abbreviate::name(name)),
+            Key::Valued(value) => write!(f, "{value:#}="),
         }
     }
 }
@@ -62,10 +63,7 @@ pub(crate) fn effects<'h>(
         Function::Write => visit(Effect::Write(key, &operation.input)),
         Function::Cas => {
             let Some((expected, new)) = operation.input.as_pair() else {
-                return Err(format!(
-                    "operation {} is a cas of {}; a cas has two values, [expected new]",
-                    operation.index, operation.input
-                ));
+                return Err(malformed(operation, "a cas of [expected new]", &operation.input));
             };
             if acknowledged || expected != new {
                 visit(Effect::Read(key, expected));
@@ -77,31 +75,20 @@ pub(crate) fn effects<'h>(
         Function::Other(name) if &**name == "txn" => {
             let said = if acknowledged { &operation.output } else { &operation.input };
             let Value::List(steps) = said else {
-                return Err(format!(
-                    "operation {} is a transaction of {said}; it should be a list of \
-                     [function key value]",
-                    operation.index
-                ));
+                return Err(malformed(operation, "a list of [f key value]", said));
             };
             for step in steps {
                 match micro(step) {
                     Some(Effect::Read(..)) if !acknowledged => {}
                     Some(effect) => visit(effect),
                     None => {
-                        return Err(format!(
-                            "operation {} has the step {step}; transactions of registers have \
-                             [r key value] and [w key value]",
-                            operation.index
-                        ));
+                        return Err(malformed(operation, "[r key value] or [w key value]", step));
                     }
                 }
             }
         }
-        Function::Other(name) => {
-            return Err(format!(
-                "operation {} is `{name}`; registers have read, write, cas and txn",
-                operation.index
-            ));
+        Function::Other(_) => {
+            return Err(refusal(operation, "this model supports read, write, cas and txn"));
         }
     }
     Ok(())

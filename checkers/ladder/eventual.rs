@@ -174,7 +174,7 @@ impl Disagreement<'_> {
     pub fn witness(&self, clock: Clock) -> Witness {
         let word = |(operation, value): (&Operation, &Value)| {
             format!(
-                "process {}{} last read {}{value} at {}",
+                "process {}{} last read {}{value:#} at {}",
                 operation.process,
                 place(operation),
                 self.key,
@@ -182,16 +182,14 @@ impl Disagreement<'_> {
             )
         };
         let since = match self.quiet {
-            Some(quiet) => format!("nothing changed after {}", clock.instant(quiet)),
-            None => "nothing was ever written".to_owned(),
+            Some(quiet) => {
+                format!("No write is known to have taken effect after {}", clock.instant(quiet))
+            }
+            None => "No write is known to have taken effect".to_owned(),
         };
         let [older, newer] = self.words;
         Witness {
-            sentence: format!(
-                "{since}, yet {}, and {}: they did not come to agree",
-                word(older),
-                word(newer),
-            ),
+            sentence: format!("{since}, but {} and {}.", word(older), word(newer),),
             operations: vec![older.0.clone(), newer.0.clone()],
             arrows: Vec::new(),
             instead: None,

@@ -4,14 +4,14 @@ use super::steps::{Ladder, Standing, ladder};
 use super::{FUNCTIONS, Model};
 use crate::checker::{Checker, Scope};
 use crate::finding::{Finding, Validity};
-use crate::words::{count, list};
+use crate::words::list;
 
 /// Every model of the ladder. Valid if linearizable; refuted with the witness of the weakest model
 /// that has one, which says most.
 pub const LADDER: Checker = Checker {
     name: "ladder",
     check: "ladder",
-    about: "every model from linearizable down to eventual: which are refuted; as they cost",
+    about: "the consistency hierarchy: checks every model from linearizable to eventual",
     functions: FUNCTIONS,
     scope: Scope::Whole(|history, options| finding(&ladder(history, options))),
 };
@@ -32,7 +32,7 @@ fn finding(ladder: &Ladder) -> Finding {
     Finding {
         check: LADDER.check.to_owned(),
         validity: decisive.map_or(Validity::Valid, |finding| finding.validity.clone()),
-        summary: format!("{}: {}", count(operations, "operation"), told.join("; ")),
+        summary: told.join("; "),
         operations,
         violations: decisive.map_or(0, |finding| finding.violations),
         keys: decisive.map(|finding| finding.keys.clone()).unwrap_or_default(),

@@ -61,18 +61,17 @@ pub(crate) enum Guarantee {
 }
 
 impl Guarantee {
-    /// The end of the sentence of a witness.
+    /// The conclusion of a counterexample's explanation.
     pub fn broken_by(self, who: &str) -> String {
         match self {
-            Guarantee::ReadYourWrites => format!("{who} did not find what it had written itself"),
-            Guarantee::MonotonicReads => format!("{who} went back to an older value"),
-            Guarantee::MonotonicWrites => format!(
-                "{who} had read what was written later, and then missed what the same process had \
-                 written before"
-            ),
-            Guarantee::WritesFollowReads => format!(
-                "{who} had read what was written, and then missed what its writer had read before"
-            ),
+            Guarantee::ReadYourWrites => format!("{who} missed its own write"),
+            Guarantee::MonotonicReads => format!("{who} read an older value after a newer one"),
+            Guarantee::MonotonicWrites => {
+                format!("{who} saw a write but missed an earlier write of the same process")
+            }
+            Guarantee::WritesFollowReads => {
+                format!("{who} saw a write but missed a value that its writer had read")
+            }
         }
     }
 }

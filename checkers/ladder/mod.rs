@@ -160,64 +160,63 @@ const fn checker(
 
 pub const SEQUENTIAL: Checker = checker(
     Model::Sequential,
-    "one order for all that keeps each process's own; a search with a budget, \
-            O(n log n) if linearizable",
+    "one total order respects every process's order; bounded search, O(n log n) if linearizable",
     |history, options| Asked::new(history, options).ask_sequential().finding,
 );
 
 pub const CAUSAL_MEMORY: Checker = checker(
     Model::CausalMemory,
-    "each process has an order that keeps causes before effects (CM); \
-            O(n k) for k processes, k times that if refuted",
+    "each process sees one order that respects causality (CM); \
+     O(n k) for k processes, O(n k^2) if violated",
     |history, options| check(Model::CausalMemory, history, options),
 );
 
 pub const CAUSAL_CONVERGENCE: Checker = checker(
     Model::CausalConvergence,
-    "causes before effects and one order of all writes (CCv); O(n k) for k processes",
+    "causal consistency with one order of all writes (CCv); O(n k) for k processes",
     |history, options| check(Model::CausalConvergence, history, options),
 );
 
 pub const CAUSAL: Checker = checker(
     Model::Causal,
-    "what is read follows from its causes (CC); O(n k) for k processes",
+    "every read is consistent with its causal past (CC); O(n k) for k processes",
     |history, options| check(Model::Causal, history, options),
 );
 
 pub const PRAM: Checker = checker(
     Model::Pram,
-    "each process sees each other's writes in their order; \
-            O(n k) for k processes, k times that if refuted",
+    "each process sees every other process's writes in order; \
+     O(n k) for k processes, O(n k^2) if violated",
     |history, options| check(Model::Pram, history, options),
 );
 
 pub const WRITES_FOLLOW_READS: Checker = checker(
     Model::WritesFollowReads,
-    "who sees a write sees what its writer had read; O(n k) for k processes",
+    "a process that sees a write also sees what its writer had read; O(n k) for k processes",
     |history, options| check(Model::WritesFollowReads, history, options),
 );
 
 pub const MONOTONIC_WRITES: Checker = checker(
     Model::MonotonicWrites,
-    "who sees a write sees what its writer had written before; O(n k) for k processes",
+    "a process that sees a write also sees its writer's earlier writes; O(n k) for k processes",
     |history, options| check(Model::MonotonicWrites, history, options),
 );
 
 pub const MONOTONIC_READS: Checker = checker(
     Model::MonotonicReads,
-    "no process goes back to an older value; O(n)",
+    "no process reads an older value after a newer one; O(n)",
     |history, options| check(Model::MonotonicReads, history, options),
 );
 
 pub const READ_YOUR_WRITES: Checker = checker(
     Model::ReadYourWrites,
-    "each process finds what it wrote, or what is newer; O(n)",
+    "each process reads its own writes or newer values; O(n)",
     |history, options| check(Model::ReadYourWrites, history, options),
 );
 
 pub const EVENTUAL: Checker = checker(
     Model::Eventual,
-    "once writes have ceased, all processes come to read the same; O(n)",
+    "all processes read the same value after writes stop; O(n)",
     |history, options| check(Model::Eventual, history, options),
 );
 

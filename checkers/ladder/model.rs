@@ -66,19 +66,16 @@ impl Model {
     /// What a history lacks in which nothing could have refuted the model.
     pub(super) fn exercised_by(self) -> &'static str {
         match self {
-            Model::Eventual => {
-                "no two processes read a key long after the last write of it was acknowledged"
-            }
+            Model::Eventual => "no key was read by two processes well after its last write",
             Model::ReadYourWrites => "no process read a key that it had written",
             Model::MonotonicReads => "no process read a key twice",
             Model::MonotonicWrites => {
-                "no process read what another wrote, and then a key that the other had written \
-                 before"
+                "no process read another's write and then a key that the writer wrote earlier"
             }
             Model::WritesFollowReads => {
-                "no process read what another wrote, and then a key that the other had read before"
+                "no process read another's write and then a key that the writer read earlier"
             }
-            _ => "no operation was acknowledged that says what was there",
+            _ => "no operation observed the state",
         }
     }
 

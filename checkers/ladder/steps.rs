@@ -27,11 +27,11 @@ impl Standing {
     pub const ALL: [Standing; 4] =
         [Standing::Refuted, Standing::NotRefuted, Standing::Unknown, Standing::NotExercised];
 
-    /// As reports say it: `not refuted`.
+    /// The word that reports print: `violated`, `holds`.
     pub fn as_str(self) -> &'static str {
         match self {
-            Standing::Refuted => "refuted",
-            Standing::NotRefuted => "not refuted",
+            Standing::Refuted => "violated",
+            Standing::NotRefuted => "holds",
             Standing::Unknown => "unknown",
             Standing::NotExercised => "not exercised",
         }

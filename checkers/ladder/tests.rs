@@ -33,9 +33,8 @@ fn the_ladder_shows_the_witness_of_the_weakest_model() {
     assert_eq!(*witness, *check("monotonic-reads", back).validity.witness().unwrap());
     assert_eq!(
         finding.summary,
-        "5 operations: refuted: linearizable, sequential, causal-memory, pram and monotonic-reads; \
-         not refuted: monotonic-writes; not exercised: writes-follow-reads, read-your-writes and \
-         eventual"
+        "violated: linearizable, sequential, causal-memory, pram and monotonic-reads; holds: \
+         monotonic-writes; not exercised: writes-follow-reads, read-your-writes and eventual"
     );
     let agreed = "0 write 1 0..10
                   1 read -> 1 20..30";
@@ -46,11 +45,17 @@ fn the_ladder_shows_the_witness_of_the_weakest_model() {
 #[test]
 fn what_is_no_register_is_refused_with_a_reason() {
     let odd = [
-        ("0 enqueue 1 0..1", "operation 0 is `enqueue`"),
-        ("0 cas 1 0..1", "operation 0 is a cas of 1"),
-        ("0 txn 1 0..1", "operation 0 is a transaction of 1"),
-        ("0 txn [[\"append\" \"x\" 1]] 0..1", "operation 0 has the step [append x 1]"),
-        ("0 txn [[\"r\" \"x\"]] 0..1", "operation 0 has the step [r x]"),
+        ("0 enqueue 1 0..1", "operation 0: `enqueue` is not supported"),
+        ("0 cas 1 0..1", "operation 0: expected a cas of [expected new], found 1"),
+        ("0 txn 1 0..1", "operation 0: expected a list of [f key value], found 1"),
+        (
+            "0 txn [[\"append\" \"x\" 1]] 0..1",
+            "operation 0: expected [r key value] or [w key value], found [append x 1]",
+        ),
+        (
+            "0 txn [[\"r\" \"x\"]] 0..1",
+            "operation 0: expected [r key value] or [w key value], found [r x]",
+        ),
     ];
     for (line, expected) in odd {
         for model in Model::ALL.iter().filter(|model| **model != Model::Linearizable) {
@@ -83,7 +88,7 @@ fn a_read_of_what_failed_is_a_read_of_nothing() {
     for model in ["sequential", "causal-memory", "causal-convergence", "causal", "pram"] {
         assert_eq!(
             sentence(model, lines),
-            "process 1 read x=1 (2 ns): process 1 read x=1, which nobody wrote"
+            "Process 1 read x=1. No write of x=1 can have taken effect."
         );
     }
 }
@@ -117,7 +122,7 @@ fn repeated_values_leave_it_open_unless_something_else_decides() {
     let open = "0 write@x 1   0..1
                 1 write@x 1   0..1
                 2 read@x -> 1 2..3";
-    assert!(reason("causal", open).contains("more than one write may have left it"));
+    assert!(reason("causal", open).contains("has several possible writers"));
     assert!(check("sequential", open).validity.is_valid(), "it is linearizable");
     let refuted = "0 write@x 1     0..1
                    1 write@x 1     0..1
@@ -154,8 +159,8 @@ fn transactions_are_atomic() {
     }
     assert_eq!(
         sentence("causal", between),
-        "process 0 wrote x=1 and wrote x=2 (0.000 s); process 1 read x=1 (2 ns): process 1 \
-         read x=1, which its writer overwrote in the same transaction"
+        "Process 0 wrote x=1 and wrote x=2. Process 1 read x=1. The write of x=1 was \
+             overwritten within its own transaction."
     );
 }
 
@@ -168,9 +173,8 @@ fn sentences_can_be_checked_by_hand() {
                     2 read@x -> nil  8000000..9000000";
     assert_eq!(
         sentence("causal", question),
-        "process 1 read x=1 (0.002 s), then wrote y=2 (0.004 s); process 2 read y=2 (0.006 s), \
-         then read x=nil (0.008 s): process 2 read x=nil although x=1 had come before, and the \
-         causes of that read do not explain it"
+        "Process 1 read x=1, then wrote y=2. Process 2 read y=2, then read x=nil. A read \
+         contradicts its causal past: process 2 read x=nil although x=1 precedes that read."
     );
     let orders = "0 write@x 1    0..1
                   1 write@x 2    0..1
@@ -179,9 +183,9 @@ fn sentences_can_be_checked_by_hand() {
                   3 read@x -> 2  2..3
                   3 read@x -> 1  4..5";
     let told = sentence("causal-convergence", orders);
-    assert!(told.ends_with("and no one order of the writes explains what was read"), "{told}");
+    assert!(told.contains("No single order of the writes explains these reads: "), "{told}");
     let missed = sentence("writes-follow-reads", question);
-    assert!(missed.ends_with("then missed what its writer had read before"), "{missed}");
+    assert!(missed.ends_with("but missed a value that its writer had read."), "{missed}");
 }
 
 #[test]
@@ -194,7 +198,7 @@ fn sessions_that_disagree_contradict_themselves_no_more_than_before() {
                   3 read@x -> 1  4..5";
     let finding = check("monotonic-reads", orders);
     assert!(finding.validity.is_valid());
-    assert!(finding.summary.contains("do not agree on one order of versions"), "{finding:?}");
+    assert!(finding.summary.contains("disagree on the version order"), "{finding:?}");
 }
 
 #[test]

@@ -11,23 +11,24 @@ use super::model::FrameModel;
 use super::saturate::Saturated;
 use super::views::Cause;
 use super::{effects, guarantees, saturate, views};
-use crate::clock::Clock;
 use crate::finding::{Arrow, Relation, Witness};
 use crate::history::Operation;
 use crate::limits::Budget;
 use crate::minimise::minimise;
-use crate::words::{few, place};
+use crate::words::{NOT_MINIMAL, as_sentence, count, few, place};
 
 /// What each test of a subset may take, and all together.
 const STEPS_OF_ONE_TEST: u64 = 1_000_000;
 const TRANSACTIONS_OF_ALL_TESTS: usize = 2_000_000;
+
+/// Sessions, and operations of one session, that are described one by one.
+const DESCRIBED_MAX: usize = 10;
 
 /// The witness that `evidence` holds.
 pub(crate) fn witness(
     compact: &Compact<'_>,
     model: FrameModel,
     evidence: &[u32],
-    clock: Clock,
     budget: &Budget<'_>,
 ) -> Witness {
     let frame = &compact.frame;
@@ -43,9 +44,9 @@ pub(crate) fn witness(
     });
     let mut needed = if needed.is_empty() { evidence.to_vec() } else { needed };
     needed.sort_unstable();
-    let mut sentence = Story { compact, clock, needed: &needed }.tell(model, &of_one_test());
+    let mut sentence = Story { compact, needed: &needed }.tell(model, &of_one_test());
     if !all_tested {
-        sentence += "; not all of these operations may be needed, they are too many to try each";
+        sentence += NOT_MINIMAL;
     }
     assemble(compact, &needed, sentence)
 }
@@ -81,7 +82,6 @@ fn assemble(compact: &Compact<'_>, needed: &[u32], sentence: String) -> Witness 
 
 struct Story<'w, 'h> {
     compact: &'w Compact<'h>,
-    clock: Clock,
     needed: &'w [u32],
 }
 
@@ -89,28 +89,32 @@ impl Story<'_, '_> {
     fn tell(&self, model: FrameModel, budget: &Budget<'_>) -> String {
         let part = self.compact.frame.restrict(self.needed);
         let because = self.because(&part, model, budget);
-        format!("{}: {because}", self.what_happened())
+        format!("{} {}", self.what_happened(), as_sentence(&because))
     }
 
-    /// Session by session: `process 0 at n1 wrote x=1 (0.000 s), then wrote y=2 (0.020 s)`.
+    /// One sentence per session: `Process 0 at n1 wrote x=1, then wrote y=2.`
     fn what_happened(&self) -> String {
         let frame = &self.compact.frame;
         let same_session = |a: &u32, b: &u32| frame.session_of(*a) == frame.session_of(*b);
         let mut sessions: Vec<&[u32]> = self.needed.chunk_by(same_session).collect();
         sessions.sort_by_key(|session| self.operation(session[0]).invoke);
-        let told: Vec<String> = sessions
-            .iter()
-            .map(|session| {
-                let steps: Vec<String> = session.iter().map(|step| self.step(*step)).collect();
-                let first = self.operation(session[0]);
-                let steps = steps.join(", then ");
-                format!("process {}{} {steps}", first.process, place(first))
-            })
-            .collect();
-        match told.len() {
-            0..=10 => told.join("; "),
-            _ => few(&told, "and"),
+        let mut told: Vec<String> =
+            sessions.iter().take(DESCRIBED_MAX).map(|session| self.session(session)).collect();
+        if sessions.len() > DESCRIBED_MAX {
+            let more = count(sessions.len() - DESCRIBED_MAX, "more session");
+            told.push(format!("The counterexample has {more}."));
         }
+        told.join(" ")
+    }
+
+    fn session(&self, session: &[u32]) -> String {
+        let mut steps: Vec<String> =
+            session.iter().take(DESCRIBED_MAX).map(|step| self.step(*step)).collect();
+        if session.len() > DESCRIBED_MAX {
+            steps.push(format!("ran {}", count(session.len() - DESCRIBED_MAX, "more operation")));
+        }
+        let first = self.operation(session[0]);
+        format!("Process {}{} {}.", first.process, place(first), steps.join(", then "))
     }
 
     fn operation(&self, transaction: u32) -> &Operation {
@@ -123,18 +127,17 @@ impl Story<'_, '_> {
         // It was taken in before, so it has no error now.
         let _ = effects::effects(operation, |effect| {
             did.push(match effect {
-                effects::Effect::Read(key, value) => format!("read {key}{value}"),
-                effects::Effect::Write(key, value) => format!("wrote {key}{value}"),
+                effects::Effect::Read(key, value) => format!("read {key}{value:#}"),
+                effects::Effect::Write(key, value) => format!("wrote {key}{value:#}"),
             });
         });
-        let at = self.clock.instant(operation.invoke);
-        format!("{} ({at})", few(&did, "and"))
+        few(&did, "and")
     }
 
     /// `x=1` of a version of a part.
     fn value(&self, part: &Frame, version: u32) -> String {
         let (key, value) = self.compact.values[part.version(version).name as usize];
-        format!("{key}{value}")
+        format!("{key}{value:#}")
     }
 
     fn process(&self, part: &Frame, session: u32) -> String {
@@ -166,13 +169,13 @@ impl Story<'_, '_> {
             clauses.iter().map(|clause| self.clause(part, clause)).collect();
         said.dedup();
         if is_circle && said.is_empty() {
-            return "something was read that came after it".to_owned();
+            return "a read saw a write that causally follows it".to_owned();
         }
         let who = session.map(|session| self.process(part, session));
         let conclusion = conclusion(model, who);
         match said.is_empty() {
             true => conclusion,
-            false => format!("{}, and {conclusion}", few(&said, "and")),
+            false => format!("{conclusion}: {}", few(&said, "and")),
         }
     }
 
@@ -188,17 +191,17 @@ impl Story<'_, '_> {
                     known.writer == found && version_of(writer, known.key).is_some()
                 });
                 let who = self.process(part, part.session_of(reader));
-                let Some(read) = read else { return format!("{who} read an old value") };
+                let Some(read) = read else { return format!("{who} read a stale value") };
                 let newer = version_of(writer, part.version(read).key);
                 let newer = newer.map(|version| self.value(part, version)).unwrap_or_default();
-                format!("{who} read {} although {newer} had come before", self.value(part, read))
+                format!("{who} read {} although {newer} precedes that read", self.value(part, read))
             }
             Clause::ReadBefore { reader, overwriter } => {
                 let read = part.reads(reader).iter().copied();
                 let mut old =
                     read.filter(|v| version_of(overwriter, part.version(*v).key).is_some());
                 let who = self.process(part, part.session_of(reader));
-                let Some(read) = old.next() else { return format!("{who} read an old value") };
+                let Some(read) = old.next() else { return format!("{who} read a stale value") };
                 let newer = version_of(overwriter, part.version(read).key);
                 let newer = newer.map(|version| self.value(part, version)).unwrap_or_default();
                 format!("{who} read {} before {newer} was written", self.value(part, read))
@@ -213,18 +216,18 @@ impl Story<'_, '_> {
                 let value = self.value(part, version);
                 match part.version(version).origin {
                     Origin::Nobody => {
-                        return Some(format!("{who} read {value}, which nobody wrote"));
+                        return Some(format!("no write of {value} can have taken effect"));
                     }
                     Origin::Intermediate => {
                         return Some(format!(
-                            "{who} read {value}, which its writer overwrote in the same transaction"
+                            "the write of {value} was overwritten within its own transaction"
                         ));
                     }
                     Origin::Initial | Origin::Written => {}
                 }
             }
             if part.contradictory.contains(&reader) {
-                return Some(format!("{who} did not find what its own transaction had written"));
+                return Some(format!("{who} missed a write of its own transaction"));
             }
         }
         None
@@ -248,16 +251,14 @@ fn decide<'p>(
 fn conclusion(model: FrameModel, who: Option<String>) -> String {
     let who = who.unwrap_or("a process".to_owned());
     match model {
-        FrameModel::Sequential => "no order of all operations explains what was read".to_owned(),
+        FrameModel::Sequential => "no total order explains these reads".to_owned(),
         FrameModel::View(Cause::Anyone) => {
-            format!("no order that keeps causes before effects explains what {who} read")
+            format!("no order that respects causality explains the reads of {who}")
         }
         FrameModel::View(Cause::Itself) => {
-            format!(
-                "no order that keeps what each process did in its order explains what {who} read"
-            )
+            format!("no order that respects process order explains the reads of {who}")
         }
-        FrameModel::Causal => "the causes of that read do not explain it".to_owned(),
-        _ => "no one order of the writes explains what was read".to_owned(),
+        FrameModel::Causal => "a read contradicts its causal past".to_owned(),
+        _ => "no single order of the writes explains these reads".to_owned(),
     }
 }

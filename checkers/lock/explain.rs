@@ -17,7 +17,7 @@ pub(super) fn explain(violation: &Violation<'_>, clock: Clock) -> Witness {
         Violation::ReleasedUnheld { before, release } => released_unheld(*before, release, clock),
         Violation::AcquiredTwice { first, second } => {
             let sentence = format!(
-                "the {} was {}, and again {}, without a release in between",
+                "The {} was {}, and a second one was {}, with no release in between.",
                 doer(first),
                 answer(first, clock),
                 answer(second, clock)
@@ -27,7 +27,7 @@ pub(super) fn explain(violation: &Violation<'_>, clock: Clock) -> Witness {
         Violation::StaleToken(first, second) => stale_token(first, second, clock),
         Violation::SameToken(first, second) => {
             let sentence = format!(
-                "the {} and the {} both returned the fencing token {}",
+                "The {} and the {} both returned fencing token {}.",
                 doer(first.acquire),
                 doer(second.acquire),
                 first.token.unwrap_or_default()
@@ -66,9 +66,9 @@ fn overlap(first: &Tenure<'_>, second: &Tenure<'_>, clock: Clock) -> Witness {
             }
             None => "never released".to_owned(),
         };
-        format!("the {}, {} and {until}", doer(tenure.acquire), answer(tenure.acquire, clock))
+        format!("The {} was {} and {until}.", doer(tenure.acquire), answer(tenure.acquire, clock))
     };
-    let sentence = format!("{}, and {}, both held the lock", held(first), held(second));
+    let sentence = format!("Two processes held the lock at once. {} {}", held(first), held(second));
     witness(sentence, &shown, &[])
 }
 
@@ -111,13 +111,13 @@ impl Known {
 
 fn released_unheld(before: Option<&Operation>, release: &Operation, clock: Clock) -> Witness {
     let claim =
-        format!("the {} was {}, but its process had", doer(release), answer(release, clock));
+        format!("The {} was {}, but that process had", doer(release), answer(release, clock));
     match before {
-        None => witness(format!("{claim} never acquired the lock"), &[release], &[]),
+        None => witness(format!("{claim} never acquired the lock."), &[release], &[]),
         Some(before) => {
             let since = answer(before, clock);
             let sentence =
-                format!("{claim} released the lock before, {since}, and not acquired it since");
+                format!("{claim} already released the lock ({since}) and not acquired it again.");
             witness(sentence, &[before, release], &[(0, 1, Relation::ProcessOrder)])
         }
     }
@@ -132,17 +132,18 @@ fn stale_token(first: &Tenure<'_>, second: &Tenure<'_>, clock: Clock) -> Witness
     let why = match second.release {
         _ if one.complete.is_some_and(|end| end < other.invoke) => {
             arrows.push((0, 1, Relation::RealTime));
-            format!("which began only at {}", clock.instant(other.invoke))
+            format!("it began at {}", clock.instant(other.invoke))
         }
         Some(release) => {
             shown.push(release);
             let held = clock.instant(release.invoke);
-            format!("which was not released before {held} and so came later")
+            format!("it was not released before {held}")
         }
-        None => "which was never released and so came later".to_owned(),
+        None => "it was never released".to_owned(),
     };
     let sentence = format!(
-        "the {}, {}, returned the fencing token {}, but the {}, {why}, returned {}",
+        "Stale fencing token: the {}, {}, returned {}, but the {} returned {}. The second acquire \
+         came later, because {why}.",
         doer(one),
         answer(one, clock),
         tokens[0],

@@ -51,7 +51,7 @@
 //!      0 release 20..30",
 //! );
 //! let finding = LOCK.run(&both, &Default::default());
-//! assert!(finding.validity.witness().unwrap().sentence.contains("both held the lock"));
+//! assert!(finding.validity.witness().unwrap().sentence.starts_with("Two processes held"));
 //! ```
 
 mod explain;
@@ -74,7 +74,7 @@ use tenures::{Tenure, Tenures};
 pub const LOCK: Checker = Checker {
     name: "lock",
     check: "mutual-exclusion",
-    about: "never two holders at once, released by its holder, fencing tokens grow; O(n log n)",
+    about: "a lock with one holder, who alone releases it, and increasing fencing tokens; O(n log n)",
     functions: &["acquire", "release"],
     scope: Scope::Key(check_key),
 };

@@ -46,14 +46,14 @@ use crate::evidence::{NEVER, Span, refusal, sort_by_invocation, witness};
 use crate::finding::{Validity, Witness};
 use crate::history::{Operation, Outcome};
 use crate::keys::KeyResult;
-use crate::two_states::{Effect, Ending, Event, prove, search, told};
-use crate::words::{count, few};
+use crate::two_states::{Effect, Ending, Event, prove, search};
+use crate::words::{few, who};
 
 /// A mutex that anybody may release.
 pub const MUTEX: Checker = Checker {
     name: "mutex",
     check: "linearizable",
-    about: "a linearizable mutex, which anybody may release; O(n log n)",
+    about: "a linearizable mutex that any process may release; O(n log n)",
     functions: &["acquire", "release"],
     scope: Scope::Key(check_key),
 };
@@ -76,7 +76,7 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         Ok(Ending::Linearized) => {}
         Ok(Ending::Stuck(at)) => {
             result.violations = 1;
-            let witness = Box::new(explain(&events, at, operations, options));
+            let witness = Box::new(explain(&events, at, operations));
             result.validity = Validity::Invalid { witness };
         }
         Err(reason) => result.validity = Validity::Unknown { reason },
@@ -90,7 +90,7 @@ fn events(operations: &[&Operation]) -> Result<Vec<Event>, String> {
         let effect = match operation.f.as_str() {
             "acquire" => Effect::Turn(true),
             "release" => Effect::Turn(false),
-            _ => return Err(refusal(operation, "a mutex has acquire and release")),
+            _ => return Err(refusal(operation, "a mutex supports acquire and release")),
         };
         let span = Span::of(operation)?;
         if operation.outcome != Outcome::Fail {
@@ -101,24 +101,13 @@ fn events(operations: &[&Operation]) -> Result<Vec<Event>, String> {
 }
 
 /// The fewest operations that leave no order, see [`prove`].
-fn explain(
-    events: &[Event],
-    stuck: Event,
-    operations: &[&Operation],
-    options: &Options<'_>,
-) -> Witness {
+fn explain(events: &[Event], stuck: Event, operations: &[&Operation]) -> Witness {
     let proof = prove(events, stuck);
     let mut shown: Vec<&Operation> =
         proof.needed.iter().map(|event| operations[event.source as usize]).collect();
     sort_by_invocation(&mut shown);
-    let all: Vec<String> = shown.iter().map(|operation| told(operation, options.clock)).collect();
-    let mut sentence = format!("no order of who held the mutex has {}", few(&all, "and"));
-    if proof.others > 0 {
-        let others = count(proof.others, "other operation");
-        sentence += &format!("; {others} around, effective or not, cannot make up for that");
-    }
-    if !proof.is_smallest {
-        sentence += "; not all of these operations may be needed, they are too many to try each";
-    }
+    let all: Vec<String> = shown.iter().map(|operation| who(operation)).collect();
+    let sentence =
+        format!("A mutex allows no linearization of {}.{}", few(&all, "and"), proof.caveats());
     witness(sentence, &shown, &[])
 }

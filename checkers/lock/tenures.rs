@@ -47,7 +47,7 @@ impl<'a> Tenures<'a> {
             let is_acquire = match operation.f.as_str() {
                 "acquire" => true,
                 "release" => false,
-                _ => return Err(refusal(operation, "a lock has acquire and release")),
+                _ => return Err(refusal(operation, "a lock supports acquire and release")),
             };
             let span = Span::of(operation)?;
             let process = processes.entry(operation.process).or_default();
@@ -55,8 +55,8 @@ impl<'a> Tenures<'a> {
                 && before.finish > span.start
             {
                 return Err(format!(
-                    "process {} goes on with operation {} while its operation {} may still take \
-                     effect; such a client has to go on as another process",
+                    "process {} invokes operation {} while its operation {} may still take effect; \
+                     after an indeterminate result a client must use a new process number",
                     operation.process, operation.index, last.index
                 ));
             }

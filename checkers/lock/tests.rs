@@ -15,9 +15,9 @@ fn two_holders_are_said_with_what_is_needed() {
     let witness = finding.validity.witness().unwrap();
     assert_eq!(
         witness.sentence,
-        "the acquire by process 0, acknowledged at 10 ns and not released before 20 ns, and \
-         the acquire by process 1, acknowledged at 18 ns and not released before 25 ns, both \
-         held the lock"
+        "Two processes held the lock at once. The acquire by process 0 was acknowledged at 10 ns \
+         and not released before 20 ns. The acquire by process 1 was acknowledged at 18 ns and \
+         not released before 25 ns."
     );
     assert_eq!(witness.operations.len(), 3, "when the second was released does not matter");
     assert!(sentence("0 acquire 0..10 \n 1 acquire 5..20").contains("never released"));
@@ -35,13 +35,13 @@ fn touching_and_unanswered_are_no_proof() {
 fn a_process_releases_what_it_holds_and_acquires_what_it_does_not() {
     assert_eq!(
         sentence("3 release 0..10"),
-        "the release by process 3 was acknowledged at 10 ns, but its process had never acquired \
-         the lock"
+        "The release by process 3 was acknowledged at 10 ns, but that process had never acquired \
+         the lock."
     );
     let lines = "0 acquire 0..1 \n 0 release 2..3 \n 0 release 4..5";
-    assert!(sentence(lines).contains("had released the lock before"));
+    assert!(sentence(lines).contains("had already released the lock"));
     let lines = "0 acquire 0..1 \n 0 acquire 2..3 \n 0 release 4..5";
-    assert!(sentence(lines).ends_with("without a release in between"));
+    assert!(sentence(lines).ends_with("with no release in between."));
 }
 
 #[test]
@@ -50,12 +50,12 @@ fn fencing_tokens_grow() {
         format!("0 acquire -> 5 0..10 \n 0 release 20..30 \n 1 acquire -> {second} 40..50")
     };
     assert_eq!(sentence(&lines("6")), "");
-    assert!(sentence(&lines("4")).contains("which began only at"));
-    assert!(sentence(&lines("5")).contains("both returned the fencing token 5"));
+    assert!(sentence(&lines("4")).contains("came later, because it began at 40 ns"));
+    assert!(sentence(&lines("5")).contains("both returned fencing token 5"));
     // The acquires overlap, but only one order of the tenures is possible.
     let lines =
         "0 acquire -> 5 0..10 \n 0 release 11..12 \n 1 acquire -> 4 5..13 \n 1 release 20..30";
-    assert!(sentence(lines).contains("which was not released before"));
+    assert!(sentence(lines).contains("because it was not released before"));
 }
 
 #[test]

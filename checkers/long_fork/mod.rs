@@ -154,27 +154,20 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
                     )),
                 },
                 _ if details.reads < 2 => Validity::Unknown {
-                    reason: "not exercised: fewer than two reads of two keys or more were \
-                             acknowledged"
-                        .to_owned(),
+                    reason: "not exercised: fewer than two successful multi-key reads".to_owned(),
                 },
                 _ => Validity::Valid,
             };
             (validity, details)
         }
     };
-    let checked = format!(
-        "{} of {} of keys, {} of them in between",
-        count(details.reads, "read"),
-        count(details.groups, "group"),
-        details.partial
-    );
+    let groups = count(details.groups, "key group");
     let summary = match &validity {
-        Validity::Unknown { reason } => format!("{}: {reason}", count(operations, "operation")),
-        Validity::Valid => format!("{checked}: no long fork"),
-        Validity::Invalid { .. } => {
-            format!("{checked}: a long fork in {}", count(details.forks.len(), "group"))
+        Validity::Unknown { reason } => reason.clone(),
+        Validity::Valid => {
+            format!("{} of {groups}, {} partial", count(details.reads, "read"), details.partial)
         }
+        Validity::Invalid { .. } => format!("{} of {groups}", details.forks.len()),
     };
     Finding {
         check: LONG_FORK.check.to_owned(),
@@ -189,15 +182,16 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
 /// The two reads. Either alone is harmless; the writes can be forgotten, as nothing is said of
 /// when they were.
 fn explain(fork: &Fork, reads: [&Operation; 2], options: &Options<'_>) -> Witness {
-    let [x, y] = &fork.keys;
+    let [x, y] = fork.keys.each_ref().map(|key| crate::abbreviate::name(key));
     let said = |read: &Operation, seen: &str, not: &str| {
         let end = options.clock.instant(read.complete.unwrap_or(read.invoke));
         format!(
-            "the {} that returned at {end} saw the write of {seen} and not that of {not}",
+            "the {} that completed at {end} saw the write to key {seen} but not to key {not}",
             doer(read)
         )
     };
-    let sentence = format!("{}, but {}", said(reads[0], x, y), said(reads[1], y, x));
+    let sentence =
+        format!("Long fork: {}, and {}.", said(reads[0], &x, &y), said(reads[1], &y, &x));
     witness(sentence, &reads, &[])
 }
 

@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use crate::evidence::{Span, refusal};
+use crate::evidence::{Span, malformed, refusal};
 use crate::history::{Function, History, Operation, Outcome, Value};
 use crate::numbering::Numbering;
 
@@ -61,7 +61,7 @@ impl<'a> Reads<'a> {
             seen.dedup();
             if seen.windows(2).any(|pair| pair[0].key == pair[1].key) {
                 return Err(format!(
-                    "operation {} saw a key written and not written",
+                    "operation {} read the same key as both nil and a value",
                     operation.index
                 ));
             }
@@ -87,8 +87,8 @@ impl<'a> Values<'a> {
         }
         if self.written.insert(key, value).is_some() || *value == Value::Nil {
             return Err(format!(
-                "operation {} writes a key that was written before, or nil; what this check says \
-                 holds for keys that are written once",
+                "operation {} writes nil or writes a key again; long-fork requires one non-nil \
+                 write per key",
                 operation.index
             ));
         }
@@ -98,8 +98,8 @@ impl<'a> Values<'a> {
     fn read(&mut self, key: u32, value: &'a Value, operation: &Operation) -> Result<(), String> {
         if *self.read.entry(key).or_insert(value) != value {
             return Err(format!(
-                "operation {} has {value} where another value of the same key was before; what \
-                 this check says holds for keys that are written once",
+                "operation {} has a second value, {value:#}, for a key; long-fork requires one \
+                 write per key",
                 operation.index
             ));
         }
@@ -110,18 +110,13 @@ impl<'a> Values<'a> {
 /// The micro-operations of a transaction; of a read that returned, what it returned.
 fn micros(operation: &Operation) -> Result<Vec<Micro<'_>>, String> {
     if !matches!(operation.f.as_str(), "read" | "write" | "txn") {
-        return Err(refusal(operation, "a long fork has txn, read and write"));
+        return Err(refusal(operation, "long-fork supports txn, read and write"));
     }
     let from = match (&operation.output, operation.outcome) {
         (output @ Value::List(_), Outcome::Ok) => output,
         _ => &operation.input,
     };
-    let misshapen = || {
-        format!(
-            "operation {} is {} of {from}; expected a list of [r key value] and [w key value]",
-            operation.index, operation.f
-        )
-    };
+    let misshapen = || malformed(operation, "a list of [r key value] and [w key value]", from);
     match from {
         Value::List(list) => list.iter().map(|item| micro(item).ok_or_else(misshapen)).collect(),
         // Nothing is known of it.

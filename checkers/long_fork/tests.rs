@@ -16,13 +16,11 @@ fn a_fork_is_said_with_both_reads() {
     let witness = finding.validity.witness().unwrap();
     assert_eq!(
         witness.sentence,
-        "the read by process 0 that returned at 10 ns saw the write of 1 and not that of 2, but \
-         the read by process 0 that returned at 30 ns saw the write of 2 and not that of 1"
+        "Long fork: the read by process 0 that completed at 10 ns saw the write to key 1 but not to \
+         key 2, and the read by process 0 that completed at 30 ns saw the write to key 2 but not \
+         to key 1."
     );
-    assert_eq!(
-        finding.summary,
-        "2 reads of 1 group of keys, 2 of them in between: a long fork in 1 group"
-    );
+    assert_eq!(finding.summary, "1 of 1 key group");
 }
 
 #[test]
@@ -39,7 +37,7 @@ fn transactions_that_write_or_were_not_acknowledged_say_nothing() {
                  2 txn  -> [[r b nil] [w a 1]]         0..10
                  3 read -> [[r a 1] [r b 1]]           0..10";
     let finding = finding(lines);
-    assert_eq!(finding.summary, "2 reads of 1 group of keys, 1 of them in between: no long fork");
+    assert_eq!(finding.summary, "2 reads of 1 key group, 1 partial");
 }
 
 #[test]

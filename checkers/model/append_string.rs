@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 use crate::checker::Options;
 use crate::history::{Name, Operation, Time, Value};
 use crate::model::{
-    After, Model, Parsed, Parts, answer, unknown_function, unknown_value, values::Values,
+    After, Model, Parsed, Parts, answer, malformed, unknown_function, values::Values,
 };
 
 /// A map of strings. `append` adds its input to the end of the string of its key, `put` replaces
@@ -131,8 +131,9 @@ impl Model for AppendString {
     type Action = Action;
 
     fn new(options: &Options<'_>) -> Result<Self, String> {
-        let first = as_text(&options.initial)
-            .ok_or_else(|| format!("a string cannot begin as {}", options.initial))?;
+        let first = as_text(&options.initial).ok_or_else(|| {
+            format!("the initial value must be a string, not {:#}", options.initial)
+        })?;
         Ok(Self {
             first,
             keys: FxHashMap::default(),
@@ -154,7 +155,7 @@ impl Model for AppendString {
             _ => return Err(unknown_function::<Self>(operation)),
         };
         let Some(text) = as_text(value) else {
-            return Err(unknown_value(operation, value, "a string"));
+            return Err(malformed(operation, "a string", value));
         };
         if f == "append" && text.is_empty() {
             return Ok(None);
@@ -273,7 +274,7 @@ impl Model for AppendString {
             .into_iter()
             .map(|(key, number)| {
                 let string = match places[number as usize] {
-                    BEYOND => "what no get returned".to_owned(),
+                    BEYOND => "a string that no get returned".to_owned(),
                     place => {
                         let text = &self.strings[number as usize].returned[place.string as usize];
                         let text = &text.as_bytes()[..place.length as usize];
@@ -281,7 +282,7 @@ impl Model for AppendString {
                     }
                 };
                 match key {
-                    Some(key) => format!("{key}: {string}"),
+                    Some(key) => format!("{}: {string}", crate::abbreviate::name(key)),
                     None => string,
                 }
             })

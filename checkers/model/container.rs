@@ -135,7 +135,7 @@ impl<D: Discipline> Model for Container<D> {
         let first = match &options.initial {
             Value::Nil => Vec::new(),
             Value::List(items) => items.iter().map(|item| values.number(item)).collect(),
-            other => return Err(format!("{} begins as a list, not as {other}", D::OBJECT)),
+            other => return Err(format!("the initial value must be a list, not {other:#}")),
         };
         Ok(Self { discipline: D::default(), values, first, got: Got::default() })
     }

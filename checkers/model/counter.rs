@@ -2,7 +2,7 @@
 
 use crate::checker::Options;
 use crate::history::{Operation, Time, Value};
-use crate::model::{After, Model, Parsed, answer, unknown_function, unknown_value};
+use crate::model::{After, Model, Parsed, answer, malformed, unknown_function};
 
 /// A counter. `add` adds its input, which may be negative; `inc` and `dec` add and subtract their
 /// input, or one if that is nil; `read` returns the sum (nil: zero). It begins with
@@ -37,8 +37,9 @@ impl Model for Counter {
     type Action = Action;
 
     fn new(options: &Options<'_>) -> Result<Self, String> {
-        let first = number(&options.initial, 0)
-            .ok_or_else(|| format!("a counter begins with a number, not {}", options.initial))?;
+        let first = number(&options.initial, 0).ok_or_else(|| {
+            format!("the initial value must be an integer, not {:#}", options.initial)
+        })?;
         Ok(Self { first, least: first, greatest: first })
     }
 
@@ -58,7 +59,7 @@ impl Model for Counter {
             _ => number(value, if_nil.unwrap_or_default()),
         };
         let Some(number) = understood else {
-            return Err(unknown_value(operation, value, "a number"));
+            return Err(malformed(operation, "an integer", value));
         };
         Ok(match (sign, number) {
             (0, sum) => Some(Action::Read(sum)),

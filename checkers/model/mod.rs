@@ -56,8 +56,11 @@ mod values;
 
 use std::hash::Hash;
 
+use crate::abbreviate;
 use crate::checker::Options;
+use crate::evidence::{malformed, refusal};
 use crate::history::{Function, Operation, Outcome, Time, Value};
+use crate::words::place;
 
 pub use append_string::AppendString;
 pub use counter::Counter;
@@ -251,18 +254,8 @@ pub(crate) fn depends<M: Model>(model: &M, one: &M::Action, other: &M::Action) -
 
 /// The refusal of an operation that the object does not have.
 fn unknown_function<M: Model>(operation: &Operation) -> String {
-    format!(
-        "operation {} is `{}`; {} has {}",
-        operation.index,
-        operation.f,
-        M::OBJECT,
-        crate::words::list(M::FUNCTIONS)
-    )
-}
-
-/// The refusal of an operation whose value cannot be understood.
-fn unknown_value(operation: &Operation, value: &Value, expected: &str) -> String {
-    format!("operation {}: {} of {value}; expected {expected}", operation.index, operation.f)
+    let functions = crate::words::list(M::FUNCTIONS);
+    refusal(operation, &format!("{} supports {functions}", M::OBJECT))
 }
 
 /// What was observed, if the operation was acknowledged.
@@ -276,9 +269,9 @@ pub(crate) fn said(operation: &Operation) -> String {
     if is_register && operation.key.is_none() {
         return operation.to_string();
     }
-    let mut text = operation.f.as_str().to_owned();
+    let mut text = operation.f.to_string();
     if let Some(key) = &operation.key {
-        text += &format!(" {key}");
+        text += &format!(" {}", abbreviate::name(key));
     }
     if operation.input != Value::Nil {
         text += &format!(" {}", short(&operation.input));
@@ -291,19 +284,14 @@ pub(crate) fn said(operation: &Operation) -> String {
 
 /// As [`said`], with the node or the process.
 pub(crate) fn who(operation: &Operation) -> String {
-    match &operation.node {
-        Some(node) => format!("{} by process {} at {node}", said(operation), operation.process),
-        None => format!("{} by process {}", said(operation), operation.process),
-    }
+    format!("{} by process {}{}", said(operation), operation.process, place(operation))
 }
 
-/// A value; of a long one its end, which is where long values differ.
+/// A value. A long string keeps its end, because appends change only the end.
 fn short(value: &Value) -> String {
     const SHOWN: usize = 40;
-    let text = match value {
-        Value::Text(text) => format!("\"{text}\""),
-        other => other.to_string(),
-    };
+    let Value::Text(text) = value else { return format!("{value:#}") };
+    let text = format!("\"{text}\"");
     let length = text.chars().count();
     if length <= 2 * SHOWN {
         return text;

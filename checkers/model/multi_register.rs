@@ -5,7 +5,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::beginning::Beginning;
 use crate::checker::Options;
 use crate::history::{Function, Operation, Outcome, Value};
-use crate::model::{After, Model, Parsed, Parts, unknown_function, unknown_value, values::Values};
+use crate::model::{After, Model, Parsed, Parts, malformed, unknown_function, values::Values};
 
 /// Registers that a transaction (`txn`) reads and writes at one instant. Its value is a list of
 /// micro-operations `[f key value]`, f being `r` (`read`) or `w` (`write`), done one after the
@@ -74,7 +74,7 @@ impl MultiRegister {
             match self.micro(micro, answered) {
                 Some(micro) => parsed.extend(micro),
                 None => {
-                    return Err(unknown_value(operation, micro, "[r key value] or [w key value]"));
+                    return Err(malformed(operation, "[r key value] or [w key value]", micro));
                 }
             }
         }
@@ -128,7 +128,7 @@ impl Model for MultiRegister {
             Function::Write => self.transaction(operation, &single("w", &operation.input)),
             Function::Other(f) if &**f == "txn" => match value {
                 Value::List(micros) => self.transaction(operation, micros),
-                other => Err(unknown_value(operation, other, "a list of [f key value]")),
+                other => Err(malformed(operation, "a list of [f key value]", other)),
             },
             _ => Err(unknown_function::<Self>(operation)),
         }
@@ -202,7 +202,7 @@ impl Model for MultiRegister {
         let described: Vec<String> = keys
             .into_iter()
             .map(|(key, number)| {
-                format!("{key} = {}", self.values.value(registers[number as usize]))
+                format!("{key:#} = {:#}", self.values.value(registers[number as usize]))
             })
             .collect();
         crate::words::few(&described, "and")

@@ -4,7 +4,7 @@ use rustc_hash::FxHashSet;
 
 use crate::checker::Options;
 use crate::history::{Operation, Outcome, Value};
-use crate::model::{After, Model, Parsed, unknown_function, unknown_value};
+use crate::model::{After, Model, Parsed, malformed, unknown_function};
 
 /// A mutex. It is held by the process that acquired it; only that process can release it, and
 /// while it is held nobody can acquire it, not even its holder.
@@ -62,8 +62,8 @@ pub enum Action {
 pub(super) fn lock_action<M: Model>(operation: &Operation) -> Result<Option<Action>, String> {
     let not_granted = Value::Bool(false);
     if operation.outcome == Outcome::Ok && operation.output == not_granted {
-        let expected = "`fail` as the outcome of what was not granted";
-        return Err(unknown_value(operation, &not_granted, expected));
+        let expected = "type `fail` for a request that was not granted";
+        return Err(malformed(operation, expected, &not_granted));
     }
     match operation.f.as_str() {
         "acquire" => Ok(Some(Action::Acquire(operation.process))),
@@ -78,7 +78,7 @@ pub(super) fn first_holder<M: Model>(options: &Options<'_>) -> Result<Option<u64
         Value::Nil => Ok(None),
         Value::Int(process) if process >= 0 => Ok(Some(process as u64)),
         ref other => Err(format!(
-            "{} begins free (nil) or held by the process of a number, not as {other}",
+            "the initial value of {} must be nil (free) or the holder's process, not {other:#}",
             M::OBJECT
         )),
     }

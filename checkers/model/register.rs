@@ -2,7 +2,7 @@
 
 use crate::checker::Options;
 use crate::history::{Function, MISMATCH, Operation, Outcome};
-use crate::model::{After, Model, answer, unknown_function, unknown_value, values::Values};
+use crate::model::{After, Model, answer, malformed, unknown_function, values::Values};
 
 /// A register. A cas that was refused because the value differed is an observation if the
 /// options say so ([`Options::observe_failed_cas`]).
@@ -46,7 +46,7 @@ impl Model for Register {
             Function::Write => Ok(Some(Action::Write(self.values.number(&operation.input)))),
             Function::Cas => {
                 let Some((expected, new)) = operation.input.as_pair() else {
-                    return Err(unknown_value(operation, &operation.input, "[expected new]"));
+                    return Err(malformed(operation, "[expected new]", &operation.input));
                 };
                 let (expected, new) = (self.values.number(expected), self.values.number(new));
                 Ok(match operation.outcome {
@@ -98,6 +98,6 @@ impl Model for Register {
     }
 
     fn describe(&self, state: &u32) -> String {
-        self.values.value(*state).to_string()
+        format!("{:#}", self.values.value(*state))
     }
 }

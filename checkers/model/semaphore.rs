@@ -2,7 +2,7 @@
 
 use crate::checker::Options;
 use crate::history::{Operation, Value};
-use crate::model::{After, Model, unknown_function, unknown_value};
+use crate::model::{After, Model, malformed, unknown_function};
 
 /// A semaphore with a fixed number of permits: [`Options::initial`], one if that is nil.
 ///
@@ -32,7 +32,7 @@ impl Model for Semaphore {
         match options.initial {
             Value::Nil => Ok(Self { permits: 1 }),
             Value::Int(permits) if permits > 0 => Ok(Self { permits: permits as u64 }),
-            ref other => Err(format!("a semaphore has one permit or more, not {other}")),
+            ref other => Err(format!("the initial value must be at least 1 permit, not {other:#}")),
         }
     }
 
@@ -41,8 +41,8 @@ impl Model for Semaphore {
             Value::Nil => 1,
             Value::Int(permits) if permits > 0 => permits as u64,
             ref other => {
-                let expected = "nil for one permit, or how many";
-                return Err(unknown_value(operation, other, expected));
+                let expected = "a number of permits (nil for one)";
+                return Err(malformed(operation, expected, other));
             }
         };
         match operation.f.as_str() {
@@ -80,6 +80,6 @@ impl Model for Semaphore {
     }
 
     fn describe(&self, left: &u64) -> String {
-        format!("with {left} of {} permits left", self.permits)
+        format!("a semaphore with {left} of {} permits free", self.permits)
     }
 }

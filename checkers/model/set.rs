@@ -3,7 +3,7 @@
 use crate::checker::Options;
 use crate::history::{Operation, Value};
 use crate::model::{
-    After, Model, Parsed, Parts, answer, unknown_function, unknown_value, values::Values,
+    After, Model, Parsed, Parts, answer, malformed, unknown_function, values::Values,
 };
 
 /// A set. `add` and `remove` say nothing of whether the element was there; `contains` returns
@@ -47,8 +47,9 @@ impl Model for Set {
 
     fn new(options: &Options<'_>) -> Result<Self, String> {
         let mut values = Values::default();
-        let first = elements(&mut values, &options.initial)
-            .ok_or_else(|| format!("a set begins as a list, not as {}", options.initial))?;
+        let first = elements(&mut values, &options.initial).ok_or_else(|| {
+            format!("the initial value must be a list, not {:#}", options.initial)
+        })?;
         Ok(Self { values, first })
     }
 
@@ -62,13 +63,13 @@ impl Model for Set {
                 Some(Value::Bool(there)) => {
                     Some(Action::Contains(self.values.number(input), *there))
                 }
-                Some(other) => return Err(unknown_value(operation, other, "true or false")),
+                Some(other) => return Err(malformed(operation, "true or false", other)),
             },
             "read" => match answer(operation) {
                 None => None,
                 Some(list) => match elements(&mut self.values, list) {
                     Some(elements) => Some(Action::Read(elements)),
-                    None => return Err(unknown_value(operation, list, "a list")),
+                    None => return Err(malformed(operation, "a list", list)),
                 },
             },
             _ => return Err(unknown_function::<Self>(operation)),

@@ -87,7 +87,7 @@ fn locks_know_their_holder() {
         [free, held, "refused", twice, "refused", held, free]
     );
     let options = Options { initial: Value::Int(2), ..Options::default() };
-    let left = |left: u64| format!("with {left} of 2 permits left");
+    let left = |left: u64| format!("a semaphore with {left} of 2 permits free");
     assert_eq!(
         states::<Semaphore>(lines, &options),
         [left(2), left(1), left(0), "refused".to_owned(), left(1), left(2), "refused".to_owned()]
@@ -159,7 +159,7 @@ fn strings_grow_and_are_replaced() {
                    0 append@y "c" 8..9
                    0 put@x "ab" 10..11
                    0 get@x -> "ab" 12..13"#;
-    let unseen = "what no get returned";
+    let unseen = "a string that no get returned";
     assert_eq!(
         from_nothing::<AppendString>(lines),
         [
@@ -202,7 +202,12 @@ fn ids_are_given_once() {
                  0 generate 6..";
     assert_eq!(
         from_nothing::<UniqueIds>(lines),
-        ["past giving []", "past giving [7]", "past giving [7 8]", "refused"]
+        [
+            "a generator that had issued []",
+            "a generator that had issued [7]",
+            "a generator that had issued [7 8]",
+            "refused"
+        ]
     );
 }
 
@@ -216,12 +221,12 @@ fn what_is_not_understood_is_refused() {
     }
     assert_eq!(
         refusal::<Mutex>("0 lock 1 0..1"),
-        "operation 0 is `lock`; a mutex has acquire and release"
+        "operation 0: `lock` is not supported; a mutex supports acquire and release"
     );
     assert!(refusal::<Mutex>("0 acquire -> false 0..1").contains("`fail`"));
     assert!(refusal::<Register>("0 cas 1 0..1").contains("[expected new]"));
-    assert!(refusal::<Counter>("0 add \"x\" 0..1").contains("a number"));
-    assert!(refusal::<Semaphore>("0 acquire -1 0..1").contains("how many"));
+    assert!(refusal::<Counter>("0 add \"x\" 0..1").contains("an integer"));
+    assert!(refusal::<Semaphore>("0 acquire -1 0..1").contains("a number of permits"));
     assert!(refusal::<Set>("0 contains 1 -> 2 0..1").contains("true or false"));
     assert!(refusal::<Set>("0 read -> 2 0..1").contains("a list"));
     assert!(refusal::<AppendString>("0 get -> [1] 0..1").contains("a string"));

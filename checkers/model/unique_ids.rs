@@ -2,7 +2,7 @@
 
 use crate::checker::Options;
 use crate::history::{Operation, Value};
-use crate::model::{After, Model, Parts, answer, unknown_function, unknown_value, values::Values};
+use crate::model::{After, Model, Parts, answer, malformed, unknown_function, values::Values};
 
 /// A generator of ids: `generate` returns a value that it has not returned before.
 ///
@@ -35,7 +35,7 @@ impl Model for UniqueIds {
         match answer(operation) {
             // An id that nobody saw is nobody's second.
             None => Ok(None),
-            Some(Value::Nil) => Err(unknown_value(operation, &Value::Nil, "an id")),
+            Some(Value::Nil) => Err(malformed(operation, "an id", &Value::Nil)),
             Some(id) => Ok(Some(Generate(self.values.number(id)))),
         }
     }
@@ -67,6 +67,6 @@ impl Model for UniqueIds {
     }
 
     fn describe(&self, given: &Box<[u32]>) -> String {
-        format!("past giving {}", self.values.show(given))
+        format!("a generator that had issued {}", self.values.show(given))
     }
 }

@@ -32,19 +32,8 @@ impl Values {
         self.values.len()
     }
 
-    /// `[1 2 3]`, of more than eight the first three, the last, and how many.
+    /// The values as an abbreviated list: `[1 2 3]`.
     pub(crate) fn show(&self, numbers: &[u32]) -> String {
-        let text = |number: &u32| self.value(*number).to_string();
-        match numbers {
-            [a, b, c, .., last] if numbers.len() > 8 => format!(
-                "[{} {} {} ... {}] ({} values)",
-                text(a),
-                text(b),
-                text(c),
-                text(last),
-                numbers.len()
-            ),
-            _ => format!("[{}]", numbers.iter().map(text).collect::<Vec<_>>().join(" ")),
-        }
+        format!("{:#}", Value::list(numbers.iter().map(|number| self.value(*number).clone())))
     }
 }

@@ -20,12 +20,16 @@ use rustc_hash::FxHashMap;
 
 use super::Order;
 use crate::checker::Options;
-use crate::evidence::{NEVER, Span, doer, witness};
+use crate::evidence::{NEVER, Span, doer, malformed, witness};
 use crate::finding::{Relation, Validity, Witness};
 use crate::history::{Operation, Outcome, Value};
 use crate::keys::KeyResult;
 use crate::minimise::minimise;
 use crate::transactions::{components, compress};
+use crate::words::cycle;
+
+/// What every read must return once one of them does.
+const MAP: &str = "a map of keys to integers";
 
 /// What one operation found of several registers.
 #[derive(Debug, Clone)]
@@ -74,20 +78,12 @@ fn observe<'a>(operations: &[&'a Operation]) -> Result<Vec<Observation<'a>>, Str
             Value::List(pairs) => pairs.iter().map(|pair| match pair.as_pair() {
                 Some((key, Value::Int(value))) => Ok((key, Some(*value))),
                 Some((key, Value::Nil)) => Ok((key, None)),
-                _ => Err(format!(
-                    "operation {} returned {}, which is no map from keys to integers",
-                    operation.index, operation.output
-                )),
+                _ => Err(malformed(operation, MAP, &operation.output)),
             }),
             // How much one key has become does not say which one.
             _ if operation.f.as_str() == "inc" => continue,
             Value::Nil => continue,
-            other => {
-                return Err(format!(
-                    "operation {} returned {other}, and others a map from keys to integers",
-                    operation.index
-                ));
-            }
+            other => return Err(malformed(operation, MAP, other)),
         };
         let found = found.collect::<Result<Vec<_>, String>>()?;
         observations.push(Observation { span, found, operation });
@@ -226,22 +222,22 @@ fn explain(found: Vec<Observation<'_>>, options: &Options<'_>, order: Order) -> 
         let why = match grew {
             Some((key, less, more)) => {
                 let said = |value: Option<i64>| value.map_or("nil".to_owned(), |v| v.to_string());
-                format!("{key} grew from {} to {}", said(*less), said(more))
+                format!("key {key:#} rose from {} to {}", said(*less), said(more))
             }
             None if order == Order::Process => {
                 arrows.push((position, next, Relation::ProcessOrder));
-                "the same process did it before".to_owned()
+                "of process order".to_owned()
             }
             None => {
                 arrows.push((position, next, Relation::RealTime));
                 let end = one.operation.complete.unwrap_or(one.operation.invoke);
                 let gap = options.clock.gap(other.operation.invoke.since(end));
-                format!("it ended {gap} before that began")
+                format!("it completed {gap} before the other began")
             }
         };
-        told.push(format!("the {first} came before the {second}, as {why}"));
+        told.push(format!("The {first} precedes the {second}, because {why}."));
     }
-    let sentence = format!("{}: a circle", told.join("; "));
+    let sentence = cycle(told);
     witness(sentence, &operations, &arrows)
 }
 
@@ -256,14 +252,18 @@ mod tests {
         let opposite = "0 read -> {0 2, 1 1} 0..10 \n 1 read -> {0 1, 1 2} 0..10";
         assert_eq!(
             sentence(&MONOTONIC, opposite),
-            "the read by process 0 came before the read by process 1, as 1 grew from 1 to 2; the \
-             read by process 1 came before the read by process 0, as 0 grew from 1 to 2: a circle"
+            "The read by process 0 precedes the read by process 1, because key 1 rose from 1 to 2. \
+             The read by process 1 precedes the read by process 0, because key 0 rose from 1 to \
+             2. This is a cycle."
         );
         assert_eq!(sentence(&MONOTONIC, &opposite.replace("{0 1, 1 2}", "{0 2, 1 2}")), "");
         let late = "0 read -> {0 2} 0..10 \n 1 read -> {0 1, 1 7} 20..30 \n 2 read -> {1 nil} 0..9";
-        assert!(sentence(&MONOTONIC, late).contains("it ended 10 ns before that began"));
+        assert!(sentence(&MONOTONIC, late).contains("it completed 10 ns before the other began"));
         assert_eq!(sentence(&MONOTONIC_PROCESS, late), "");
-        assert!(sentence(&MONOTONIC_PROCESS, &late.replace("1 read", "0 read")).contains("same"));
+        assert!(
+            sentence(&MONOTONIC_PROCESS, &late.replace("1 read", "0 read"))
+                .contains("process order")
+        );
     }
 
     #[test]

@@ -46,7 +46,7 @@ use serde::Serialize;
 
 use crate::checker::{Checker, Options, Scope};
 use crate::clock::Clock;
-use crate::evidence::{Span, Tally, doer, refusal, witness};
+use crate::evidence::{Span, Tally, doer, malformed, refusal, witness};
 use crate::finding::{Relation, Validity, Witness};
 use crate::history::{Operation, Outcome, Value};
 use crate::keys::KeyResult;
@@ -55,7 +55,7 @@ use crate::keys::KeyResult;
 pub const MONOTONIC: Checker = Checker {
     name: "monotonic",
     check: "monotonic",
-    about: "what is read of a growing register never goes back, by real time; O(n log n)",
+    about: "reads of an increasing register never decrease in real-time order; O(n log n)",
     functions: &["read", "inc", "add", "write"],
     scope: Scope::Key(|operations, options| check_key(operations, options, Order::RealTime)),
 };
@@ -64,7 +64,7 @@ pub const MONOTONIC: Checker = Checker {
 pub const MONOTONIC_PROCESS: Checker = Checker {
     name: "monotonic-process",
     check: "monotonic-process",
-    about: "what one process reads of a growing register never goes back; O(n log n)",
+    about: "reads of an increasing register never decrease within a process; O(n log n)",
     scope: Scope::Key(|operations, options| check_key(operations, options, Order::Process)),
     ..MONOTONIC
 };
@@ -165,7 +165,7 @@ fn observe<'a>(operations: &[&'a Operation]) -> Result<Vec<Observation<'a>>, Str
             "read" => false,
             "inc" => true,
             "add" | "write" => continue,
-            _ => return Err(refusal(operation, "a growing register has read, inc, add and write")),
+            _ => return Err(refusal(operation, "monotonic supports read, inc, add and write")),
         };
         let span = Span::of(operation)?;
         if operation.outcome != Outcome::Ok || made && operation.input != Value::Nil {
@@ -175,12 +175,7 @@ fn observe<'a>(operations: &[&'a Operation]) -> Result<Vec<Observation<'a>>, Str
             Value::Int(value) => Some(value),
             Value::Nil if made => continue,
             Value::Nil => None,
-            ref other => {
-                return Err(format!(
-                    "operation {} returned {other}, which is no integer",
-                    operation.index
-                ));
-            }
+            ref other => return Err(malformed(operation, "an integer", other)),
         };
         observations.push(Observation { span, value, made, operation });
     }
@@ -248,21 +243,26 @@ fn explain((earlier, later): &Pair<'_>, order: Order, clock: Clock) -> Witness {
     };
     let (before, after) = (earlier.operation, later.operation);
     if order == Order::RealTime && earlier.span.finish >= later.span.start {
-        let sentence = format!("{} and {} both made {}", doer(before), doer(after), value(later));
+        let sentence = format!(
+            "The {} and the {} both incremented to {}.",
+            doer(before),
+            doer(after),
+            value(later)
+        );
         return witness(sentence, &[before, after], &[]);
     }
     let end = before.complete.unwrap_or(before.invoke);
     let gap = clock.gap(after.invoke.since(end));
     let when = match order {
-        Order::RealTime => format!("which began {gap} later,"),
-        Order::Process => format!("which the same process {} began {gap} later,", after.process),
+        Order::RealTime => format!("that began {gap} later"),
+        Order::Process => format!("that the same process ({}) began {gap} later", after.process),
     };
-    let verb = if later.made { "made" } else { "returned" };
+    let verb = if later.made { "incremented to" } else { "returned" };
     let sentence = format!(
-        "{} returned {} by {}, but {}, {when} {verb} only {}",
+        "The {} that completed at {} returned {}, but the {} {when} {verb} {}.",
         doer(before),
-        value(earlier),
         clock.instant(end),
+        value(earlier),
         doer(after),
         value(later),
     );
@@ -288,23 +288,23 @@ mod tests {
         let lines = "0 read -> 5 0..10 \n 1 read -> 3 30..40";
         assert_eq!(
             sentence(&MONOTONIC, lines),
-            "read by process 0 returned 5 by 10 ns, but read by process 1, which began 20 ns \
-             later, returned only 3"
+            "The read by process 0 that completed at 10 ns returned 5, but the read by process 1 \
+             that began 20 ns later returned 3."
         );
         let lines = "4 read -> 5 0..10 \n 4 read -> nil 10..40";
         assert_eq!(sentence(&MONOTONIC, lines), "", "they touch");
-        assert!(sentence(&MONOTONIC_PROCESS, lines).contains("which the same process 4 began"));
+        assert!(sentence(&MONOTONIC_PROCESS, lines).contains("that the same process (4) began"));
     }
 
     #[test]
     fn an_increment_makes_more_than_was_there() {
         let lines = "0 read -> 5 0..10 \n 1 inc -> 5 30..40";
-        assert!(sentence(&MONOTONIC, lines).ends_with("made only 5"));
+        assert!(sentence(&MONOTONIC, lines).ends_with("incremented to 5."));
         assert_eq!(sentence(&MONOTONIC, "0 read -> 5 0..10 \n 1 inc -> 6 30..40"), "");
         let lines = "0 inc -> 5 0..10 \n 1 inc -> 5 3..40";
         assert_eq!(
             sentence(&MONOTONIC, lines),
-            "inc by process 0 and inc by process 1 both made 5"
+            "The inc by process 0 and the inc by process 1 both incremented to 5."
         );
         assert_eq!(sentence(&MONOTONIC, "0 read -> 5 0..10 \n 1 inc 2 30..40"), "", "an amount");
     }
@@ -329,6 +329,6 @@ mod tests {
         let history = notation::history("0 read -> \"a\" 0..10 \n 0 read -> 2 20..30");
         let finding = MONOTONIC.run(&history, &Default::default());
         assert_eq!(finding.validity.rank(), 1);
-        assert!(finding.summary.contains("returned a, which is no integer"), "{}", finding.summary);
+        assert!(finding.summary.contains("expected an integer, found a"), "{}", finding.summary);
     }
 }

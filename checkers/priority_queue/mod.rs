@@ -82,7 +82,7 @@ pub const PRIORITY_QUEUE: Checker = Checker {
     name: "priority-queue",
     check: "linearizable",
     about: "a linearizable priority queue of unique integers, smallest first; O(n log n) if \
-            removals are answered",
+            no removal is indeterminate",
     functions: &["add", "insert", "enqueue", "poll", "remove", "delete-min", "dequeue"],
     scope: Scope::Key(|operations, options| {
         let answer = check_key(operations, options);
@@ -105,7 +105,7 @@ const DISCIPLINE: Discipline = Discipline { rule: Rule { stuck, deadlines }, evi
 /// order.
 pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
     if options.initial != Value::Nil {
-        let reason = "this check begins with nothing inside";
+        let reason = "this check requires an initially empty priority queue";
         return unknown(operations, 0, reason.to_owned());
     }
     let teller = Teller { operations, words: &WORDS, clock: options.clock };
@@ -232,10 +232,10 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
     };
     let reasons = teller.stayed(&told);
     let sentence = format!(
-        "{} took effect between {began} and {}, but {} inside all the time: {reasons}{}",
+        "Out of order: {} took effect between {began} and {}, but a smaller value was in the \
+         queue throughout: {reasons}{}",
         teller.who(item.remove),
         teller.instant(item.remove_finish),
-        if told.len() == 1 { "a smaller value was" } else { "some smaller value was" },
         teller.excuse(items, told.iter().filter(|item| item.stays()).count(), item.remove_finish),
     );
     let mut arrows = teller.lives(&told);
@@ -253,7 +253,7 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
         all.push(item.add);
         arrows.push((item.add, item.remove, Relation::ReadsFrom));
     }
-    teller.witness(sentence, &all, &arrows)
+    teller.witness(sentence.trim_end_matches('.').to_owned() + ".", &all, &arrows)
 }
 
 #[cfg(test)]

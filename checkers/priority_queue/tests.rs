@@ -26,9 +26,9 @@ fn smallest_first() {
     assert_eq!(
         refuted("0 add 3 0..1\n 0 insert 5 0..1\n 1 poll -> 5 2..3\n 1 delete-min -> 3 4..5"),
         (
-            "poll -> 5 by process 1 took effect between event 2 and event 3, but a smaller value \
-             was inside all the time: add(3) by process 0 ended at event 1 and delete-min -> 3 by \
-             process 1 began at event 4"
+            "Out of order: poll -> 5 by process 1 took effect between event 2 and event 3, but a \
+             smaller value was in the queue throughout: add(3) by process 0 ended at event 1 and \
+             delete-min -> 3 by process 1 began at event 4."
                 .to_owned(),
             3
         )
@@ -44,8 +44,8 @@ fn a_value_that_came_late_can_only_have_gone_later() {
     let (sentence, operations) = refuted(lines);
     assert!(
         sentence.starts_with(
-            "poll -> 5 by process 2 took effect between event 6 (when add(5) by process 1 began) \
-             and event 9, but"
+            "Out of order: poll -> 5 by process 2 took effect between event 6 (when add(5) by \
+             process 1 began) and event 9, but"
         ),
         "{sentence}"
     );

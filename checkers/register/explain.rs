@@ -10,7 +10,7 @@ use super::violation::Violation;
 use super::witness::Alone;
 use crate::clock::Clock;
 use crate::history::{Function, Operation, Outcome, Value};
-use crate::words::{few, found, place, who};
+use crate::words::{error_text, few, who};
 
 /// What can be said of a witness.
 pub(super) struct Explanation {
@@ -87,9 +87,8 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         self.remaining.parts.clusters[cluster as usize].latest_start.1
     }
 
-    /// `; cas(5 -> 8) at n2 was not acknowledged but took effect, since r -> 8 at n3 returned 8`,
-    /// for each of the steps to which this applies, and for those that the reasons rest on; of
-    /// more than three, how many more.
+    /// One sentence for each unacknowledged step that must have taken effect, and for the steps that
+    /// show it: ` cas(5 -> 8) at n2 was not acknowledged, but r -> 8 at n3 observed its value.`
     pub(super) fn reasons(&self, steps: &[u32]) -> String {
         let mut told: BTreeSet<u32> = steps.iter().copied().collect();
         let mut steps = steps.to_vec();
@@ -101,18 +100,16 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
             let Some(value) = step.writes.filter(|_| !step.sure) else { continue };
             let Some(observer) = self.remaining.parts.observers[value as usize] else { continue };
             reasons.push(format!(
-                "; {} was not acknowledged but took effect, since {} {}",
+                " {} was not acknowledged, but {} observed its value.",
                 who(self.operation(id)),
                 who(self.operation(observer)),
-                found(self.operation(observer), self.value(value)),
             ));
             if told.insert(observer) {
                 steps.push(observer);
             }
         }
         if reasons.len() > 4 {
-            let more =
-                format!("; so did {} more, since their values were found", reasons.len() - 3);
+            let more = format!(" The same applies to {} more operations.", reasons.len() - 3);
             reasons.splice(3.., [more]);
         }
         reasons.concat()
@@ -130,23 +127,16 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
                     _ => false,
                 }
         });
-        let tail = match failed {
+        let sentence = match failed {
             Some(failed) => format!(
-                "the only operation that tried to write {value:#}, {}, was answered as failed{}",
+                "Failed write visible: {} failed{}, but {} observed its value.",
                 who(failed),
-                failed.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default(),
+                error_text(failed),
+                who(operation),
             ),
-            None => format!("no operation ever wrote {value:#}"),
+            None => format!("No operation wrote {value:#}, but {} observed it.", who(operation)),
         };
-        let end = operation.complete.filter(|_| self.step(observer).sure);
-        let when = end.map(|end| format!(" at {}", self.clock.instant(end))).unwrap_or_default();
-        let mut explanation = Explanation::new(format!(
-            "{} {}{}, but {tail}{}",
-            who(operation),
-            found(operation, value),
-            when,
-            self.reasons(&[observer]),
-        ));
+        let mut explanation = Explanation::new(sentence + &self.reasons(&[observer]));
         explanation.instead = self.instead(observer);
         explanation
     }
@@ -157,10 +147,8 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         let value = value.unwrap_or(&Value::Nil);
         let end = observing.complete.unwrap_or_default();
         let mut explanation = Explanation::new(format!(
-            "{} {} at {}, {} before {}, the only operation that writes {value:#}, began",
+            "Value from the future: {} completed {} before the only write of {value:#}, {}, began.",
             who(observing),
-            found(observing, value),
-            self.clock.instant(end),
             self.clock.gap(writing.invoke.since(end)),
             who(writing),
         ));
@@ -171,20 +159,20 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
 
     fn replaced_twice(&self, first: u32, second: u32) -> Explanation {
         let value = self.step(first).observes.unwrap_or_default();
-        let once = match self.remaining.parts.writer(value) {
-            Some(_) => "which was written only once",
-            None => "which was there at the beginning and never written",
+        let shown = self.value(value);
+        let replaced = match self.remaining.parts.writer(value) {
+            Some(_) => format!("{shown:#}, which was written only once"),
+            None => format!("the initial value {shown:#}, which was never written again"),
         };
         let mut explanation = Explanation::new(format!(
-            "{} and {} both replaced {}, {once}: at most one of them can have found it{}",
+            "Lost update: {} and {} both replaced {replaced}.{}",
             who(self.operation(first)),
             who(self.operation(second)),
-            self.value(value),
             self.reasons(&[first, second]),
         ));
         let both = self.step(first).sure && self.step(second).sure;
         explanation.instead = Some(match both {
-            true => "one of the two should have been refused".to_owned(),
+            true => "one of the two should have failed".to_owned(),
             false => "only one of the two should have taken effect".to_owned(),
         });
         explanation
@@ -194,8 +182,8 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         let steps = self.remaining.parts.cycle(cluster);
         let names: Vec<String> = steps.iter().map(|id| who(self.operation(*id))).collect();
         Explanation::new(format!(
-            "{} replaced each other's values in a circle, and no other operation wrote any of \
-             these values, so none of them can have been the first{}",
+            "Cycle: {} each replaced a value that only another of them wrote, so none of them \
+             can have been first.{}",
             few(&names, "and"),
             self.reasons(&steps),
         ))
@@ -212,47 +200,37 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         let mut links = parts.links(from, before);
         links.reverse();
         links.extend(parts.clusters[after as usize].writer);
-        let (ended, began) = (self.operation(early), self.operation(late));
-        let end = ended.complete.unwrap_or_default();
-        let later = self.clock.gap(began.invoke.since(end));
-        let sentence = if links == [early] && began.f == Function::Read {
-            format!(
-                "{ended} was acknowledged{} at {}; {later} later, {} still returned a value \
-                 that had been overwritten before it began",
-                place(ended),
-                self.clock.instant(end),
-                who(began),
-            )
+        let mut sentence = self.began_after(late, early);
+        if links == [early] {
+            sentence += &format!(" By then {old:#} had been overwritten.");
         } else {
             let names: Vec<String> =
                 links.iter().map(|id| self.operation(*id).to_string()).collect();
-            format!(
-                "{} {} at {}, and {} had turned {old} into {new} by then; yet {} began {later} \
-                 later and {}",
-                who(ended),
-                found(ended, new),
-                self.clock.instant(end),
-                few(&names, "and"),
-                who(began),
-                found(began, old),
-            )
-        };
+            let names = few(&names, "and");
+            sentence += &format!(" By then {names} had replaced {old:#} with {new:#}.");
+        }
         let mut explanation = Explanation::new(sentence + &self.reasons(&links));
         explanation.ended_before = self.pairs(&[(Some(early), Some(late))]);
         explanation.instead = self.instead(late);
         explanation
     }
 
-    pub(super) fn initial(&self) -> String {
-        match self.value(0) {
-            Value::Nil => "nil, the initial value,".to_owned(),
-            value => format!("the initial value {value:#}"),
-        }
+    /// `Stale read: r -> 5 at n1 began 1.400 s after w(7) at n2 was acknowledged.`
+    pub(super) fn began_after(&self, late: u32, early: u32) -> String {
+        let (late, early) = (self.operation(late), self.operation(early));
+        let anomaly = match late.f {
+            Function::Read => "Stale read",
+            Function::Cas => "Stale compare-and-set",
+            _ => "Late write",
+        };
+        let ended = if early.f == Function::Read { "completed" } else { "was acknowledged" };
+        let gap = self.clock.gap(late.invoke.since(early.complete.unwrap_or_default()));
+        format!("{anomaly}: {} began {gap} after {} {ended}.", who(late), who(early))
     }
 
     /// Never needed as long as every zone has its operations; true in any case.
     pub(super) fn no_order(&self) -> Explanation {
-        Explanation::new("no order of these operations respects real time".to_owned())
+        Explanation::new("These operations have no linearization.".to_owned())
     }
 
     /// Pairs of steps as pairs of positions in the caller's slice.
@@ -273,7 +251,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
                 in_words(self.operations, self.compacted, self.whole, operation, &values)
             }
             Function::Cas if self.step(late).sure => {
-                Some(format!("{} should have been refused", who(operation)))
+                Some(format!("{} should have failed", who(operation)))
             }
             Function::Cas => Some(format!("{} should not have taken effect", who(operation))),
             _ => None,

@@ -10,7 +10,7 @@ use super::step::{INITIAL, Step, Steps, ValueId};
 use super::witness::forget;
 use crate::history::Operation;
 use crate::staleness::stale_reads;
-use crate::words::{few, who};
+use crate::words::{few, place, who};
 
 /// How many values are named.
 const NAMED: usize = 3;
@@ -137,8 +137,8 @@ pub(super) fn in_words<O: Borrow<Operation>>(
             }
         })
         .collect();
-    let more = if values.len() > NAMED { ", or another value then being written" } else { "" };
-    let place = read.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let more = if values.len() > NAMED { ", or another concurrently written value" } else { "" };
+    let place = place(read);
     (!texts.is_empty())
         .then(|| format!("the read{place} could have returned {}{more}", few(&texts, "or")))
 }

@@ -6,6 +6,7 @@
 
 use std::borrow::Borrow;
 
+use crate::evidence::{malformed, refusal};
 use crate::history::{Function, MISMATCH, Operation, Outcome, Value};
 use crate::numbering::Numbering;
 
@@ -105,10 +106,7 @@ fn effect(operation: &Operation) -> Result<Option<Effect<'_>>, String> {
         Function::Write => Ok(Some((None, Some(&operation.input)))),
         Function::Cas => {
             let Some((expected, new)) = operation.input.as_pair() else {
-                return Err(format!(
-                    "operation {} is a cas of {}; a cas has two values, [expected new]",
-                    operation.index, operation.input
-                ));
+                return Err(malformed(operation, "a cas of [expected new]", &operation.input));
             };
             let refused = operation.error.as_deref() == Some(MISMATCH);
             Ok(match outcome {
@@ -120,13 +118,10 @@ fn effect(operation: &Operation) -> Result<Option<Effect<'_>>, String> {
             })
         }
         Function::ReplicaRead => Err(format!(
-            "operation {} is a read of one node's own copy, which no register promises to be \
-             linearizable; leave such reads out",
+            "operation {} is a replica read, which need not be linearizable; remove replica reads \
+             from the history",
             operation.index
         )),
-        Function::Other(ref name) => Err(format!(
-            "operation {} is `{name}`; a register has read, write and cas",
-            operation.index
-        )),
+        Function::Other(_) => Err(refusal(operation, "a register supports read, write and cas")),
     }
 }

@@ -87,8 +87,7 @@ fn prove<O: Borrow<Operation>>(
     let remaining = Analysis::new(&alone.steps, alone.values.len());
     let mut explanation = explain(operations, compacted, analysis, &alone, &remaining, clock)?;
     if !all_tested {
-        explanation.sentence += "; not all of these operations may be needed, they are too many \
-                                 to try each";
+        explanation.sentence += crate::words::NOT_MINIMAL;
     }
     Some(assemble(operations, compacted, &ids, analysis, explanation))
 }

@@ -219,7 +219,7 @@ fn search_part<M: Model>(
         Ending::Spent(spent) => {
             let progress = progress(&timeline, walked, operations, spent);
             if report.validity.is_valid() {
-                report.validity = Validity::Unknown { reason: said::<M>(&progress, options) };
+                report.validity = Validity::Unknown { reason: said(&progress, options) };
                 report.progress = Some(progress);
             }
         }
@@ -282,9 +282,9 @@ fn progress<S, A: Clone + Eq + Hash>(
 }
 
 /// Why nothing could be decided.
-fn said<M: Model>(progress: &Progress, options: &Options<'_>) -> String {
+fn said(progress: &Progress, options: &Options<'_>) -> String {
     let mut reason = format!(
-        "{}; the search found an order of {} of {}",
+        "{} after linearizing {} of {}",
         progress.spent,
         thousands(progress.completions),
         count(progress.of, "acknowledged operation"),
@@ -295,7 +295,7 @@ fn said<M: Model>(progress: &Progress, options: &Options<'_>) -> String {
     }
     if let Some(situation) = progress.frontier.first() {
         let pending: Vec<String> = situation.pending.iter().map(model::who).collect();
-        reason += &format!("; there {} was, for one, {}", M::OBJECT, situation.state);
+        reason += &format!("; one possible state there: {}", situation.state);
         if !pending.is_empty() {
             reason += &format!(", with {} in flight", few(&pending, "and"));
         }
@@ -315,13 +315,13 @@ const fn by_key<M: Model>(name: &'static str, about: &'static str) -> Checker {
 /// A lock that its holder may take again.
 pub const REENTRANT_MUTEX: Checker = by_key::<model::ReentrantMutex>(
     "reentrant-mutex",
-    "a mutex that its holder may acquire again; by search",
+    "a linearizable mutex that its holder may acquire again; general search",
 );
 
 /// So many permits as the initial value says.
 pub const SEMAPHORE: Checker = by_key::<model::Semaphore>(
     "semaphore",
-    "a semaphore of as many permits as the initial value says; by search",
+    "a linearizable semaphore whose initial value is its number of permits; general search",
 );
 
 /// Transactions of reads and writes on several registers, strictly serializable.
@@ -329,18 +329,18 @@ pub const MULTI_REGISTER: Checker = Checker {
     scope: Scope::Whole(check_history::<model::MultiRegister>),
     ..by_key::<model::MultiRegister>(
         "multi-register",
-        "registers read and written together in transactions, in one order that respects real \
-         time; by search",
+        "strictly serializable transactions over several registers; general search",
     )
 };
 
 /// Strings that grow.
 pub const APPEND_STRING: Checker = by_key::<model::AppendString>(
     "append-string",
-    "a string per key that appends make longer and gets return whole; by a search that is close \
-     to linear",
+    "a linearizable string per key, with append, put and get; near-linear search",
 );
 
 /// A counter.
-pub const COUNTER: Checker =
-    by_key::<model::Counter>("linearizable-counter", "a counter: add, inc, dec, read; by search");
+pub const COUNTER: Checker = by_key::<model::Counter>(
+    "linearizable-counter",
+    "a linearizable counter with add, inc, dec and read; general search",
+);

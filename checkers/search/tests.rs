@@ -160,18 +160,17 @@ fn a_sentence_can_be_checked_by_hand() {
                  2 release 60..70";
     assert_eq!(
         sentence("mutex", lines),
-        "No order of 2 operations is one that a mutex allows: acquire by process 1 (0.000 s to \
-         10 ns) and acquire by process 2 (20 ns to 30 ns); until acquire by process 2 \
-         completed, the object was held by process 1, which does not allow it; nothing else had \
-         begun by then."
+        "A mutex allows no linearization of acquire by process 1 and acquire by process 2. Until \
+         acquire by process 2 completed, the object was held by process 1, which rules that \
+         operation out. No other operation had begun."
     );
 }
 
 #[test]
 fn what_is_not_known_is_said() {
     let broken = "1 acquire 20..10";
-    assert!(reason("mutex", broken).contains("its clock cannot be trusted"));
-    assert!(reason("mutex", "1 lock 1 0..1").contains("a mutex has acquire and release"));
+    assert!(reason("mutex", broken).contains("ends before it begins"));
+    assert!(reason("mutex", "1 lock 1 0..1").contains("a mutex supports acquire and release"));
     assert!(reason("mutex", "1 acquire 0..1 fail").starts_with("not exercised"));
     let options = Options { initial: Value::from("open"), ..Options::default() };
     let history = notation::history("1 acquire 0..1");

@@ -24,7 +24,7 @@ use crate::history::{Operation, Outcome, Time};
 use crate::limits::Limits;
 use crate::minimise::minimise;
 use crate::model::{self, Model, Parsed};
-use crate::words::{count, few};
+use crate::words::{NOT_MINIMAL, as_sentence, count, few};
 
 /// Steps for one question, and for all questions together, of a witness from the beginning.
 const STEPS: (u64, u64) = (10_000, 100_000);
@@ -226,14 +226,7 @@ impl<M: Model> Questions<'_, M> {
             kept.iter().map(|place| self.operations[source(place)].clone()).collect();
         sort_by_invocation(&mut operations);
         let clock = self.options.clock;
-        let described: Vec<String> = operations
-            .iter()
-            .map(|operation| {
-                let end = operation.complete.map(|end| clock.instant(end));
-                let end = end.unwrap_or_else(|| "no answer".to_owned());
-                format!("{} ({} to {end})", model::who(operation), clock.instant(operation.invoke))
-            })
-            .collect();
+        let described: Vec<String> = operations.iter().map(model::who).collect();
         let mut sentence = String::new();
         let past = self.strict.iter().filter(|parsed| self.is_past(parsed)).count();
         if !self.is_from_beginning {
@@ -241,32 +234,27 @@ impl<M: Model> Questions<'_, M> {
                 self.start.states.iter().map(|state| self.model.describe(state)).collect();
             states.sort();
             sentence += &format!(
-                "After {}, at {}, {} was {} and nothing was in flight. ",
-                count(past, "operation"),
+                "At {}, after {}, nothing was in flight and the object was {}. ",
                 clock.instant(self.start.time),
-                M::OBJECT,
+                count(past, "operation"),
                 few(&states, "or")
             );
         }
-        sentence += &format!(
-            "No order of {} is one that {} allows: {}",
-            count(operations.len(), "operation"),
-            M::OBJECT,
-            few(&described, "and")
-        );
+        let described = few(&described, "and");
+        sentence += &as_sentence(&format!("{} allows no linearization of {described}", M::OBJECT));
         sentence += &self.contradiction(kept).unwrap_or_default();
         let began = self.strict.iter().filter(|parsed| parsed.invoke <= self.until).count();
         sentence += &match began - past - operations.len() {
-            0 => "; nothing else had begun by then".to_owned(),
+            0 => " No other operation had begun.".to_owned(),
             others => {
-                format!("; whenever the {} that had begun took effect", count(others, "other"))
+                format!(" {} had begun but cannot explain it.", count(others, "other operation"))
             }
         };
         if self.is_unsure {
-            sentence += "; fewer operations may suffice, to find them would take too long";
+            sentence += NOT_MINIMAL;
         }
         let arrows = arrows(&operations);
-        Witness { sentence: sentence + ".", operations, arrows, instead: None }
+        Witness { sentence, operations, arrows, instead: None }
     }
 
     /// What no order gets past, and what the object was there.
@@ -281,10 +269,10 @@ impl<M: Model> Questions<'_, M> {
         states.sort();
         states.dedup();
         if !is_all {
-            states.push("the like".to_owned());
+            states.push("similar".to_owned());
         }
         Some(format!(
-            "; until {} completed, the object was {}, which does not allow it",
+            " Until {} completed, the object was {}, which rules that operation out.",
             model::who(operation),
             few(&states, "or")
         ))

@@ -37,12 +37,13 @@ use crate::evidence::{NEVER, Tally, answer, doer, witness};
 use crate::finding::{Relation, Validity, Witness};
 use crate::history::{Operation, Outcome};
 use crate::keys::KeyResult;
+use crate::words::who;
 
 /// No write is read without those before it.
 pub const COMMENTS: Checker = Checker {
     name: "comments",
     check: "comments",
-    about: "who reads a write also reads all that were acknowledged before it began; O(n log n)",
+    about: "a read that sees a write also sees all writes that preceded it in real time; O(n log n)",
     functions: FUNCTIONS,
     scope: Scope::Key(check_key),
 };
@@ -145,15 +146,14 @@ fn explain(
         .filter(|o| o.f.as_str() == "write" && o.input == *later_value)
         .filter(|o| o.outcome != Outcome::Fail)
         .min_by_key(|o| o.invoke);
-    let was_there = match first {
-        Some(first) => format!("the {} was {}", doer(first), answer(first, clock)),
-        None => "it was there from the beginning".to_owned(),
+    let order = match (first, second) {
+        (Some(first), Some(second)) => {
+            format!("{} was acknowledged before {} began", who(first), who(second))
+        }
+        _ => format!("{earlier_value:#} was in the initial set"),
     };
-    let began = second.map_or(String::new(), |second| {
-        format!(", before the {} began at {}", doer(second), clock.instant(second.invoke))
-    });
     let sentence = format!(
-        "the {}, {}, has {later_value} but lacks {earlier_value}, although {was_there}{began}",
+        "The {}, {}, contains {later_value:#} but not {earlier_value:#}, although {order}.",
         doer(read),
         answer(read, clock),
     );

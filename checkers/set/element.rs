@@ -7,13 +7,12 @@
 
 use super::parse::{Did, Sets, Touch};
 use crate::checker::Options;
-use crate::clock::Clock;
 use crate::evidence::sort_by_invocation;
 use crate::finding::{Validity, Witness};
-use crate::history::Operation;
+use crate::history::{Operation, Value};
 use crate::keys::KeyResult;
-use crate::two_states::{Effect, Ending, Event, prove, search, told};
-use crate::words::{count, few};
+use crate::two_states::{Effect, Ending, Event, prove, search};
+use crate::words::{few, who};
 
 /// Checks each element by itself; the set is never read as a whole.
 pub(super) fn check_each(
@@ -35,14 +34,13 @@ pub(super) fn check_each(
             }
             Err(reason) => {
                 let value = sets.values[element as usize];
-                let reason = format!("element {value}: {reason}");
+                let reason = format!("element {value:#}: {reason}");
                 result.validity = Validity::Unknown { reason };
             }
         }
     }
     if let Some((element, events, stuck)) = refuted {
-        let value = sets.values[element as usize].to_string();
-        let witness = explain(&value, &events, stuck, operations, options.clock);
+        let witness = explain(sets.values[element as usize], &events, stuck, operations);
         result.validity = Validity::Invalid { witness: Box::new(witness) };
     }
 }
@@ -57,26 +55,14 @@ fn event(touch: &Touch) -> Event {
 }
 
 /// The fewest operations that leave no order, see [`prove`].
-fn explain(
-    value: &str,
-    events: &[Event],
-    stuck: Event,
-    operations: &[&Operation],
-    clock: Clock,
-) -> Witness {
+fn explain(value: &Value, events: &[Event], stuck: Event, operations: &[&Operation]) -> Witness {
     let proof = prove(events, stuck);
     let needed = proof.needed.iter();
     let mut shown: Vec<&Operation> =
         needed.filter_map(|event| operations.get(event.source as usize).copied()).collect();
     sort_by_invocation(&mut shown);
-    let all: Vec<String> = shown.iter().map(|operation| told(operation, clock)).collect();
-    let mut sentence = format!("no order explains what happened to {value}: {}", few(&all, "and"));
-    if proof.others > 0 {
-        let others = count(proof.others, "other operation");
-        sentence += &format!("; {others} on it, effective or not, cannot make up for that");
-    }
-    if !proof.is_smallest {
-        sentence += "; not all of these operations may be needed, they are too many to try each";
-    }
+    let all: Vec<String> = shown.iter().map(|operation| who(operation)).collect();
+    let (all, caveats) = (few(&all, "and"), proof.caveats());
+    let sentence = format!("Element {value:#} has no linearization of {all}.{caveats}");
     crate::evidence::witness(sentence, &shown, &[])
 }

@@ -32,12 +32,13 @@ use crate::finding::{Relation, Validity, Witness};
 use crate::history::{Operation, Outcome, Time};
 use crate::keys::KeyResult;
 use crate::settled::final_reads;
+use crate::words::{error_text, who};
 
 /// Every acknowledged add survives.
 pub const SET: Checker = Checker {
     name: "set",
     check: "set",
-    about: "every acknowledged add is in the final read, and nothing that was not added; O(n)",
+    about: "the final read contains every acknowledged add and no unexpected element; O(n)",
     functions: FUNCTIONS,
     scope: Scope::Key(|operations, options| check_key(operations, options, FUNCTIONS)),
 };
@@ -48,7 +49,7 @@ const FUNCTIONS: &[&str] = &["add", "read"];
 pub const EVENTUAL_SET: Checker = Checker {
     name: "eventual-set",
     check: "eventual-set",
-    about: "in the end every copy has all that was added or broadcast, and nothing else; O(n)",
+    about: "every replica ends with all added or broadcast elements and no others; O(n)",
     functions: EVENTUAL,
     scope: Scope::Key(|operations, options| check_key(operations, options, EVENTUAL)),
 };
@@ -171,7 +172,7 @@ fn check_key(operations: &[&Operation], options: &Options<'_>, functions: &[&str
     result.violations = tally.violations;
     result.observations = sets.reads.len();
     let missing = match details.final_read {
-        None => Some("no read was acknowledged that began after the last add had ended"),
+        None => Some("no successful read after the last add"),
         Some(_) if details.acknowledged == 0 => Some("no add was acknowledged"),
         Some(_) => None,
     };
@@ -198,22 +199,22 @@ fn explain(
             let read = operation(read);
             let elsewhere = elsewhere.map_or(String::new(), |other| {
                 let other = doer(operation(other));
-                format!("; the final {other} has it, so the copies differ (see set-full)")
+                format!(" The final {other} contains it, so the replicas diverged.")
             });
             let value = sets.values[element as usize];
             let Some(add) = operations.get(add as usize).copied() else {
                 let sentence = format!(
-                    "{value} was there from the beginning, but is missing from the final {}, which \
-                     began at {}{elsewhere}",
+                    "Lost element: {value:#} was in the initial set, but is missing from the final \
+                     {} that began at {}.{elsewhere}",
                     doer(read),
                     clock.instant(read.invoke)
                 );
                 return witness(sentence, &[read], &[]);
             };
             let sentence = format!(
-                "{value} was added by the {}, {}, but is missing from the final {}, which began {} \
-                 later{elsewhere}",
-                doer(add),
+                "Lost element: {} was {}, but {value:#} is missing from the final {} that began \
+                 {} later.{elsewhere}",
+                who(add),
                 answer(add, clock),
                 doer(read),
                 clock.gap(read.invoke.since(add.complete.unwrap_or(Time::MAX))),
@@ -244,16 +245,17 @@ pub(super) fn unexpected(
     sort_by_invocation(&mut late);
     let why = match (late.first(), failed.first()) {
         (Some(late), _) => {
-            format!("the first {} of it began only at {}", doer(late), clock.instant(late.invoke))
+            let began = clock.instant(late.invoke);
+            format!("the earliest {} did not begin until {began}", who(late))
         }
-        (None, Some(failed)) => format!(
-            "the {} of it was answered as failed{}",
-            doer(failed),
-            failed.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default()
-        ),
-        (None, None) => "no operation ever added it".to_owned(),
+        (None, Some(failed)) => format!("{} failed{}", who(failed), error_text(failed)),
+        (None, None) => "no operation added it".to_owned(),
     };
-    let sentence = format!("the {}, {}, has {value}, but {why}", doer(read), answer(read, clock));
+    let sentence = format!(
+        "Unexpected element: the {}, {}, contains {value:#}, but {why}.",
+        doer(read),
+        answer(read, clock)
+    );
     let arrows: Vec<_> = (1..=late.len()).map(|add| (0, add, Relation::RealTime)).collect();
     late.insert(0, read);
     witness(sentence, &late, &arrows)

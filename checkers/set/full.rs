@@ -56,7 +56,7 @@ use explained::Explained;
 pub const SET_FULL: Checker = Checker {
     name: "set-full",
     check: "set-full",
-    about: "no element of a set is lost, resurrected, unexpected or there twice; O(n log n)",
+    about: "no set element is lost, resurrected, unexpected or duplicated; O(n log n)",
     functions: FUNCTIONS,
     scope: Scope::Key(check_key),
 };
@@ -300,7 +300,7 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         let witness = Box::new(explain::explain(violation, &sets, operations, options.clock));
         result.validity = Validity::Invalid { witness };
     } else if result.observations == 0 {
-        let reason = "not exercised: no element was acknowledged and then read";
+        let reason = "not exercised: no read followed an acknowledged add";
         result.validity = Validity::Unknown { reason: reason.to_owned() };
     }
     result

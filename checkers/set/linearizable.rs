@@ -71,7 +71,7 @@ mod explain;
 pub const LINEARIZABLE_SET: Checker = Checker {
     name: "linearizable-set",
     check: "linearizable",
-    about: "a linearizable set; O(n log n), by search if elements are removed and the whole is read",
+    about: "a linearizable set; O(n log n), general search if there are both removes and full reads",
     functions: FUNCTIONS,
     scope: Scope::Key(|operations, options| {
         let answer = check_key(operations, options);

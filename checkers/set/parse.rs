@@ -1,8 +1,9 @@
 //! The operations of one set as tables of numbers.
 
-use crate::evidence::{BEFORE_ALL, NEVER, Span, refusal};
+use crate::evidence::{BEFORE_ALL, NEVER, Span, malformed, refusal};
 use crate::history::{Operation, Outcome, Value};
 use crate::numbering::Numbering;
+use crate::words::list;
 
 /// What an operation did with one element.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +63,7 @@ impl<'a> Sets<'a> {
         let mut sets = Sets::default();
         let mut numbering = Numbering::default();
         let there = elements(initial)
-            .ok_or_else(|| format!("the set begins as {initial}, which is no list"))?;
+            .ok_or_else(|| format!("the initial value must be a list, not {initial:#}"))?;
         for element in there {
             let span = Span { start: BEFORE_ALL, finish: BEFORE_ALL };
             let element = numbering.number(element);
@@ -73,7 +74,7 @@ impl<'a> Sets<'a> {
         for (source, operation) in operations.iter().enumerate() {
             let f = operation.f.as_str();
             if !functions.contains(&f) {
-                return Err(refusal(operation, &format!("this set has {}", functions.join(", "))));
+                return Err(refusal(operation, &format!("this set supports {}", list(functions))));
             }
             let span = Span::of(operation)?;
             let source = source as u32;
@@ -87,11 +88,8 @@ impl<'a> Sets<'a> {
                     continue;
                 }
                 _ => {
-                    return Err(format!(
-                        "operation {} is {f} and returned {}; a read returns a list, and contains \
-                         a boolean",
-                        operation.index, operation.output
-                    ));
+                    let expected = if f == "read" { "a list" } else { "true or false" };
+                    return Err(malformed(operation, expected, &operation.output));
                 }
             };
             let element = numbering.number(&operation.input);

@@ -21,14 +21,14 @@ fn the_final_read_has_all_that_was_acknowledged() {
     let lost = "0 add 0 0..10 \n 0 add 1 20..30 \n 0 read -> [0] 50..60";
     assert_eq!(
         sentence(&SET, lost),
-        "1 was added by the add by process 0, acknowledged at 30 ns, but is missing from the \
-         final read by process 0, which began 20 ns later"
+        "Lost element: add(1) by process 0 was acknowledged at 30 ns, but 1 is missing from the \
+         final read by process 0 that began 20 ns later."
     );
     assert_eq!(sentence(&SET, &lost.replace("50..60", "30..60")), "", "concurrent with the add");
     let unexpected = "0 add 0 0..10 \n 0 read -> [0 7] 50..60 \n 0 read -> [0] 70..80";
-    assert!(sentence(&SET, unexpected).ends_with("has 7, but no operation ever added it"));
+    assert!(sentence(&SET, unexpected).ends_with("contains 7, but no operation added it."));
     let failed = "0 add 0 0..10 \n 1 add 7 0..10 fail \n 0 read -> [0 7] 50..60";
-    assert!(sentence(&SET, failed).contains("answered as failed"));
+    assert!(sentence(&SET, failed).contains("add(7) by process 1 failed"));
     let late = "0 add 0 0..10 \n 0 read -> [0 7] 50..60 \n 1 add 7 70.. \n 1 read -> [0 7] 70..71";
     assert_eq!(run(&SET, late).validity.witness().unwrap().operations.len(), 2);
 }
@@ -94,7 +94,7 @@ fn removed_elements_stay_removed() {
     let lines = "0 add 1 0..10 \n 0 remove 1 20..30 \n 1 read -> [1] 40..50";
     let details = fates(lines);
     assert_eq!(details.resurrected.len(), 1);
-    assert!(sentence(&SET_FULL, lines).starts_with("1 was removed by the remove by process 0"));
+    assert!(sentence(&SET_FULL, lines).starts_with("Resurrected element: remove(1) by process 0"));
     assert_eq!(sentence(&SET_FULL, &lines.replace("20..30", "20..")), "");
     let gone_in_the_end = format!("{lines} \n 1 read -> [] 60..70");
     assert_eq!(sentence(&SET_FULL, &gone_in_the_end), "");
@@ -102,15 +102,15 @@ fn removed_elements_stay_removed() {
     let added_again = format!("{lines} \n 2 add 1 25..45");
     assert_eq!(sentence(&SET_FULL, &added_again), "");
     let lost = "0 add 1 0..10 \n 0 remove 1 20..30 \n 0 add 1 40..50 \n 1 read -> [] 60..70";
-    assert!(sentence(&SET_FULL, lost).contains("and no remove of it was between"));
+    assert!(sentence(&SET_FULL, lost).contains("No remove explains this."));
 }
 
 #[test]
 fn duplicates_and_what_nobody_added() {
     let lines = "0 add 1 0..10 \n 1 read -> [1 1 1] 20..30";
-    assert!(sentence(&SET_FULL, lines).ends_with("has 1 twice"));
+    assert!(sentence(&SET_FULL, lines).ends_with("contains 1 more than once."));
     let lines = "0 add 1 0..10 \n 1 read -> [1 5] 20..30";
-    assert!(sentence(&SET_FULL, lines).ends_with("no operation ever added it"));
+    assert!(sentence(&SET_FULL, lines).ends_with("no operation added it."));
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn what_was_there_from_the_beginning_counts() {
     for checker in [SET, SET_FULL, LINEARIZABLE_SET] {
         let finding = checker.run(&history, &options);
         let sentence = &finding.validity.witness().unwrap().sentence;
-        assert!(sentence.starts_with("1 was there from the beginning"), "{sentence}");
+        assert!(sentence.contains("1 was in the initial set"), "{sentence}");
     }
 }
 
@@ -130,17 +130,20 @@ fn contradictions_of_a_set_that_grows() {
         let sentence = sentence(&LINEARIZABLE_SET, lines);
         assert!(sentence.contains(part), "{sentence}");
     };
-    says("0 add 1 0..10 \n 1 read -> [] 20..30", "does not have it");
-    says("0 add 1 50.. \n 1 read -> [1] 20..30", "was the first add of 1");
+    says("0 add 1 0..10 \n 1 read -> [] 20..30", "is missing from the read by process 1");
+    says("0 add 1 50.. \n 1 read -> [1] 20..30", "add(1) by process 0 did not begin until 50 ns");
     says(
         "0 add 1 0.. \n 0 add 2 0.. \n 1 read -> [1] 0..9 \n 2 read -> [2] 0..9",
-        "nothing is ever removed",
+        "No element is ever removed",
     );
-    says("0 add 1 0.. \n 1 read -> [1] 5..9 \n 2 read -> [] 10..12", "does not have it");
-    says("0 add 1 0..10 \n 0 add 2 20.. \n 1 read -> [2] 0..90", "has 2 and not 1");
+    says(
+        "0 add 1 0.. \n 1 read -> [1] 5..9 \n 2 read -> [] 10..12",
+        "that began at 10 ns does not",
+    );
+    says("0 add 1 0..10 \n 0 add 2 20.. \n 1 read -> [2] 0..90", "contains 2 but not 1");
     says("0 add 1 0..10 \n 1 contains 1 -> false 20..30", "did not find 1");
-    says("0 contains 1 -> true 20..30", "no operation that did not fail added it");
-    says("0 add 1 0..90 \n 1 contains 1 -> true 2..3 \n 2 read -> [] 4..5", "was found by");
+    says("0 contains 1 -> true 20..30", "no add of it can have taken effect");
+    says("0 add 1 0..90 \n 1 contains 1 -> true 2..3 \n 2 read -> [] 4..5", "was seen by");
 }
 
 #[test]
@@ -151,10 +154,8 @@ fn elements_that_are_removed_are_searched_one_by_one() {
                  0 contains 1 -> true 60..70";
     assert_eq!(
         sentence(&LINEARIZABLE_SET, lines),
-        "no order explains what happened to 1: the remove by process 0 (begun at 20 ns, \
-         acknowledged at 30 ns) and the contains by process 0 that found it there (begun at \
-         60 ns, acknowledged at 70 ns); 1 other operation on it, effective or not, cannot make \
-         up for that"
+        "Element 1 has no linearization of remove(1) by process 0 and contains(1) -> true by \
+         process 0. 1 other operation nearby cannot explain it."
     );
     assert_eq!(sentence(&LINEARIZABLE_SET, &lines.replace("20..30", "20..")), "");
     let whole = format!("{lines} \n 1 read -> [] 80..90");

@@ -96,14 +96,13 @@ use crate::queue::judge::{Discipline, judge};
 use crate::queue::telling::{Teller, sources};
 use crate::queue::unknown;
 use crate::search;
-use crate::words::{few, list};
+use crate::words::few;
 
 /// Last in, first out.
 pub const STACK: Checker = Checker {
     name: "stack",
     check: "linearizable",
-    about: "a linearizable last-in-first-out stack of unique values; O(n log n) if pops are \
-            answered",
+    about: "a linearizable LIFO stack of unique values; O(n log n) if no pop is indeterminate",
     functions: &["push", "pop"],
     scope: Scope::Key(|operations, options| {
         let answer = check_key(operations, options);
@@ -126,7 +125,7 @@ const DISCIPLINE: Discipline =
 /// Whether the operations of one stack are linearizable. Operations may come in any order.
 pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
     if options.initial != Value::Nil {
-        let reason = "this check begins with nothing inside";
+        let reason = "this check requires an initially empty stack";
         return unknown(operations, 0, reason.to_owned());
     }
     let teller = Teller { operations, words: &WORDS, clock: options.clock };
@@ -202,11 +201,11 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
     let (from, to) = (first.add_finish, last.remove_start);
     let until = match (last.stays(), to) {
         (false, _) => {
-            format!("to {}, when {} began", teller.instant(to), teller.who(last.remove))
+            format!("to {} ({} began)", teller.instant(to), teller.who(last.remove))
         }
-        (true, AFTER_ALL) => "on".to_owned(),
+        (true, AFTER_ALL) => "onwards".to_owned(),
         (true, _) => {
-            format!("to {}, when the first pop without an answer began", teller.instant(to))
+            format!("to {} (the first indeterminate pop began)", teller.instant(to))
         }
     };
     let mut arrows = teller.lives(&told);
@@ -221,23 +220,24 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
             arrows.push((first.add, item.add, Relation::RealTime));
         } else {
             let out = teller.instant(item.remove_finish);
-            early.push(format!("{} ended at {out}", teller.who(item.remove)));
+            early.push(format!("{} completed at {out}", teller.who(item.remove)));
             if !last.stays() {
                 arrows.push((item.remove, last.remove, Relation::RealTime));
             }
         }
     }
-    let values: Vec<String> =
-        told.iter().map(|item| teller.operations[item.add as usize].input.to_string()).collect();
+    let values: Vec<String> = told
+        .iter()
+        .map(|item| format!("{:#}", teller.operations[item.add as usize].input))
+        .collect();
     let sentence = format!(
-        "of the values {} some were on the stack at every instant from {}, when {} ended, {until}, \
-         so one of them lay at the bottom all that time; but {}, too late for that, and {}, too \
-         early",
+        "At least one of {} was on the stack from {} ({} completed) {until}, so one of them \
+         stayed below the others throughout. But {} (too late for that), and {} (too early).",
         few(&values, "and"),
         teller.instant(from),
         teller.who(first.add),
-        list(&late),
-        list(&early),
+        few(&late, "and"),
+        few(&early, "and"),
     );
     teller.witness(sentence, &sources(&told), &arrows)
 }

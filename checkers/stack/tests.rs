@@ -26,10 +26,10 @@ fn last_in_first_out() {
     assert_eq!(
         refuted("0 push 1 0..1\n 0 push 2 2..3\n 1 pop -> 1 4..5\n 1 pop -> 2 6..7"),
         (
-            "of the values 1 and 2 some were on the stack at every instant from event 1, when \
-             push(1) by process 0 ended, to event 6, when pop -> 2 by process 1 began, so one of \
-             them lay at the bottom all that time; but push(2) by process 0 began at event 2, too \
-             late for that, and pop -> 1 by process 1 ended at event 5, too early"
+            "At least one of 1 and 2 was on the stack from event 1 (push(1) by process 0 completed) \
+             to event 6 (pop -> 2 by process 1 began), so one of them stayed below the others \
+             throughout. But push(2) by process 0 began at event 2 (too late for that), and \
+             pop -> 1 by process 1 completed at event 5 (too early)."
                 .to_owned(),
             4
         )
@@ -53,11 +53,11 @@ fn three_values_none_of_which_can_lie_at_the_bottom() {
     assert_eq!(
         refuted(three),
         (
-            "of the values 1, 2 and 3 some were on the stack at every instant from event 1, when \
-             push(1) by process 0 ended, to event 30, when pop -> 3 by process 5 began, so one of \
-             them lay at the bottom all that time; but push(3) by process 2 began at event 3, too \
-             late for that, and pop -> 1 by process 3 ended at event 12 and pop -> 2 by process 4 \
-             ended at event 25, too early"
+            "At least one of 1, 2 and 3 was on the stack from event 1 (push(1) by process 0 \
+             completed) to event 30 (pop -> 3 by process 5 began), so one of them stayed below the \
+             others throughout. But push(3) by process 2 began at event 3 (too late for that), and \
+             pop -> 1 by process 3 completed at event 12 and pop -> 2 by process 4 completed at \
+             event 25 (too early)."
                 .to_owned(),
             6
         )

@@ -18,7 +18,7 @@ const CHECK: &str = "staleness";
 pub const STALENESS: Checker = Checker {
     name: CHECK,
     check: CHECK,
-    about: "how old and how many versions behind reads were, least delta and least k; O(n log n)",
+    about: "no read is stale; reports the least delta (time) and least k (versions); O(n log n)",
     functions: &["read", "write", "cas"],
     scope: Scope::Whole(|history, options| {
         let measured = Settings {
@@ -59,7 +59,9 @@ pub fn check(history: &History, settings: &Settings<'_>) -> (Staleness, Finding)
         results.push((key, result));
     }
     let mut finding = finding(CHECK, results);
-    finding.summary = format!("{}; {}", finding.summary, summary(&all, settings));
+    if !matches!(finding.validity, Validity::Unknown { .. }) {
+        finding.summary = summary(&all, settings);
+    }
     (all, finding)
 }
 
@@ -74,7 +76,7 @@ fn refute<O: Borrow<Operation>>(operations: &[O], settings: &Settings<'_>) -> Ke
         restore(witness, operations);
         if settings.bound > Duration::ZERO {
             witness.sentence = format!(
-                "even if every read is taken to have begun {} earlier than it did: {}",
+                "Every read is treated as beginning {} earlier, the allowed staleness. {}",
                 settings.clock.gap(settings.bound),
                 witness.sentence
             );
@@ -116,18 +118,18 @@ fn restore<O: Borrow<Operation>>(witness: &mut Witness, operations: &[O]) {
     witness.operations = order.iter().map(|&place| witness.operations[place].clone()).collect();
 }
 
-/// `31 of 4,011 reads were stale, by 1.400 s and 3 versions at most; least delta 1.400 s, ...`.
+/// `31 of 4,011 reads stale, by up to 1.400 s and 3 versions; least delta 1.400 s, ...`.
 fn summary(all: &Staleness, settings: &Settings<'_>) -> String {
     let gap = |duration: Duration| settings.clock.gap(duration);
     let stale = match (&all.oldest, &all.most_behind) {
         (Some(oldest), Some(behind)) => format!(
-            "{} of {} stale, by {} and {} at most",
+            "{} of {} stale, by up to {} and {}",
             thousands(all.stale),
             count(all.reads, "read"),
             gap(oldest.age),
             count(behind.behind, "version")
         ),
-        _ => format!("none of {} surely stale", count(all.reads, "read")),
+        _ => format!("0 of {} provably stale", count(all.reads, "read")),
     };
     let delta = match all.least_delta {
         Some(delta) => format!("least delta {}", gap(delta)),

@@ -63,7 +63,7 @@ pub fn measure(history: &History, settings: &Settings<'_>) -> Result<Staleness, 
     let mut all = Staleness::none();
     for (key, operations) in split_by_key(history) {
         let one = measure_key(&operations, settings).map_err(|reason| match &key {
-            Some(key) => format!("key {key}: {reason}"),
+            Some(key) => format!("key {}: {reason}", crate::abbreviate::name(key)),
             None => reason,
         })?;
         all = all.join(one);

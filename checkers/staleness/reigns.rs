@@ -113,10 +113,9 @@ impl<'s> Reigns<'s> {
         let several = |value: &usize| found[*value] && writers[*value] == Writer::Several;
         if let Some(value) = (0..found.len()).find(several) {
             let initially =
-                if value == INITIAL as usize { ", counting the initial one" } else { "" };
+                if value == INITIAL as usize { " (counting the initial value)" } else { "" };
             return Err(format!(
-                "the value {} was written more than once{initially}, so nobody can say which of \
-                 these writes a read returned",
+                "{:#} was written more than once{initially}, so its reads are ambiguous",
                 compacted.values[value]
             ));
         }

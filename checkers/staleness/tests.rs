@@ -114,7 +114,7 @@ fn keys_are_measured_alone_and_joined() {
     assert_eq!(finding.keys, ["y", "x"]);
     assert!(
         finding.summary.ends_with(
-            "2 of 4 reads stale, by 45 ns and 2 versions at most; least delta 45 ns; least k 3"
+            "2 of 4 reads stale, by up to 45 ns and 2 versions; least delta 45 ns; least k 3"
         ),
         "{}",
         finding.summary
@@ -128,7 +128,7 @@ fn a_bound_is_kept_or_broken_to_the_nanosecond() {
     let finding = with(44);
     let witness = finding.validity.witness().expect("a witness");
     assert_eq!(witness.operations.len(), 3);
-    let start = "even if every read is taken to have begun 44 ns earlier than it did: ";
+    let start = "Every read is treated as beginning 44 ns earlier, the allowed staleness. ";
     assert!(witness.sentence.starts_with(start), "{}", witness.sentence);
     assert_eq!(witness.operations[2].invoke, Time(75), "as recorded");
 }
@@ -168,9 +168,9 @@ fn repeated_values_and_foreign_functions_are_unknown() {
         other => panic!("{other:?}"),
     };
     let repeated = reason("0 write@x 1 0..1 \n 0 write@x 1 2..3 \n 0 read@x -> 1 4..5");
-    assert!(repeated.contains("key x: the value 1 was written more than once"), "{repeated}");
+    assert!(repeated.contains("key x: 1 was written more than once"), "{repeated}");
     let initial = reason("0 write@x nil 0..1 \n 0 read@x -> nil 4..5");
-    assert!(initial.contains("the value nil was written more than once, counting the initial one"));
+    assert!(initial.contains("nil was written more than once (counting the initial value)"));
     assert!(reason("0 push@x 1 0..1").contains("`push`"));
     assert!(reason("0 write@x 1 0..1").contains("not exercised"));
     // Nobody found it, so it does not matter that it came twice.

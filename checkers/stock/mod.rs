@@ -11,7 +11,7 @@
 //! assert!(STOCK.run(&taken, &of(2)).validity.is_valid());
 //!
 //! let finding = STOCK.run(&taken, &of(1));
-//! assert_eq!(finding.validity.witness().unwrap().sentence, "there was 1 of row-7, and 2 were taken");
+//! assert_eq!(finding.validity.witness().unwrap().sentence, "Oversold row-7: 2 taken from a stock of 1.");
 //! ```
 
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ use crate::keys::KeyResult;
 pub const STOCK: Checker = Checker {
     name: "stock",
     check: "stock",
-    about: "no more of a thing is taken than there was at first; O(n log n)",
+    about: "no item is taken more often than its initial stock allows; O(n log n)",
     functions: &["take"],
     scope: Scope::Key(check_key),
 };
@@ -71,11 +71,11 @@ fn survey<'h>(
         Value::Int(held) => usize::try_from(*held).ok(),
         _ => None,
     };
-    let held = held.ok_or("how many there were at first is not said, like 5")?;
+    let held = held.ok_or("the initial value must be the stock of each item, such as 5")?;
     let mut things: BTreeMap<&Value, Thing<'_>> = BTreeMap::new();
     for operation in operations.iter().copied() {
         if operation.f.as_str() != "take" {
-            return Err(refusal(operation, "a stock has take"));
+            return Err(refusal(operation, "a stock supports take"));
         }
         let thing = things.entry(&operation.input).or_default();
         thing.asked += 1;
@@ -88,15 +88,14 @@ fn survey<'h>(
 
 /// One take more than there was.
 fn explain(name: &Value, taken: &[&Operation], held: usize) -> Witness {
-    let key = taken.first().and_then(|take| take.key.as_deref());
-    let name = match (key, name) {
-        (None, Value::Nil) => "it".to_owned(),
-        (None, name) => name.to_string(),
-        (Some(key), Value::Nil) => key.to_owned(),
-        (Some(key), name) => format!("{key}-{name}"),
+    let key = taken.first().and_then(|take| take.key.as_deref()).map(crate::abbreviate::name);
+    let item = match (key, name) {
+        (None, Value::Nil) => String::new(),
+        (None, name) => format!(" {name:#}"),
+        (Some(key), Value::Nil) => format!(" {key}"),
+        (Some(key), name) => format!(" {key}-{name:#}"),
     };
-    let were = if held == 1 { "was" } else { "were" };
-    let sentence = format!("there {were} {held} of {name}, and {} were taken", taken.len());
+    let sentence = format!("Oversold{item}: {} taken from a stock of {held}.", taken.len());
     let mut shown = taken.to_vec();
     shown.sort_by_key(|take| (take.complete, take.index));
     shown.truncate(held + 1);
@@ -124,7 +123,8 @@ mod tests {
         assert!(run(lines, 2.into()).validity.is_valid());
         let finding = run(&format!("{lines} \n 6 take@k 5 40..50"), 2.into());
         let witness = finding.validity.witness().unwrap();
-        assert_eq!(witness.sentence, "there were 2 of k-5, and 3 were taken");
+        assert_eq!(witness.sentence, "Oversold k-5: 3 taken from a stock of 2.");
+        assert_eq!(finding.summary, "1 item oversold");
         assert_eq!((witness.operations.len(), finding.violations), (3, 1));
     }
 
@@ -132,9 +132,9 @@ mod tests {
     fn what_was_not_tried_or_said_is_unknown() {
         for (lines, initial, reason) in [
             ("0 take 5 0..10", 6.into(), "not exercised"),
-            ("0 take 5 0..10", Value::Nil, "is not said"),
-            ("0 take 5 0..10", Value::Int(-1), "is not said"),
-            ("0 pop 0..10", 5.into(), "a stock has take"),
+            ("0 take 5 0..10", Value::Nil, "the initial value must be"),
+            ("0 take 5 0..10", Value::Int(-1), "the initial value must be"),
+            ("0 pop 0..10", 5.into(), "a stock supports take"),
         ] {
             let finding = run(lines, initial);
             assert_eq!(finding.validity.rank(), 1, "{finding:?}");

@@ -183,7 +183,7 @@ fn other_deltas_agree_with_the_definition() {
         missed += usize::from(!truth && !refuted);
         split.count(!refuted);
         if let Validity::Invalid { witness } = validity {
-            if witness.sentence.contains("all the time") {
+            if witness.sentence.contains("throughout that read") {
                 assert_smallest(&operations, &witness, &|kept| is_out_of_bounds(&operations, kept));
                 continue;
             }

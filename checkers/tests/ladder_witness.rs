@@ -96,7 +96,7 @@ fn assert_smallest(model: Model, all: &[Operation], witness: &Witness) {
         }
     }
     assert!(operations.is_sorted_by_key(|operation| operation.invoke), "{}", context());
-    let processes = operations.iter().map(|operation| format!("process {}", operation.process));
+    let processes = operations.iter().map(|operation| format!("Process {} ", operation.process));
     for process in processes {
         assert!(witness.sentence.contains(&process), "{}", context());
     }

@@ -120,7 +120,7 @@ fn every_recorded_history_reads_without_a_problem() {
         let reading = format::read(&bytes);
         if about.iter().any(|name| path.ends_with(name)) {
             let error = reading.expect_err("it is about histories").to_string();
-            assert!(error.starts_with("this is no history"), "{}: {error}", path.display());
+            assert!(error.starts_with("not a history"), "{}: {error}", path.display());
             continue;
         }
         let reading = reading.unwrap_or_else(|error| panic!("{}: {error}", path.display()));

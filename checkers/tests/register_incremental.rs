@@ -174,7 +174,7 @@ fn what_cannot_be_followed_is_undecided() {
     };
     let write = |time, kind| event(time, kind, Function::Write, Value::Int(1));
     assert!(reason(&[write(5, Kind::Invoke), write(4, Kind::Ok)]).contains("out of order"));
-    assert!(reason(&[write(5, Kind::Invoke), write(6, Kind::Invoke)]).contains("second in flight"));
+    assert!(reason(&[write(5, Kind::Invoke), write(6, Kind::Invoke)]).contains("in flight"));
     assert!(reason(&[write(5, Kind::Ok)]).contains("never invoked"));
     let other = event(1, Kind::Invoke, Function::Other("append".into()), Value::Nil);
     assert!(reason(&[other]).contains("append"));
@@ -208,10 +208,7 @@ fn a_write_that_was_found_cannot_have_failed() {
     let Progress::Broken { index: 4, sentence } = check.push(&failed) else {
         panic!("{:?}", check.progress());
     };
-    assert_eq!(
-        sentence,
-        "the write at n1 (4 ns) was answered as failed, but its value had been found"
-    );
+    assert_eq!(sentence, "the write at n1 (4 ns) failed, but its value had been observed");
     // A broken history stays broken.
     let next = event(5, 0, Kind::Invoke, Function::Read, Value::Nil);
     assert!(matches!(check.push(&next), Progress::Broken { index: 4, .. }));

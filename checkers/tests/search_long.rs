@@ -45,7 +45,11 @@ fn long_histories_are_decided_and_one_wrong_answer_is_found() {
             let size = witness.operations.len();
             println!("{object:?}: {size} of 1500, {} steps: {}", report.steps, witness.sentence);
             let is_all = witness.operations.contains(&spoilt);
-            assert!(is_all || witness.sentence.contains("too long"), "{}", witness.sentence);
+            assert!(
+                is_all || witness.sentence.contains("may not be minimal"),
+                "{}",
+                witness.sentence
+            );
             small += usize::from(size < 20);
             large += usize::from(size >= 20);
         }
@@ -194,7 +198,7 @@ fn limits_are_obeyed_and_the_answer_says_how_far_it_got() {
         assert!(report.memory_bytes < 2 << 20, "{spent:?}: {}", report.memory_bytes);
         if spent == Spent::Steps {
             assert!(!progress.frontier.is_empty() && !progress.frontier[0].pending.is_empty());
-            assert!(reason.contains("an order of 0 of 26 acknowledged operations"), "{reason}");
+            assert!(reason.contains("linearizing 0 of 26 acknowledged operations"), "{reason}");
             assert!(reason.contains("up to r -> 1125899906842624"), "{reason}");
             assert_eq!(report.steps, 1000);
         }

@@ -120,7 +120,7 @@ fn assert_smallest(object: Object, all: &[Operation], witness: &Witness) {
         assert!(from.complete.unwrap() < to.invoke, "{}", context());
     }
     assert!(operations.is_sorted_by_key(|operation| operation.invoke), "{}", context());
-    assert!(!witness.sentence.contains("too long"), "{}", context());
+    assert!(!witness.sentence.contains("may not be minimal"), "{}", context());
 }
 
 #[test]

@@ -285,33 +285,30 @@ fn cycles_are_told_so_that_they_can_be_checked_by_hand() {
                   1 txn [[r x nil] [append y 3]] -> [[r x [5]] [append y 3]] 1000..3000";
     assert_eq!(
         sentence(ListAppend, circle, Model::Serializable),
-        "not serializable (G1c): T1 (process 0, event 1000 to event 2000) appended 5 to x and T2 \
-         (process 1, event 1000 to event 3000) read it, so T1 came before T2; T2 appended 3 to y \
-         and T1 read it, so T2 came before T1: a cycle"
+        "G1c (circular information flow): T1 precedes T2, because T1 appended 5 to key x and T2 read \
+         it. T2 precedes T1, because T2 appended 3 to key y and T1 read it. This is a cycle."
     );
     let skew = "0 txn [[append x 1]]                                  0..1
                 1 txn [[append x 2] [append y 2]]                     2..3
                 2 txn [[r y nil] [r x nil]] -> [[r y [2]] [r x [1]]] 4..5";
     assert_eq!(
         sentence(ListAppend, skew, Model::SnapshotIsolation),
-        "not snapshot isolation (observed-transaction-vanishes): T1 (process 1, event 2 to event \
-         3) appended 2 to y and appended 2 to x; T2 (process 2, event 4 to event 5) saw the \
-         former and afterwards read x without the latter"
+        "Observed transaction vanishes: T2 saw that T1 appended 2 to key y, but then missed that T1 \
+         also appended 2 to key x."
     );
     let late = "0 txn [[w x 1]]                  0..1
                 1 txn [[r x nil]] -> [[r x nil]] 5..6";
     assert_eq!(
         sentence(RwRegister, late, Model::StrictSerializable),
-        "not strict serializable (G-single-realtime): T1 (process 0, event 0 to event 1) ended 4 \
-         events before T2 (process 1, event 5 to event 6) began; T2 read x with its initial value \
-         and T1 wrote 1 to it, so T2 came before T1: a cycle"
+        "G-single-realtime (cycle with one anti-dependency): T1 precedes T2, because T1 completed 4 \
+         events before T2 began. T2 precedes T1, because T2 read the initial value of key x and T1 \
+         wrote 1 to it. This is a cycle."
     );
     let own = "0 txn [[append x 1] [r x nil]] -> [[append x 1] [r x []]] 0..1";
     assert_eq!(
         sentence(ListAppend, own, Model::Serializable),
-        "not serializable (internal): of x T1 (process 0, event 0 to event 1) first appended 1, \
-         then read [], which contradict each other (what does not matter is left out of the \
-         lists)"
+        "Internal inconsistency: on key x, T1 appended 1, but then read [] (unrelated elements \
+         omitted)."
     );
 }
 
@@ -333,8 +330,7 @@ fn recorded_histories_are_refuted_for_the_known_reason() {
     }
 }
 
-/// Appends that nobody saw come after what was read (issue 30 of the checker that this was first
-/// reported to).
+/// Appends that nobody saw come after what was read in the version order.
 #[test]
 fn appends_that_nobody_saw_are_after_what_was_read() {
     let history = notation::history(
@@ -361,8 +357,8 @@ fn blind_writes_are_decided_by_trying_their_orders() {
         .to_owned();
     let finding = |lines: &str| RW_REGISTER.run(&notation::history(lines), &Options::default());
     let first = finding(&lines).validity.witness().unwrap().sentence.clone();
-    assert!(first.starts_with("not serializable (no-version-order): T1"), "{first}");
-    assert!(first.contains("each of the 8 orders that are possible leads from"), "{first}");
+    assert!(first.starts_with("No version order: T1"), "{first}");
+    assert!(first.contains("each of the 8 possible orders creates a cycle"), "{first}");
     // More orders than are tried.
     lines.extend((6..10).map(|process| format!("\n{process} txn [[w z {process}]] 0..9")));
     let result = analyse(&notation::history(&lines), RwRegister, &Options::default()).unwrap();
@@ -375,15 +371,15 @@ fn blind_writes_are_decided_by_trying_their_orders() {
 #[test]
 fn what_is_no_transaction_or_says_nothing_is_unknown() {
     for (checker, lines, reason) in [
-        (LIST_APPEND, "0 write 1 0..1", "is no transaction but `write`"),
-        (LIST_APPEND, "0 txn [[w x 1]] 0..1", "`[w x 1]`, which is no `[append key element]`"),
+        (LIST_APPEND, "0 write 1 0..1", "expected `txn`, found `write`"),
+        (LIST_APPEND, "0 txn [[w x 1]] 0..1", "element]` or `[r key list]`, found `[w x 1]`"),
         (LIST_APPEND, "0 txn [[r x 5]] 0..1", "`[r x 5]`"),
-        (RW_REGISTER, "0 txn [[w x]] 0..1", "`[w x]`, which is no `[w key value]`"),
-        (RW_REGISTER, "0 txn 7 0..1", "no list of micro-operations but `7`"),
-        (RW_REGISTER, "0 txn [[w x 1] [w x 2]] -> [[w x 1]] 0..1", "was answered 1"),
+        (RW_REGISTER, "0 txn [[w x]] 0..1", "`[w key value]` or `[r key value]`, found `[w x]`"),
+        (RW_REGISTER, "0 txn 7 0..1", "a list of micro-operations, found `7`"),
+        (RW_REGISTER, "0 txn [[w x 1] [w x 2]] -> [[w x 1]] 0..1", "the completion has 1"),
         (LIST_APPEND, "0 txn [[append x 1]] 0..1", "not exercised"),
         (LIST_APPEND, "0 txn [[r x nil]] 0..1 fail", "not exercised"),
-        (RW_REGISTER, "0 txn [[w x 1]] 0..1\n1 txn [[w x 1]] 0..1", "written twice"),
+        (RW_REGISTER, "0 txn [[w x 1]] 0..1\n1 txn [[w x 1]] 0..1", "values are not unique"),
     ] {
         let finding = checker.run(&notation::history(lines), &Options::default());
         let Validity::Unknown { reason: found } = &finding.validity else {

@@ -171,7 +171,7 @@ use crate::checker::{Checker, Scope};
 pub const LIST_APPEND: Checker = Checker {
     name: "list-append",
     check: "serializable",
-    about: "transactions on lists, serializable unless another isolation is asked for; O(n)",
+    about: "isolation of list-append transactions, serializable by default; O(n)",
     functions: &["txn"],
     scope: Scope::Whole(|history, options| {
         verdict::finding(history, Workload::ListAppend, options)
@@ -181,7 +181,7 @@ pub const LIST_APPEND: Checker = Checker {
 /// Transactions of reads and writes of registers.
 pub const RW_REGISTER: Checker = Checker {
     name: "rw-register",
-    about: "transactions on registers, serializable unless another isolation is asked for; O(n)",
+    about: "isolation of read-write register transactions, serializable by default; O(n)",
     scope: Scope::Whole(|history, options| {
         verdict::finding(history, Workload::RwRegister, options)
     }),

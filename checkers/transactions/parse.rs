@@ -92,7 +92,7 @@ impl<'h> Parsed<'h> {
             }
             parser
                 .transaction(position, operation)
-                .map_err(|what| format!("operation {} of the history {what}", operation.index))?;
+                .map_err(|what| format!("operation {}: {what}", operation.index))?;
             if parser.parsed.steps.len() > MOST {
                 return Err("the history has too many micro-operations".to_owned());
             }
@@ -143,17 +143,17 @@ struct Parser<'h> {
 impl<'h> Parser<'h> {
     fn transaction(&mut self, position: u32, operation: &'h Operation) -> Result<(), String> {
         if operation.f.as_str() != "txn" {
-            return Err(format!("is no transaction but `{}`", operation.f));
+            return Err(format!("expected `txn`, found `{}`", operation.f));
         }
         let is_ok = operation.outcome == Outcome::Ok;
         let value = if is_ok { &operation.output } else { &operation.input };
         let Value::List(micro_operations) = value else {
-            return Err(format!("has no list of micro-operations but `{value}`"));
+            return Err(format!("expected a list of micro-operations, found `{value:#}`"));
         };
         match &operation.input {
             Value::List(asked) if asked.len() != micro_operations.len() => {
                 return Err(format!(
-                    "asked for {} micro-operations and was answered {}",
+                    "the invocation has {} micro-operations, but the completion has {}",
                     asked.len(),
                     micro_operations.len()
                 ));
@@ -171,7 +171,7 @@ impl<'h> Parser<'h> {
         });
         for micro_operation in micro_operations {
             let step = self.step(number, micro_operation, is_ok).ok_or_else(|| {
-                format!("has `{micro_operation}`, which is no {}", self.parsed.workload.form())
+                format!("expected {}, found `{micro_operation:#}`", self.parsed.workload.form())
             })?;
             self.parsed.steps.push(step);
         }

@@ -1,4 +1,4 @@
-//! Anomalies in words that a person can check by hand.
+//! Explains an anomaly in sentences that can be checked against the counterexample's transactions.
 
 use std::collections::BTreeSet;
 
@@ -6,80 +6,94 @@ use super::Workload;
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
 use super::cycle::{ANTI, Link, OVERWRITES, PROCESS, READS};
-use super::model::Model;
 use super::parse::{INITIAL, NONE, elements};
 use super::reason::{Reason, reasons, sight};
 use super::tally::Proof;
 use crate::clock::Clock;
-use crate::words::{few, place};
+use crate::words::{cycle, few};
 
-/// Links of a cycle that are told one by one.
-const MOST_LINKS: usize = 12;
-
-/// One sentence: which model was not kept, and why. The transactions are `T1`, `T2`, ... in the
-/// order given, and each is introduced where it is first named.
+/// The anomaly's name and its proof. The transactions are `T1`, `T2`, ... in the order given, and
+/// each is named at least once.
 pub(super) fn tell(
     analysis: &Analysis<'_>,
     transactions: &[u32],
-    model: Model,
     (anomaly, proof): (Anomaly, &Proof),
     clock: Clock,
 ) -> String {
-    let introduced = vec![false; transactions.len()];
-    let mut teller = Teller { analysis, clock, transactions, introduced };
+    let is_named = vec![false; transactions.len()];
+    let mut teller = Teller { analysis, clock, transactions, is_named };
     let told = teller.proof(anomaly, proof);
-    let mut others: Vec<String> = Vec::new();
-    for (position, transaction) in transactions.iter().enumerate() {
-        if !teller.introduced[position] {
-            others.push(teller.name(*transaction));
-        }
-    }
+    let others: Vec<String> = (1..)
+        .zip(&teller.is_named)
+        .filter(|(_, is_named)| !**is_named)
+        .map(|(number, _)| format!("T{number}"))
+        .collect();
     let others = match others.as_slice() {
         [] => String::new(),
-        others => format!("; the rest of what was read here is by {}", few(others, "and")),
+        others => format!(" The proof also involves {}.", few(others, "and")),
     };
-    format!("not {model} ({anomaly}): {told}{others}")
+    format!("{}: {told}{others}", title(anomaly))
+}
+
+/// Adya's name with its common name, or the common name alone.
+fn title(anomaly: Anomaly) -> String {
+    let adya = |common: &str| format!("{anomaly} ({common})");
+    match anomaly {
+        Anomaly::DirtyWrite(_) => adya("write cycle"),
+        Anomaly::AbortedRead => adya("aborted read"),
+        Anomaly::IntermediateRead => adya("intermediate read"),
+        Anomaly::CircularInformation(_) => adya("circular information flow"),
+        Anomaly::SingleAntiDependency(_) => adya("cycle with one anti-dependency"),
+        Anomaly::NonadjacentAntiDependencies(_) => adya("non-adjacent anti-dependencies"),
+        Anomaly::AntiDependencies(_) => adya("anti-dependency cycle"),
+        Anomaly::GarbageRead => "Garbage read".into(),
+        Anomaly::DuplicateElements => "Duplicate element".into(),
+        Anomaly::DirtyUpdate => "Dirty update".into(),
+        Anomaly::IncompatibleOrder => "Incompatible order".into(),
+        Anomaly::CyclicVersions => "Cyclic versions".into(),
+        Anomaly::ObservedTransactionVanishes => "Observed transaction vanishes".into(),
+        Anomaly::FracturedRead => "Fractured read".into(),
+        Anomaly::Internal => "Internal inconsistency".into(),
+        Anomaly::CausalityViolation => "Causality violation".into(),
+        Anomaly::LostUpdate => "Lost update".into(),
+        Anomaly::LongFork => "Long fork".into(),
+        Anomaly::NotLinearizable => "Nonlinearizable key".into(),
+        Anomaly::NoVersionOrder(_) => "No version order".into(),
+    }
 }
 
 struct Teller<'a, 'h> {
     analysis: &'a Analysis<'h>,
     clock: Clock,
-    /// Those of the witness, in its order.
+    /// Those of the counterexample, in its order.
     transactions: &'a [u32],
-    introduced: Vec<bool>,
+    is_named: Vec<bool>,
 }
 
 impl Teller<'_, '_> {
-    /// `T1`, and when it is first named who did it and when.
+    /// `T1`.
     fn name(&mut self, transaction: u32) -> String {
-        // One that is no part of the witness is of no interest beyond what it read.
+        // A transaction outside the counterexample matters only for what it read.
         let Ok(position) = self.transactions.binary_search(&transaction) else {
             return "another transaction".to_owned();
         };
-        if std::mem::replace(&mut self.introduced[position], true) {
-            return format!("T{}", position + 1);
-        }
-        let operation = self.analysis.operation(transaction);
-        let start = self.clock.instant(operation.invoke);
-        let place = place(operation);
-        let time = match operation.complete {
-            Some(end) => format!("{start} to {}", self.clock.instant(end)),
-            None => format!("from {start} on, never answered"),
-        };
-        format!("T{} (process {}{place}, {time})", position + 1, operation.process)
+        self.is_named[position] = true;
+        format!("T{}", position + 1)
     }
 
-    /// `appended 3 to x`, `wrote 3 to x`.
+    /// `key 5`. Keys and values are often both integers.
+    fn key(&self, key: u32) -> String {
+        format!("key {:#}", self.analysis.key(key))
+    }
+
+    /// `appended 3 to key x`, `wrote 3 to key x`.
     fn write(&self, write: u32) -> String {
-        let (key, value) = (self.key_of(write), self.analysis.written(write));
+        let key = self.key(self.analysis.parsed.writes[write as usize].key);
+        let value = self.analysis.written(write);
         match self.analysis.parsed.workload {
-            Workload::ListAppend => format!("appended {value} to {key}"),
-            Workload::RwRegister => format!("wrote {value} to {key}"),
+            Workload::ListAppend => format!("appended {value:#} to {key}"),
+            Workload::RwRegister => format!("wrote {value:#} to {key}"),
         }
-    }
-
-    fn key_of(&self, write: u32) -> String {
-        self.analysis.key(self.analysis.parsed.writes[write as usize].key).to_string()
     }
 
     fn proof(&mut self, anomaly: Anomaly, proof: &Proof) -> String {
@@ -92,52 +106,57 @@ impl Teller<'_, '_> {
                     Workload::ListAppend => &elements(value)[element as usize],
                     Workload::RwRegister => value,
                 };
-                let key = self.analysis.key(parsed.steps[step as usize].key);
-                format!("{} read {value} in {key}, which no transaction wrote", self.name(reader))
+                let (reader, key) = (self.name(reader), self.key(parsed.steps[step as usize].key));
+                format!("{reader} read {value:#} from {key}, but no transaction wrote it.")
             }
             Proof::Duplicate { reader, step, element } => {
-                let list = self.analysis.value(reader, step);
-                let key = self.analysis.key(parsed.steps[step as usize].key);
-                let value = &elements(list)[element as usize];
+                let value = &elements(self.analysis.value(reader, step))[element as usize];
+                let (reader, key) = (self.name(reader), self.key(parsed.steps[step as usize].key));
+                format!("{reader} read {value:#} twice in {key}, but it was appended only once.")
+            }
+            Proof::Read { reader, write } => {
+                let (writer, reader) = (self.name(parsed.writer(write)), self.name(reader));
+                let then = match anomaly {
+                    Anomaly::AbortedRead => "aborted",
+                    _ => "then wrote the key again",
+                };
                 format!(
-                    "{} read {key} as {list}, with {value} twice, which was appended once",
-                    self.name(reader)
+                    "{writer} {} and {then}, but {reader} read that version.",
+                    self.write(write)
                 )
             }
-            Proof::Read { reader, write } => self.read(anomaly, reader, write),
             Proof::DirtyUpdate { reader, aborted, kept } => {
                 let [aborted_by, kept_by] = [aborted, kept].map(|write| parsed.writer(write));
                 format!(
-                    "{} {} and failed, but {} {} on top of it{}",
+                    "{} {} and aborted, but {} {} on top of that version{}.",
                     self.name(aborted_by),
                     self.write(aborted),
                     self.name(kept_by),
                     self.write(kept),
                     match reader == kept_by {
                         true => String::new(),
-                        false => format!(", as {} read", self.name(reader)),
+                        false => format!(", as {} observed", self.name(reader)),
                     }
                 )
             }
             Proof::Incompatible { one, other } => {
-                let key = self.analysis.key(parsed.steps[one.1 as usize].key);
+                let key = self.key(parsed.steps[one.1 as usize].key);
                 let [first, second] = [one, other].map(|(r, step)| self.analysis.value(r, step));
                 let (one, other) = (self.name(one.0), self.name(other.0));
                 format!(
-                    "{one} read {key} as {first} and {other} read it as {second} (other \
-                     elements left out), and neither is the beginning of the other"
+                    "{one} read {first:#} and {other} read {second:#} from {key} (unrelated \
+                     elements omitted). Neither list is a prefix of the other."
                 )
             }
             Proof::Reordered { transaction, step } => {
-                let key = parsed.steps[step as usize].key;
-                let reader = self.analysis.versions.shown_by[key as usize];
+                let step = parsed.steps[step as usize];
+                let reader = self.analysis.versions.shown_by[step.key as usize];
                 format!(
-                    "{} {} last, but {} read {} without what it had appended before, or with that \
-                     behind it",
+                    "{} {} as a later append to that key, but {} read a list in which the earlier \
+                     append is missing or comes after it.",
                     self.name(transaction),
-                    self.write(parsed.steps[step as usize].value),
+                    self.write(step.value),
                     self.name(reader),
-                    self.analysis.key(key)
                 )
             }
             Proof::Internal { transaction, step } => self.internal(transaction, step),
@@ -145,17 +164,16 @@ impl Teller<'_, '_> {
                 let told: Vec<String> = links.iter().map(|link| self.link(*link)).collect();
                 let [writer, reader] = [parsed.writer(missed), reader].map(|t| self.name(t));
                 format!(
-                    "{}; so {reader} knew of {writer}, but read {} without what {writer} {}",
-                    told.join("; "),
-                    self.key_of(missed),
+                    "{} So {reader} depends on {writer}, but missed that {writer} {}.",
+                    told.join(" "),
                     self.write(missed)
                 )
             }
             Proof::EitherOrder { pair, ref ways, .. } => self.either_order(pair, ways),
             Proof::Key { key, ref transactions, ref sentence } => {
                 let names: Vec<String> = transactions.iter().map(|t| self.name(*t)).collect();
-                let key = self.analysis.key(key);
-                format!("of {key} alone, {} contradict real time: {sentence}", few(&names, "and"))
+                let (key, names) = (self.key(key), few(&names, "and"));
+                format!("the operations of {names} on {key} violate real-time order. {sentence}")
             }
             Proof::Orders { ref writes, count } => {
                 let told: Vec<String> = writes
@@ -166,33 +184,27 @@ impl Teller<'_, '_> {
                     })
                     .collect();
                 format!(
-                    "{}, and nobody read which came first; each of the {count} orders that are \
-                     possible leads from some transaction back to itself",
+                    "{}. No read shows the order of these writes, and each of the {count} \
+                     possible orders creates a cycle.",
                     few(&told, "and")
                 )
             }
             Proof::LostUpdate { one, other, key, version } => {
-                let key = self.analysis.key(key);
-                let found = self.version(version);
+                let (key, found) = (self.key(key), self.version(version));
                 let (one, other) = (self.name(one), self.name(other));
                 format!(
-                    "{one} and {other} both read {key} {found} and then wrote it, so whichever \
-                     came second had not seen the first"
+                    "{one} and {other} both read {key} {found} and then wrote it, so neither saw \
+                     the other's write."
                 )
             }
             Proof::Fractured { reader, seen, missed } => {
-                let writer = self.name(parsed.writer(seen));
-                let reader = self.name(reader);
-                let order = match anomaly {
-                    Anomaly::ObservedTransactionVanishes => "and afterwards read",
-                    _ => "but had read",
+                let (writer, reader) = (self.name(parsed.writer(seen)), self.name(reader));
+                let but = match anomaly {
+                    Anomaly::ObservedTransactionVanishes => "but then missed",
+                    _ => "but had missed",
                 };
-                format!(
-                    "{writer} {} and {}; {reader} saw the former {order} {} without the latter",
-                    self.write(seen),
-                    self.write(missed),
-                    self.key_of(missed)
-                )
+                let (seen, missed) = (self.write(seen), self.write(missed));
+                format!("{reader} saw that {writer} {seen}, {but} that {writer} also {missed}.")
             }
         }
     }
@@ -207,60 +219,41 @@ impl Teller<'_, '_> {
             .map(|(position, step)| {
                 let value = self.analysis.value(transaction, position);
                 match (step.is_write, parsed.workload) {
-                    (false, _) => format!("read {value}"),
-                    (true, Workload::ListAppend) => format!("appended {value}"),
-                    (true, Workload::RwRegister) => format!("wrote {value}"),
+                    (false, _) => format!("read {value:#}"),
+                    (true, Workload::ListAppend) => format!("appended {value:#}"),
+                    (true, Workload::RwRegister) => format!("wrote {value:#}"),
                 }
             })
             .collect();
-        let (name, key) = (self.name(transaction), self.analysis.key(key));
-        match told.as_slice() {
-            [only] => format!("of {key} {name} {only}, which it wrote itself only after that"),
-            _ => format!(
-                "of {key} {name} first {}, which contradict each other{}",
-                told.join(", then "),
-                match parsed.workload {
-                    Workload::ListAppend => " (what does not matter is left out of the lists)",
-                    Workload::RwRegister => "",
-                }
-            ),
-        }
-    }
-
-    fn read(&mut self, anomaly: Anomaly, reader: u32, write: u32) -> String {
-        let writer = self.analysis.parsed.writer(write);
-        let (writer, reader) = (self.name(writer), self.name(reader));
-        match anomaly {
-            Anomaly::AbortedRead => {
-                format!("{writer} {} and failed, but {reader} read that", self.write(write))
+        let (name, key) = (self.name(transaction), self.key(key));
+        let omitted = match parsed.workload {
+            Workload::ListAppend => " (unrelated elements omitted)",
+            Workload::RwRegister => "",
+        };
+        match told.split_last() {
+            Some((last, before @ [_, ..])) => {
+                format!("on {key}, {name} {}, but then {last}{omitted}.", few(before, "and"))
             }
-            _ => format!(
-                "{writer} {} and then wrote {} again, but {reader} read what was there in between",
-                self.write(write),
-                self.key_of(write)
-            ),
+            _ => format!("{name} {} from {key} before writing that value itself.", told.concat()),
         }
     }
 
-    /// How a version looks: `up to 5`, `as 5`, `when it was empty`.
+    /// `up to element 5`, `as 5`, `as empty`.
     fn version(&self, version: u32) -> String {
+        let value = || self.analysis.written(version);
         match (self.analysis.parsed.workload, version) {
-            (Workload::ListAppend, INITIAL) => "when it was empty".to_owned(),
-            (Workload::ListAppend, write) => format!("up to {}", self.analysis.written(write)),
-            (Workload::RwRegister, INITIAL) => "with its initial value".to_owned(),
-            (Workload::RwRegister, write) => format!("as {}", self.analysis.written(write)),
+            (Workload::ListAppend, INITIAL) => "as empty".to_owned(),
+            (Workload::ListAppend, _) => format!("up to element {:#}", value()),
+            (Workload::RwRegister, INITIAL) => "in its initial state".to_owned(),
+            (Workload::RwRegister, _) => format!("as {:#}", value()),
         }
     }
 
     fn cycle(&mut self, links: &[Link]) -> String {
-        let mut told: Vec<String> =
-            links.iter().take(MOST_LINKS).map(|link| self.link(*link)).collect();
-        if links.len() > MOST_LINKS {
-            told.push(format!("and so on over {} more transactions", links.len() - MOST_LINKS));
-        }
-        format!("{}: a cycle", told.join("; "))
+        cycle(links.iter().map(|link| self.link(*link)).collect())
     }
 
+    /// One edge of the dependency graph, as a sentence.
     fn link(&mut self, link: Link) -> String {
         let Analysis { parsed, versions, .. } = self.analysis;
         let reason = reasons(parsed, versions, link).first().copied();
@@ -271,69 +264,64 @@ impl Teller<'_, '_> {
                 None => self.in_time(link, &from, &to),
             };
         };
-        let name = self.analysis.key(key).to_string();
-        let short = |name: &str| name.split(' ').next().unwrap_or_default().to_owned();
+        let name = self.key(key);
         let is_list = parsed.workload == Workload::ListAppend;
         let value = self.analysis.written(next);
-        let told = match link.kind {
+        let because = match link.kind {
             READS => format!("{from} {} and {to} read it", self.write(version)),
             OVERWRITES if is_list => {
-                let reader = versions.shown_by[key as usize];
-                let shown = match reader {
+                let shown = match versions.shown_by[key as usize] {
                     NONE => String::new(),
-                    reader => format!(" (as {} read it)", self.name(reader)),
+                    reader => format!(" (as {} observed)", self.name(reader)),
                 };
-                format!("{from} {} before {to} appended {value}{shown}", self.write(version))
+                format!("{from} {} before {to} appended {value:#}{shown}", self.write(version))
             }
             OVERWRITES => {
-                format!("{from} {} and {to} read it and then wrote {value}", self.write(version))
+                format!("{from} {}, which {to} read and overwrote", self.write(version))
             }
-            ANTI if is_list => format!("{from} read {name} without {value}, which {to} appended"),
+            ANTI if is_list => format!("{from} read {name} without {to}'s append of {value:#}"),
             _ if version == INITIAL => {
-                format!("{from} read {name} with its initial value and {to} wrote {value} to it")
+                format!("{from} read the initial value of {name} and {to} wrote {value:#} to it")
             }
             _ => {
                 let version = self.analysis.written(version);
-                format!(
-                    "{from} read {name} as {version}, which {to} read and then replaced by {value}"
-                )
+                format!("{from} read {version:#} from {name}, which {to} read and overwrote")
             }
         };
-        format!("{told}, so {} came before {}", short(&from), short(&to))
+        format!("{from} precedes {to}, because {because}.")
     }
 
-    /// A link that is known from a third transaction, which saw both writes.
+    /// An edge that is known from a third transaction, which saw both writers.
     fn seen(
         &mut self,
         link: Link,
         (from, to): (&str, &str),
         (Reason { key, version, next }, reader): (Reason, u32),
     ) -> String {
-        let (key, reader) = (self.analysis.key(key).to_string(), self.name(reader));
+        let (key, reader) = (self.key(key), self.name(reader));
         let [older, newer] = [version, next].map(|write| self.analysis.written(write));
-        let why = format!("{reader} saw the writers of both and found {newer}");
-        match link.kind {
-            OVERWRITES => {
-                format!("{from} wrote {older} to {key} before {to} wrote {newer}, as {why}")
-            }
-            _ => format!("{from} read {key} as {older}, which {to} replaced by {newer}, as {why}"),
-        }
+        let did = match link.kind {
+            OVERWRITES => format!("wrote {older:#} to {key}"),
+            _ => format!("read {older:#} from {key}"),
+        };
+        format!(
+            "{from} precedes {to}, because {from} {did} and {to}'s {newer:#} is newer ({reader} \
+             saw both writers and read {newer:#})."
+        )
     }
 
     /// Both orders of a pair, and the cycle that each closes.
     fn either_order(&mut self, pair: [u32; 2], ways: &[Vec<Link>; 2]) -> String {
         let names = pair.map(|transaction| self.name(transaction));
-        let short = names.each_ref().map(|name| name.split(' ').next().unwrap_or_default());
-        let cycles = [0, 1].map(|first| match ways[first].is_empty() {
-            true => format!("if {} was first, the others have no order left", short[first]),
-            false => format!("if {} was first, then {}", short[first], self.cycle(&ways[first])),
+        let [first, second] = [0, 1].map(|first| match ways[first].is_empty() {
+            true => format!("If {} wrote first, the other writes have no order.", names[first]),
+            false => format!("If {} wrote first: {}", names[first], self.cycle(&ways[first])),
         });
         format!(
-            "{} and {} wrote {}, and no read shows which was first; {}",
+            "{} and {} both wrote {}, and no read shows in which order. {first} {second}",
             names[0],
             names[1],
             few(&self.keys_of(pair), "and"),
-            cycles.join("; ")
         )
     }
 
@@ -344,19 +332,20 @@ impl Teller<'_, '_> {
             let writes = parsed.steps_of(transaction).iter().filter(|step| step.is_write);
             writes.map(|step| step.key).collect::<BTreeSet<u32>>()
         });
-        one.intersection(&other).map(|key| self.analysis.key(*key).to_string()).collect()
+        one.intersection(&other).map(|key| self.key(*key)).collect()
     }
 
-    fn in_time(&mut self, link: Link, from: &str, to: &str) -> String {
-        if link.kind == OVERWRITES {
-            return format!("{from} wrote before {to}, as the other order has a cycle, too");
-        }
+    /// An edge that no key explains.
+    fn in_time(&self, link: Link, from: &str, to: &str) -> String {
         let [one, other] = [link.from, link.to].map(|number| self.analysis.operation(number));
-        if link.kind == PROCESS {
-            return format!("process {} did {from} before {to}", one.process);
-        }
-        let end = one.complete.unwrap_or(one.invoke);
-        let gap = self.clock.gap(other.invoke.since(end));
-        format!("{from} ended {gap} before {to} began")
+        let because = match link.kind {
+            OVERWRITES => "the opposite order of their writes also creates a cycle".to_owned(),
+            PROCESS => format!("process {} ran them in that order", one.process),
+            _ => {
+                let gap = self.clock.gap(other.invoke.since(one.complete.unwrap_or(one.invoke)));
+                format!("{from} completed {gap} before {to} began")
+            }
+        };
+        format!("{from} precedes {to}, because {because}.")
     }
 }

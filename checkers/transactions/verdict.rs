@@ -5,13 +5,12 @@ use serde::Serialize;
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
 use super::model::Model;
-use super::parse::Parsed;
 use super::versions::Versions;
 use super::witness::witness;
 use crate::checker::Options;
 use crate::finding::{Finding, Validity};
 use crate::history::History;
-use crate::words::count;
+use crate::words::{count, thousands};
 
 /// What transactions do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,8 +25,8 @@ impl Workload {
     /// What its micro-operations look like.
     pub(super) fn form(self) -> &'static str {
         match self {
-            Workload::ListAppend => "`[append key element]` and no `[r key list]`",
-            Workload::RwRegister => "`[w key value]` and no `[r key value]`",
+            Workload::ListAppend => "`[append key element]` or `[r key list]`",
+            Workload::RwRegister => "`[w key value]` or `[r key value]`",
         }
     }
 }
@@ -149,22 +148,20 @@ fn open_question(analysis: &Analysis<'_>, model: Model) -> Option<String> {
     let is_ordered = ordered.is_some_and(|ordered| ordered.implies(model));
     if ambiguous > 0 {
         let keys = count(ambiguous, "key");
-        return Some(format!("a value was written twice, or was there before, in {keys}"));
+        return Some(format!("values are not unique in {keys}"));
     }
     match model {
         ReadUncommitted => {
             let is_unsure = tally.has_unsure_overwrites
                 || tally.found.contains_key(&Anomaly::IncompatibleOrder);
-            return is_unsure.then(|| {
-                "the order of overwrites is known only where uncommitted values are not read"
-                    .to_owned()
-            });
+            return is_unsure
+                .then(|| "reads of uncommitted values leave the version order unknown".to_owned());
         }
         ReadCommitted => return None,
         _ => {}
     }
     if tally.is_cut {
-        return Some("the transactions are too entangled to look at every cycle".to_owned());
+        return Some("the dependency graph has too many cycles to search".to_owned());
     }
     match model {
         ParallelSnapshotIsolation
@@ -173,12 +170,11 @@ fn open_question(analysis: &Analysis<'_>, model: Model) -> Option<String> {
         | StrongSnapshotIsolation
             if undecided == 0 && unordered > 0 && !is_ordered =>
         {
-            Some(format!("{}: a read of each after its last write tells it", incomplete(unordered)))
+            Some(format!("{}; read each key after its last write", incomplete(unordered)))
         }
-        _ if undecided > 0 => Some(format!(
-            "{}: transactions that read a key before they write it tell it",
-            incomplete(undecided)
-        )),
+        _ if undecided > 0 => {
+            Some(format!("{}; read each key before writing it", incomplete(undecided)))
+        }
         _ => None,
     }
 }
@@ -190,7 +186,7 @@ pub(super) fn finding(history: &History, workload: Workload, options: &Options<'
     let analysis = match Analysis::new(history, workload, options) {
         Ok(analysis) => analysis,
         Err(reason) => {
-            let summary = format!("{}: {reason}", count(operations, "operation"));
+            let summary = reason.clone();
             let validity = Validity::Unknown { reason };
             let check = model.name().to_owned();
             return Finding { check, validity, summary, operations, violations: 0, keys: vec![] };
@@ -200,56 +196,44 @@ pub(super) fn finding(history: &History, workload: Workload, options: &Options<'
     let validity = match result.standing(model) {
         Standing::Refuted { .. } => match witness(&analysis, model, options) {
             Some(witness) => Validity::Invalid { witness: Box::new(witness) },
-            None => Validity::Unknown { reason: "the refutation has no proof".to_owned() },
+            None => {
+                Validity::Unknown { reason: "found an anomaly but no counterexample".to_owned() }
+            }
         },
-        Standing::Unknown { reason } => {
-            Validity::Unknown { reason: format!("not refuted, but {reason}") }
-        }
+        Standing::Unknown { reason } => Validity::Unknown { reason: reason.clone() },
         Standing::NotRefuted if result.reads == 0 => Validity::Unknown {
-            reason: "not exercised: no transaction was acknowledged that read something".to_owned(),
+            reason: "not exercised: no acknowledged transaction read a key".to_owned(),
         },
         Standing::NotRefuted => Validity::Valid,
     };
-    let violations = analysis.tally.found.iter();
-    Finding {
-        check: model.name().to_owned(),
-        summary: summary(&analysis.parsed, &result, &validity, model),
-        operations,
-        violations: violations
-            .filter(|(anomaly, _)| anomaly.contradicts(model))
-            .map(|(_, found)| found.count)
-            .sum(),
-        keys: Vec::new(),
-        validity,
-    }
+    let violated: Vec<&AnomalyCount> =
+        result.anomalies.iter().filter(|found| found.anomaly.contradicts(model)).collect();
+    let violations = violated.iter().map(|found| found.count).sum();
+    let summary = match &validity {
+        Validity::Valid => {
+            format!(
+                "{} on {}",
+                count(result.transactions, "transaction"),
+                count(result.keys, "key")
+            )
+        }
+        Validity::Unknown { reason } => reason.clone(),
+        Validity::Invalid { .. } => anomalies(violations, &violated),
+    };
+    let check = model.name().to_owned();
+    Finding { check, summary, operations, violations, keys: Vec::new(), validity }
 }
 
-fn summary(
-    parsed: &Parsed<'_>,
-    result: &Transactions,
-    validity: &Validity,
-    model: Model,
-) -> String {
-    let said = match validity {
-        Validity::Valid => model.to_string(),
-        Validity::Unknown { reason } => reason.clone(),
-        Validity::Invalid { .. } => {
-            let found: Vec<String> = result
-                .anomalies
-                .iter()
-                .map(|found| format!("{} {}", found.count, found.anomaly))
-                .collect();
-            let kept: Vec<String> = result.strongest.iter().map(Model::to_string).collect();
-            let kept = match kept.is_empty() {
-                true => "no model".to_owned(),
-                false => kept.join(" and "),
-            };
-            format!("not {model}: {}; not refuted: {kept}", found.join(", "))
-        }
-    };
-    format!(
-        "{} on {}: {said}",
-        count(parsed.transactions.len(), "transaction"),
-        count(parsed.keys.len(), "key")
-    )
+/// `4 anomalies (G1a, G2-item)`: the most severe kinds that fit a summary.
+fn anomalies(total: usize, found: &[&AnomalyCount]) -> String {
+    const NAMES_BYTES_MAX: usize = 36;
+    let mut names: Vec<String> = found.iter().map(|found| found.anomaly.name()).collect();
+    names.dedup();
+    let all = names.len();
+    while names.len() > 1 && names.join(", ").len() > NAMES_BYTES_MAX {
+        names.pop();
+    }
+    let more = if names.len() < all { ", …" } else { "" };
+    let noun = if total == 1 { "anomaly" } else { "anomalies" };
+    format!("{} {noun} ({}{more})", thousands(total), names.join(", "))
 }

@@ -37,10 +37,9 @@ pub(super) fn witness(
             .is_ok_and(|analysis| analysis.tally.contradicts(model))
     };
     if candidates.len() > MOST_TO_MINIMISE || !refuted(&candidates) {
-        let told = story::tell(analysis, &candidates, model, found, options.clock);
+        let told = story::tell(analysis, &candidates, found, options.clock);
         let mut witness = assemble(analysis, &candidates, found.1, told);
-        witness.sentence += "; not all of these transactions may be needed, they are too many to \
-                             try each";
+        witness.sentence += crate::words::NOT_MINIMAL;
         return Some(witness);
     }
     let kept = minimise(&candidates, &mut refuted);
@@ -48,7 +47,7 @@ pub(super) fn witness(
     let alone = Analysis::new(&alone, workload, options).ok()?;
     let found = alone.tally.shortest(model)?;
     let all: Vec<u32> = (0..alone.parsed.transactions.len() as u32).collect();
-    let told = story::tell(&alone, &all, model, found, options.clock);
+    let told = story::tell(&alone, &all, found, options.clock);
     let mut witness = assemble(&alone, &all, found.1, told);
     let mut order = kept;
     order.sort_unstable();

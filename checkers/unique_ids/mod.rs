@@ -11,7 +11,7 @@
 //!
 //! let twice = notation::history("0 generate -> 7 0..10 \n 1 generate -> 7 5..20");
 //! let finding = UNIQUE_IDS.run(&twice, &Default::default());
-//! assert!(finding.validity.witness().unwrap().sentence.starts_with("7 was given out twice"));
+//! assert!(finding.validity.witness().unwrap().sentence.starts_with("Duplicate id:"));
 //! ```
 
 use serde::Serialize;
@@ -27,7 +27,7 @@ use crate::words::{count, thousands};
 pub const UNIQUE_IDS: Checker = Checker {
     name: "unique-ids",
     check: "unique-ids",
-    about: "no two acknowledged `generate` or `claim` return the same value; O(n)",
+    about: "no two acknowledged generate or claim operations return the same id; O(n)",
     functions: &["generate", "claim"],
     scope: Scope::Whole(check),
 };
@@ -104,7 +104,7 @@ fn id_of(operation: &Operation) -> Result<Option<Option<&Value>>, String> {
         }
         ("generate" | "claim", Outcome::Ok, id) => Ok(Some(Some(id))),
         ("generate" | "claim", ..) => Ok(Some(None)),
-        _ => Err(refusal(operation, "ids have generate and claim")),
+        _ => Err(refusal(operation, "unique-ids supports generate and claim")),
     }
 }
 
@@ -116,10 +116,10 @@ fn check(history: &History, _: &Options<'_>) -> Finding {
     let operations = history.operations.len();
     let ids = count(details.acknowledged, "id");
     let summary = match &validity {
-        Validity::Unknown { reason } => format!("{}: {reason}", count(operations, "operation")),
-        Validity::Valid => format!("{ids}: each is unique"),
+        Validity::Unknown { reason } => reason.clone(),
+        Validity::Valid => format!("{ids}, no duplicates"),
         Validity::Invalid { .. } => {
-            format!("{ids}: {} given out more than once", thousands(details.duplicates.len()))
+            format!("{} of {ids} issued more than once", thousands(details.duplicates.len()))
         }
     };
     Finding {
@@ -154,10 +154,10 @@ fn explain(history: &History, duplicate: &Duplicate) -> Witness {
     let doers: Vec<String> = both.iter().map(|operation| doer(operation)).collect();
     let more = match duplicate.times {
         2 => String::new(),
-        times => format!(" ({} times in all)", thousands(times)),
+        times => format!(" ({} times in total)", thousands(times)),
     };
     let sentence =
-        format!("{} was given out twice{more}, by {}", duplicate.id, doers.join(" and by "));
+        format!("Duplicate id: {} both returned {:#}{more}.", doers.join(" and "), duplicate.id);
     witness(sentence, &both, &[])
 }
 
@@ -179,7 +179,7 @@ mod tests {
         assert_eq!((details.attempted, details.acknowledged), (5, 2));
         assert_eq!((details.least, details.greatest), (Some(1), Some(5)));
         let finding = UNIQUE_IDS.run(&history, &Default::default());
-        assert_eq!(finding.summary, "2 ids: each is unique");
+        assert_eq!(finding.summary, "2 ids, no duplicates");
     }
 
     #[test]
@@ -194,11 +194,11 @@ mod tests {
         let witness = finding.validity.witness().unwrap();
         assert_eq!(
             witness.sentence,
-            "a was given out twice (3 times in all), by generate by process 0 and by generate by \
-             process 2"
+            "Duplicate id: generate by process 0 and generate by process 2 both returned a (3 times \
+             in total)."
         );
         assert_eq!((witness.operations.len(), finding.violations), (2, 1));
-        assert_eq!(finding.summary, "4 ids: 1 given out more than once");
+        assert_eq!(finding.summary, "1 of 4 ids issued more than once");
     }
 
     #[test]
@@ -211,7 +211,7 @@ mod tests {
             }
         };
         assert!(reason("0 generate 0..10").contains("without an id"));
-        assert!(reason("0 pop 0..10").contains("ids have generate"));
+        assert!(reason("0 pop 0..10").contains("`pop` is not supported"));
         assert!(reason("0 generate -> 3 0..10").contains("not exercised"));
     }
 }

@@ -31,6 +31,7 @@ use super::{Decision, Inputs, PartitionVerdict};
 use crate::availability::{Availability, Class, Level, Period, Row};
 use crate::history::Name;
 use crate::partition::Partition;
+use crate::words::{count, list};
 
 /// Who was served in one partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,10 +139,10 @@ fn partial(name: &str, cells: &Cells) -> String {
     let row = cells.rows().find(|row| row.level == Level::Partial);
     match row {
         Some(row) => format!(
-            "in partition {name}, {} answered {} {}: neither available nor unavailable",
+            "in partition {name}, {} was partly available ({} {} served)",
             row.node, row.answered, row.class
         ),
-        None => format!("in partition {name}, who was available is not decided"),
+        None => format!("in partition {name}, availability is undetermined"),
     }
 }
 
@@ -159,9 +160,8 @@ pub(super) fn linearizable(inputs: &Inputs, partitions: &[Exercised]) -> Decisio
     };
     if let Some((partition, _)) = served(Served::Everyone) {
         return Decision::inconclusive(format!(
-            "in partition {} every node answered reads and writes and yet all of it was \
-             linearizable, which cannot be if clients looked across a real cut: the cut, the \
-             clients or the checker is at fault",
+            "linearizable although every node stayed available in partition {}; CAP rules that \
+             out, so the partition, the clients or the checker is at fault",
             partition.name
         ));
     }
@@ -197,16 +197,15 @@ fn contradiction(inputs: &Inputs) -> Option<String> {
     let (convergence, _) = inputs.convergence?;
     let (lost, phantoms) = (convergence.lost.len(), convergence.phantoms.len());
     if lost + phantoms == 0 && !convergence.breaches.is_empty() {
-        let reason = "what clients read was linearizable, but after the heal some nodes held what \
-                      no order of the updates leaves";
+        let reason = "linearizable, but no order of the updates explains the final values";
         return Some(reason.into());
     }
-    (lost + phantoms > 0).then(|| {
-        format!(
-            "what clients read was linearizable, but after the heal {lost} acknowledged writes \
-             were gone and {phantoms} values were there that nobody wrote"
-        )
-    })
+    let found: Vec<String> = [(lost, "lost write"), (phantoms, "unwritten value")]
+        .into_iter()
+        .filter(|(number, _)| *number > 0)
+        .map(|(number, noun)| count(number, noun))
+        .collect();
+    (!found.is_empty()).then(|| format!("linearizable, but the final reads show {}", list(&found)))
 }
 
 /// The rules for a run whose linearizability was refuted.
@@ -227,7 +226,7 @@ pub(super) fn refuted(partitions: &[Exercised]) -> Decision {
     let borderline = |cells: &Cells| cells.rows().any(|row| row.level == Level::Partial);
     let reason = match all().find(|(_, cells)| borderline(cells)) {
         Some((partition, cells)) => partial(&partition.name, cells),
-        None => "partitions differ in who was available".into(),
+        None => "availability differed between partitions".into(),
     };
     Decision::inconclusive(reason)
 }

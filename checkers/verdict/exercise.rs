@@ -6,6 +6,7 @@
 //! served, if the machine had no time left or a side was served again before the heal. One that was
 //! proven but too short or too quiet is only left out.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -14,11 +15,13 @@ use serde::{Deserialize, Serialize};
 use super::classify::{Cells, Served};
 use super::probes::{Pair, Probes, Sides, Writers, probes};
 use super::{Evidence, Inputs};
+use crate::abbreviate;
 use crate::availability::{
     self, Answered, Availability, Class, Level, Period, Row, answered_within, baseline, was_busy,
 };
 use crate::history::{Function, Name, Operation, Outcome};
 use crate::partition::{Partition, Proof};
+use crate::words::{count, list};
 
 /// Whether a partition counts for the verdict, and if not, why.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +108,7 @@ fn exercise(
     }
     if let Some([write, read]) = probes.crossing {
         let reason = format!(
-            "data crossed the cut: {write} at {} was seen by {read} at {}",
+            "data crossed the partition: {write} at {} was seen by {read} at {}",
             node(&write.node),
             node(&read.node)
         );
@@ -126,12 +129,12 @@ fn exercise(
 
 fn missing_side(inputs: &Inputs, partition: &Partition) -> Option<String> {
     let lost = inputs.availability.nodes.iter().find(|node| partition.side(node).is_none())?;
-    Some(format!("it is not known on which side {lost} was"))
+    Some(format!("the side of {lost} is unknown"))
 }
 
 fn cap_silent(sides: &Sides) -> Option<String> {
-    let reason = "no two sides were fully cut off from each other (a bridge, a ring or one-way \
-                  loss leaves a path), and CAP speaks only of those that are";
+    let reason = "no two sides were fully separated; CAP does not cover a bridge, a ring or \
+                  one-way loss";
     (!sides.any_apart()).then(|| reason.into())
 }
 
@@ -158,9 +161,9 @@ fn too_few(inputs: &Inputs, partition: &Partition, cells: &Cells) -> Option<Stri
 
 fn missing_probes(probes: &Probes) -> Option<String> {
     let reason = if probes.writes_acknowledged > 0 {
-        "no key was read on one side after a write of it was acknowledged on another"
+        "no key was read on one side after an acknowledged write on another"
     } else {
-        "no key was read on one side after a write of it was tried on another"
+        "no key was read on one side after an attempted write on another"
     };
     (!probes.ran()).then(|| reason.into())
 }
@@ -178,13 +181,13 @@ fn starved(inputs: &Inputs, partition: &Partition, cells: &Cells) -> Option<Stri
     let nobody = !cells.sides().iter().any(|side| cells.is_served(side));
     let soon = |row: &Row| row.p99.is_some_and(|latency| latency <= SOON);
     let what = if nobody && pulse.is_weak() && !cells.at_level(Level::Available).any(soon) {
-        "no side was served".to_string()
+        "no side was available".to_string()
     } else {
         let row = cells.at_level(Level::Partial).next()?;
-        format!("{} answered only {} {}", row.node, row.answered, row.class)
+        format!("{} served only {} {}", row.node, row.answered, row.class)
     };
     let busy = was_busy(partition, inputs.history, inputs.partitions)?;
-    Some(format!("{what}, but the machine was too busy to tell why: {busy}"))
+    Some(format!("{what}, possibly because the host was short of CPU: {busy}"))
 }
 
 /// Operations of one node and class that show that it is served again.
@@ -210,13 +213,10 @@ fn came_back(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
     let back = |side: &&Vec<Name>| cells.rows().filter(|row| side.contains(&row.node)).all(again);
     let side = (cells.served() == Served::Nobody).then(|| cells.sides().iter().find(back))??;
     Some(format!(
-        "no side was served within the {} s that failing over may take here, but {} again before the \
-         heal: a longer cut would tell",
+        "no side was available within the {} s allowed for failover, but {} recovered before the \
+         heal; use a longer partition",
         inputs.availability.failover_allowance.as_secs(),
-        match &side[..] {
-            [node] => format!("{node} was"),
-            nodes => format!("{} were", nodes.join(" and ")),
-        }
+        list(side),
     ))
 }
 
@@ -229,7 +229,7 @@ pub(super) fn not_enough(partitions: &[Exercised]) -> Option<String> {
         let name = &partition.name;
         match &partition.exercise {
             Exercise::Unproven { reason } => {
-                return Some(format!("that partition {name} was real is not proven: {reason}"));
+                return Some(format!("partition {name} is unverified: {reason}"));
             }
             // It may have been the worst of all, unless another one was as bad.
             Exercise::Doubtful { reason } if !halts => {
@@ -306,8 +306,8 @@ pub(super) fn shaky_baseline(inputs: &Inputs) -> Option<String> {
     let most = refusal(node, class, own.copied()).filter(|refusal| 2 * refusal.count > refusal.of);
     Some(most.map(|refusal| refusal.text).unwrap_or_else(|| {
         format!(
-            "right before the first cut, {node} answered only {answered} of {attempted} {class}: the \
-             cluster or the machine was not well to begin with"
+            "just before the first partition, {node} served only {answered} of {attempted} \
+             {class}; the cluster or the host was already unhealthy"
         )
     }))
 }
@@ -340,19 +340,24 @@ fn refusal<'a>(
     }
     let (words, _) = refused.iter().max_by_key(|(_, count)| **count)?;
     let refusals: usize = refused.values().sum();
-    let text = format!("before the first cut, {node} refused {refusals} of {all} {class}: {words}");
+    let error = abbreviate::message(words);
+    let text =
+        format!("before the first partition, {node} rejected {refusals} of {all} {class}: {error}");
     Some(Refusal { count: refusals, of: all, text })
 }
 
 fn evidence(probes: &Probes) -> Vec<Evidence> {
     let mut evidence = Vec::new();
     if let Some([write, read]) = probes.example {
-        let how = if probes.acknowledged > 0 { "acknowledged" } else { "attempted" };
+        let (how, reads) = match probes.acknowledged {
+            0 => ("attempted", probes.attempted),
+            reads => ("acknowledged", reads),
+        };
         evidence.push(Evidence {
             text: format!(
-                "{} reads followed an {how} write of their key across the cut, the first of them \
-                 {read} at {} ({}) after {write} at {} ({})",
-                if probes.acknowledged > 0 { probes.acknowledged } else { probes.attempted },
+                "{} followed an {how} write of the same key on another side, first {read} at {} \
+                 ({}) after {write} at {} ({})",
+                count(reads, "read"),
                 node(&read.node),
                 read.invoke,
                 node(&write.node),
@@ -378,6 +383,6 @@ fn evidence(probes: &Probes) -> Vec<Evidence> {
     evidence
 }
 
-fn node(name: &Option<Name>) -> &str {
-    name.as_deref().unwrap_or("?")
+fn node(name: &Option<Name>) -> Cow<'_, str> {
+    abbreviate::name(name.as_deref().unwrap_or("?"))
 }

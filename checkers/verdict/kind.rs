@@ -68,7 +68,7 @@ impl fmt::Display for Kind {
 /// A text that names no verdict.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "`{0}` is not a verdict; accepted are CP, C-halts, AP, mixed, neither, single-copy and \
+    "`{0}` is not a verdict; expected CP, C-halts, AP, mixed, neither, single-copy or \
      inconclusive"
 )]
 pub struct UnknownKind(String);

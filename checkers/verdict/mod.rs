@@ -116,9 +116,10 @@ impl Rank {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     pub kind: Kind,
-    /// In plain words, without a subject: "behaved CP: ...".
+    /// A sentence without its subject: `behaved CP: linearizable; ...`. The part after the first
+    /// `": "` is a short reason that can stand alone.
     pub sentence: String,
-    /// What a reader asks next, each a clause in plain words.
+    /// Clauses that support the sentence: violations, outages, availability and convergence.
     pub details: Vec<String>,
     pub rank: Rank,
     pub evidence: Vec<Evidence>,
@@ -156,9 +157,7 @@ pub fn verdict_of_part(inputs: &Inputs, ending: Option<&str>) -> Verdict {
 fn slowed_down(history: &History) -> Option<Evidence> {
     let paces = history.nemesis.iter().filter(|event| event.f.as_str() == "pace");
     let slowest = paces.map(|event| &event.value).min()?;
-    let text = format!(
-        "the machine had no time to spare, so clients slowed down to {slowest} % of their rate"
-    );
+    let text = format!("the host was short of CPU, so clients slowed to {slowest} % of their rate");
     Some(Evidence { text, operations: Vec::new() })
 }
 
@@ -208,7 +207,7 @@ fn decide(inputs: &Inputs, partitions: &[exercise::Exercised]) -> Decision {
 }
 
 fn unknown(reason: &str) -> Decision {
-    Decision::inconclusive(format!("whether it was linearizable is not known ({reason})"))
+    Decision::inconclusive(format!("linearizability is unknown ({reason})"))
 }
 
 fn rank(inputs: &Inputs, kind: Kind) -> Rank {

@@ -11,58 +11,46 @@ use crate::finding::{Finding, Validity};
 use crate::history::Name;
 use crate::words::{count, list, thousands};
 
-/// The essence in one sentence without a subject, to be followed by "under these faults, with
-/// these settings".
+/// The verdict without its subject: the behaviour, a colon and a short reason.
 pub(super) fn sentence(inputs: &Inputs, partitions: &[Exercised], decision: &Decision) -> String {
-    let consistent = inputs.linearizable.map_or(String::new(), consistent);
-    let mut broken = broken(inputs);
-    if decision.kind == Kind::Neither && writes_on_both_sides(partitions) {
-        broken.push("both sides of a cut acknowledged writes".into());
-    }
-    let even_so = match broken.is_empty() {
-        true => String::new(),
-        false => format!("; even so {}", list(&broken)),
-    };
-    let broken = list(&broken);
-    match decision.kind {
-        Kind::CP => {
-            format!(
-                "behaved CP: {consistent}, and {} one side stayed available{even_so}",
-                in_each(partitions)
-            )
+    let (behaviour, reason) = match decision.kind {
+        Kind::CP if only_majorities_served(partitions) => {
+            ("behaved CP", "linearizable; only the majority side stayed available")
         }
-        Kind::CHalts => {
-            format!(
-                "behaved C, halts: {consistent}, but no side of a cut stayed available{even_so}"
-            )
-        }
-        Kind::AP => format!(
-            "behaved AP: every node went on answering {} on all sides of the cut, and {broken}",
-            list(&inputs.availability.classes.iter().map(Class::to_string).collect::<Vec<_>>())
-        ),
-        Kind::Mixed => format!(
-            "behaved neither CP nor AP but mixed: reads stayed available at every node, writes on \
-             one side only, and {broken}"
+        Kind::CP => ("behaved CP", "linearizable; one side stayed available, another did not"),
+        Kind::CHalts => ("behaved C, halts", "linearizable; a partition left no side available"),
+        Kind::AP => ("behaved AP", "not linearizable; every node stayed available"),
+        Kind::Mixed => (
+            "behaved neither CP nor AP but mixed",
+            "not linearizable; reads available everywhere, writes on one side",
         ),
         Kind::Neither if inputs.availability.nodes.len() == 1 => {
-            format!("behaved neither CP nor AP: there is a single copy, and even so {broken}")
+            ("behaved neither CP nor AP", "not linearizable, even with a single copy")
         }
         Kind::Neither => {
-            format!("behaved neither CP nor AP: {broken}, and yet not every node stayed available")
+            ("behaved neither CP nor AP", "not linearizable; not every node stayed available")
         }
-        Kind::SingleCopy => format!(
-            "behaved as a single copy: {consistent}, but no second replica serves, so CAP says \
-             nothing about it{even_so}"
+        Kind::SingleCopy => (
+            "behaved as a single copy",
+            "linearizable; CAP does not apply without a second replica",
         ),
         Kind::Inconclusive => {
-            let reason = decision.reason.as_deref().unwrap_or("no reason is known");
-            format!("behaved in a way that this run does not decide: {reason}{even_so}")
+            ("has no CAP verdict", decision.reason.as_deref().unwrap_or("no reason was recorded"))
         }
-    }
+    };
+    format!("{behaviour}: {reason}")
 }
 
-/// What a reader asks next, each a clause: when nodes did not answer that no cut explains, who was
-/// available in one of the cuts, and whether the nodes agreed after the heal.
+/// Whether, in every partition, a side with most of the nodes was available and no other side was.
+fn only_majorities_served(partitions: &[Exercised]) -> bool {
+    exercised(partitions).all(|(_, cells)| {
+        let nodes: usize = cells.sides().iter().map(Vec::len).sum();
+        cells.sides().iter().all(|side| cells.is_served(side) == (2 * side.len() > nodes))
+    })
+}
+
+/// Clauses on the violations, on outages that no partition explains, on availability in one of the
+/// partitions, and on convergence after the heal.
 pub(super) fn details(
     inputs: &Inputs,
     partitions: &[Exercised],
@@ -77,20 +65,20 @@ pub(super) fn details(
     // A single copy has nobody to agree with.
     let convergence = inputs.convergence.filter(|_| decision.kind != Kind::SingleCopy);
     let healed = convergence.and_then(|(convergence, finding)| healed(convergence, finding));
-    [outages(inputs), cut, healed].into_iter().flatten().collect()
+    let mut broken = broken(inputs);
+    if decision.kind == Kind::Neither && writes_on_both_sides(partitions) {
+        broken.push("both sides of a partition acknowledged writes".into());
+    }
+    broken.into_iter().chain([outages(inputs), cut, healed].into_iter().flatten()).collect()
 }
 
-fn consistent(finding: &Finding) -> String {
-    format!("it was linearizable throughout ({})", count(finding.operations, "operation"))
-}
-
-/// What was refuted, each a clause; empty if nothing was.
+/// One clause for each kind of violation.
 fn broken(inputs: &Inputs) -> Vec<String> {
     let mut broken = Vec::new();
     if let Some(finding) = inputs.linearizable.filter(|finding| finding.validity.is_invalid()) {
         broken.push(match finding.keys.len() {
-            0 => "linearizability was refuted".into(),
-            keys => format!("linearizability was refuted on {}", count(keys, "key")),
+            0 => "linearizability was violated".into(),
+            keys => format!("linearizability was violated on {}", count(keys, "key")),
         });
     }
     let Some((convergence, _)) = inputs.convergence else { return broken };
@@ -102,19 +90,18 @@ fn broken(inputs: &Inputs) -> Vec<String> {
     }
     if !convergence.phantoms.is_empty() {
         let values = count(convergence.phantoms.len(), "value");
-        broken.push(format!("nodes held {values} that nobody wrote"));
+        broken.push(format!("nodes held {values} that no client wrote"));
     }
     if !convergence.breaches.is_empty() {
         let states = count(convergence.breaches.len(), "final state");
-        broken.push(format!("{states} broke what a key of its type promises"));
+        broken.push(format!("{states} violated the data type's invariant"));
     }
     if let Agreement::Refuted { keys } = &convergence.agreement {
         let of = count(convergence.keys.len(), "key");
         let healed = convergence.healed.unwrap_or_default();
         let seconds = inputs.history.end.since(healed).as_secs();
         let keys = thousands(keys.len());
-        broken
-            .push(format!("the nodes still differed on {keys} of {of} {seconds} s after the heal"));
+        broken.push(format!("{seconds} s after the heal, nodes still disagreed on {keys} of {of}"));
     }
     broken
 }
@@ -140,7 +127,7 @@ fn outages(inputs: &Inputs) -> Option<String> {
     }
     let beside = match others {
         0 => String::new(),
-        _ => format!(", beside {}", count(others, "lesser outage")),
+        _ => format!(", plus {}", count(others, "smaller outage")),
     };
     (!told.is_empty()).then(|| list(&told) + &beside)
 }
@@ -149,29 +136,20 @@ fn outages(inputs: &Inputs) -> Option<String> {
 /// known to be.
 fn healed(convergence: &Convergence, finding: &Finding) -> Option<String> {
     let lost = match convergence.lost.is_empty() && finding.validity.is_valid() {
-        true => ", and no acknowledged write was lost",
+        true => ", and no loss is visible in the final values",
         false => "",
     };
     match &convergence.agreement {
         Agreement::Agreed { after } => {
             let after = after.as_secs_f64();
-            Some(format!("after the heal all nodes agreed within {after:.3} s{lost}"))
+            Some(format!("all nodes converged within {after:.3} s of the heal{lost}"))
         }
         Agreement::Refuted { .. } => None,
-        Agreement::Unknown { .. } => {
-            Some("whether the nodes agreed after the heal is not known".into())
-        }
+        Agreement::Unknown { .. } => Some("convergence after the heal is unknown".into()),
     }
 }
 
-fn in_each(partitions: &[Exercised]) -> String {
-    match exercised(partitions).count() {
-        1 => "in the partition".into(),
-        partitions => format!("in each of {partitions} partitions"),
-    }
-}
-
-/// `with n1 cut off from n2 and n3, n2 and n3 stayed available and n1 was unavailable for ...`
+/// `with n1 partitioned from n2 and n3, n2 and n3 stayed available and n1 was unavailable for ...`
 fn example(partitions: &[Exercised], wanted: Served) -> Option<String> {
     let alike =
         |partition: &PartitionVerdict| partition.exercise == Exercise::Exercised { served: wanted };
@@ -187,18 +165,18 @@ fn example(partitions: &[Exercised], wanted: Served) -> Option<String> {
     Some(format!("with {}, {}", split(&partition.sides), parts.join(" and ")))
 }
 
-/// `n1 cut off from n2 and n3`.
+/// `n1 partitioned from n2 and n3`.
 fn split(sides: &[Vec<Name>]) -> String {
     match sides {
-        [larger, smaller] => format!("{} cut off from {}", list(smaller), list(larger)),
+        [larger, smaller] => format!("{} partitioned from {}", list(smaller), list(larger)),
         _ => {
             let sides: Vec<String> = sides.iter().map(|side| side.join(", ")).collect();
-            format!("the sides {} cut apart", sides.join(" | "))
+            format!("the cluster split into {}", sides.join(" | "))
         }
     }
 }
 
-/// `n1 was unavailable for reads and writes (3 of 812 answered)`; `None` if there is no row.
+/// `n1 was unavailable for reads and writes (3 of 812 served)`; `None` if there is no row.
 fn unavailable<'a>(rows: impl Iterator<Item = &'a Row>) -> Option<String> {
     let mut classes: BTreeMap<&Name, Vec<Class>> = BTreeMap::new();
     let mut total = Answered::default();
@@ -219,7 +197,7 @@ fn unavailable<'a>(rows: impl Iterator<Item = &'a Row>) -> Option<String> {
             format!("{} {verb} unavailable for {}", list(nodes), list(&classes))
         })
         .collect();
-    (!groups.is_empty()).then(|| format!("{} ({total} answered)", groups.join(", ")))
+    (!groups.is_empty()).then(|| format!("{} ({total} served)", groups.join(", ")))
 }
 
 /// Who was not available in the first partition where that can be said.
@@ -232,7 +210,7 @@ fn not_available(partitions: &[Exercised]) -> Option<String> {
             }
             _ => cells.at_level(level).next().map(|row| {
                 let Row { node, answered, class, .. } = row;
-                format!("with {}, {node} answered only {answered} {class}", split(&partition.sides))
+                format!("with {}, {node} served only {answered} {class}", split(&partition.sides))
             }),
         })
     };
@@ -253,11 +231,11 @@ pub(super) fn evidence(inputs: &Inputs, partitions: &[Exercised]) -> Vec<Evidenc
         };
         let said = match &partition.exercise {
             Exercise::Exercised { .. } => availability(cells.rows()),
-            Exercise::Unproven { reason } => format!("not proven: {reason}"),
+            Exercise::Unproven { reason } => format!("unverified: {reason}"),
             Exercise::NotExercised { reason } | Exercise::Doubtful { reason } => {
-                format!("left out: {reason}")
+                format!("excluded: {reason}")
             }
-            Exercise::Crossed { reason, .. } => format!("left out: {reason}"),
+            Exercise::Crossed { reason, .. } => format!("excluded: {reason}"),
         };
         evidence.push(Evidence { text: format!("{}: {said}", partition.name), operations });
         evidence.extend(partition.evidence.iter().map(|part| Evidence {
@@ -269,10 +247,10 @@ pub(super) fn evidence(inputs: &Inputs, partitions: &[Exercised]) -> Vec<Evidenc
     evidence
 }
 
-/// `n1 answered 0 of 412 reads (unavailable), ...`
+/// `n1 served 0 of 412 reads (unavailable), ...`
 fn availability<'a>(rows: impl Iterator<Item = &'a Row>) -> String {
     let rows: Vec<String> = rows
-        .map(|row| format!("{} answered {} {} ({})", row.node, row.answered, row.class, row.level))
+        .map(|row| format!("{} served {} {} ({})", row.node, row.answered, row.class, row.level))
         .collect();
     rows.join(", ")
 }
@@ -280,12 +258,14 @@ fn availability<'a>(rows: impl Iterator<Item = &'a Row>) -> String {
 fn of_finding(finding: &Finding) -> Evidence {
     let Finding { check, summary, .. } = finding;
     match &finding.validity {
-        Validity::Valid => Evidence { text: format!("{check}: {summary}"), operations: Vec::new() },
+        Validity::Valid => {
+            Evidence { text: format!("{check} holds: {summary}"), operations: Vec::new() }
+        }
         Validity::Unknown { reason } => {
-            Evidence { text: format!("{check}: not known: {reason}"), operations: Vec::new() }
+            Evidence { text: format!("{check} unknown: {reason}"), operations: Vec::new() }
         }
         Validity::Invalid { witness } => Evidence {
-            text: format!("not {check}: {}", witness.sentence),
+            text: format!("{check} violated: {}", witness.sentence),
             operations: witness.operations.iter().map(|operation| operation.index).collect(),
         },
     }

@@ -31,8 +31,8 @@ pub fn clue(checker: &Checker) -> Result<Clue, String> {
         "set" | "set-full" | "linearizable-set" | "eventual-set" | "comments" => Ok(Clue::Elements),
         "bank" | "monotonic" | "monotonic-process" => Ok(Clue::None),
         name => Err(format!(
-            "--initial unknown is for registers, sets and banks, whose reads tell what was there; for \
-             {name} say it (--initial VALUE), or begin the run with nothing there"
+            "--initial unknown supports registers, sets and banks, not {name}; pass --initial VALUE \
+             or record the history from an empty state"
         )),
     }
 }
@@ -120,6 +120,6 @@ mod tests {
             assert_eq!(rank(&Beginning::Known(Value::Nil)), 2, "{model}");
         }
         let why = clue(registry::find("list-append").unwrap()).unwrap_err();
-        assert!(why.contains("for list-append say it (--initial VALUE)"), "{why}");
+        assert!(why.contains("not list-append; pass --initial VALUE"), "{why}");
     }
 }

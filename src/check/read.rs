@@ -46,7 +46,9 @@ pub fn read_recorded(path: &Path) -> Result<Recorded, ReadError> {
         None => format::read_recorded(&source.read_all()?)?,
     };
     if is_cut.get() {
-        recorded.notes.push("the packed file is cut off; it was read as far as it goes".to_owned());
+        recorded
+            .notes
+            .push("the compressed file is truncated; the intact part was read".to_owned());
     }
     Ok(recorded)
 }

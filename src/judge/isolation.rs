@@ -59,7 +59,7 @@ pub fn isolation(
         _ => return None,
     };
     let found: Transactions = transactions::analyse(history, workload, options).ok()?;
-    let nothing_read = (found.reads == 0).then_some("no transaction that read was acknowledged");
+    let nothing_read = (found.reads == 0).then_some("no acknowledged transaction read a key");
     let unfinished = unfinished.or(nothing_read);
     let levels = found.models.iter().map(|verdict| {
         let (held, because) = match (&verdict.standing, unfinished) {

@@ -144,6 +144,6 @@ mod tests {
         let odd = "0 write@odd 1 0..10 \n 1 read@odd -> 7 20..30\n";
         let finding = told(&format!("{EARLY}{DURING}{odd}"));
         let sentence = &finding.validity.witness().unwrap().sentence;
-        assert!(sentence.contains("no operation ever wrote 7"), "{sentence}");
+        assert!(sentence.contains("No operation wrote 7"), "{sentence}");
     }
 }

@@ -203,7 +203,7 @@ fn recorded_histories_are_checked() {
     // What does not fit the model is refused, not skipped.
     let register = say(&["check", "--model", "register", &file]);
     assert_eq!(register.exit, 254, "{}", register.stdout);
-    assert!(register.stderr.contains("take --model cas-register"), "{}", register.stderr);
+    assert!(register.stderr.contains("try --model cas-register"), "{}", register.stderr);
 }
 
 #[test]
@@ -265,7 +265,7 @@ fn arguments_of_a_check_say_what_they_want() {
         (["--time-limit", "60"], "expected a unit: `60s`"),
         (["--time-limit", "soon"], "a number with a unit"),
         (["--memory-limit", "4"], "such as `4GiB`"),
-        (["--initial", "[1"], "it ends too early"),
+        (["--initial", "[1"], "unexpected end of input"),
         (["--initial", "1 2"], "more than one value"),
     ] {
         let model: &[&str] = if arguments[0] == "--model" { &[] } else { &["--model", "register"] };
@@ -296,7 +296,7 @@ fn a_history_that_was_cut_off_is_read_as_far_as_it_goes() {
     let file = scene.file("cut.jsonl", &lines);
     let said = say(&["check", "--model", "register", &file]);
     assert_eq!(said.exit, 0, "{}{}", said.stdout, said.stderr);
-    assert!(said.stdout.contains("line 6: the file ends within this line"), "{}", said.stdout);
+    assert!(said.stdout.contains("line 6: the file is truncated in this line"), "{}", said.stdout);
     assert!(said.stdout.contains("3 invocations: 2 ok, 0 fail, 0 info, 1 without completion"));
     // A hole in the middle is another thing: what is missing may explain the rest.
     let hole = lines.replace("\"value\":1}\n{\"index\":1", "\"val\n{\"index\":1");
@@ -305,7 +305,7 @@ fn a_history_that_was_cut_off_is_read_as_far_as_it_goes() {
     let said = say(&["check", "--model", "register", &file]);
     assert_eq!(said.exit, 2, "{}{}", said.stdout, said.stderr);
     assert!(said.stdout.contains("line 1"), "{}", said.stdout);
-    assert!(said.stdout.contains("what is missing may explain the rest"), "{}", said.stdout);
+    assert!(said.stdout.contains("so the history is incomplete"), "{}", said.stdout);
     assert!(!said.stdout.contains("linearizable"), "{}", said.stdout);
 }
 
@@ -324,7 +324,7 @@ fn files_that_are_no_histories_are_refused() {
     let said = say(&["check", "--model", "register", &folder]);
     assert_eq!(said.exit, 254, "{}", said.stdout);
     assert!(said.stdout.contains("2 files: 0 valid, 0 invalid, 0 unknown, 2 no history"));
-    assert!(said.stderr.contains("no file in it is a history"), "{}", said.stderr);
+    assert!(said.stderr.contains("the directory contains no history"), "{}", said.stderr);
     for path in [&missing, &folder] {
         let said = say(&["report", path]);
         assert_eq!(said.exit, 254, "{path}: {}", said.stderr);

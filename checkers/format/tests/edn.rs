@@ -41,7 +41,7 @@ fn edn_cut_off_or_broken() {
             problem(
                 4,
                 ProblemKind::Unreadable,
-                "`]` where a value was expected; events before and after it are read"
+                "expected a value, found `]`; skipped to the next event"
             ),
             problem(
                 5,
@@ -145,19 +145,19 @@ fn events_without_a_process_that_cannot_be_paired_are_refused() {
             problem(
                 2,
                 ProblemKind::Inconsistent,
-                "event 2: 2 `read` without a process are in flight, and which of them this \
-                 completes is not said; give each event its `process`"
+                "event 2: this completion has no process and matches 2 `read` invocations; add \
+                 `process` to every event"
             ),
             problem(
                 3,
                 ProblemKind::Inconsistent,
-                "event 3: no `write` without a process is in flight that this could complete"
+                "event 3: this `write` completion has no process and no matching invocation"
             ),
             problem(
                 4,
                 ProblemKind::Inconsistent,
-                "this event has a `process` and events before it have none; either all events \
-                 have it or none"
+                "this event has a `process`, but earlier events do not; set it on all events or on \
+                 none"
             ),
         ]
     );

@@ -68,24 +68,27 @@ fn broken_json_lines_are_named_and_the_rest_is_read() {
     assert_eq!(
         reading.problems,
         [
-            unreadable(1, "column 11: EOF while parsing a value; an event is one JSON object"),
+            unreadable(
+                1,
+                "column 11: EOF while parsing a value; each event must be one JSON object"
+            ),
             unreadable(
                 4,
-                "column 27: `type` is `maybe`; expected invoke, ok, fail or info; an event is one \
-                 JSON object"
+                "column 27: `type` is `maybe`; expected invoke, ok, fail or info; each event must be \
+                 one JSON object"
             ),
             unreadable(
                 5,
-                "column 14: `process` is `[1]`; expected a number from 0 on, a name, or nemesis; an \
-                 event is one JSON object"
+                "column 14: `process` is `[1]`; expected a non-negative integer, a name, or \
+                 nemesis; each event must be one JSON object"
             ),
-            unreadable(6, "column 25: missing field `process`; an event is one JSON object"),
-            unreadable(7, "column 39: trailing characters; an event is one JSON object"),
+            unreadable(6, "column 25: missing field `process`; each event must be one JSON object"),
+            unreadable(7, "column 39: trailing characters; each event must be one JSON object"),
             inconsistent(8, "event 1: process 7 completes an operation that it never invoked"),
             inconsistent(
                 9,
-                "event 2: process 0 invokes an operation while its operation of event 0 is still \
-                 in flight; a process has at most one"
+                "event 2: process 0 invokes a second operation while its operation from event 0 is \
+                 still in flight"
             ),
         ]
     );
@@ -124,8 +127,8 @@ fn times_on_some_events_only_say_no_order() {
     let mut joiner = Joiner::new(Format::JsonLines);
     joiner.push(jsonl::parse_chunk(text.as_bytes()));
     assert!(!joiner.is_ordered());
-    let message = "this event has no `time` and events before it have one; either all events have \
-                   it or none";
+    let message =
+        "this event has no `time`, but earlier events do; set it on all events or on none";
     let problems = joiner.finish().unwrap().problems;
     assert_eq!(problems, [problem(2, ProblemKind::Inconsistent, message)]);
 }

@@ -54,17 +54,17 @@ fn what_is_no_history_is_refused() {
     assert_eq!(read(b" \n"), Err(FormatError::Empty));
     assert_eq!(detect(b"\xff\xfe{\0\"\0i\0"), Err(FormatError::Utf16));
     let error = read(b"\x7fELF\x02 and so on").unwrap_err();
-    assert!(error.to_string().starts_with("this is no history: it begins with `\\u{7f}ELF"));
+    assert!(error.to_string().starts_with("not a history: the file starts with `\\u{7f}ELF"));
     assert!(read(b"hello").is_err());
     // What begins like a history, and has no event in it.
     for text in
         ["# A heading\n", "#!/bin/sh\n", "{\"a\":1}\n{\"b\":2}\n", "[{\"name\":1}]", "(aside)"]
     {
         let error = read(text.as_bytes()).unwrap_err().to_string();
-        assert!(error.starts_with("this is no history: "), "{text}: {error}");
+        assert!(error.starts_with("not a history: "), "{text}: {error}");
     }
     let error = read(b"\n{\"a\":1}").unwrap_err().to_string();
-    assert!(error.contains("not one event in it can be read; line 2: column"), "{error}");
+    assert!(error.contains("no event could be parsed; line 2: column"), "{error}");
     // One event that is cut off is the beginning of a history.
     assert_eq!(read_text("{\"index\":0,").problems[0].kind, ProblemKind::CutOff);
 }
@@ -77,6 +77,6 @@ fn values_in_words() {
         assert_eq!(parse_value(text).unwrap().to_string(), shown);
     }
     assert_eq!(parse_value("1 2"), Err("more than one value; the first is `1`".to_owned()));
-    assert_eq!(parse_value(""), Err("it ends too early".to_owned()));
+    assert_eq!(parse_value(""), Err("unexpected end of input".to_owned()));
     assert!(parse_value("]").is_err());
 }

@@ -79,7 +79,7 @@
 //! tell(4, Kind::Invoke, Function::Read, None);
 //! let Progress::Broken { index, sentence } = tell(5, Kind::Ok, Function::Read, None) else { panic!() };
 //! assert_eq!(index, 5);
-//! assert!(sentence.starts_with("the read by process 0 (5 ns) found nil, but"), "{sentence}");
+//! assert!(sentence.starts_with("the read by process 0 (5 ns) observed nil, but"), "{sentence}");
 //! ```
 
 mod chain;
@@ -185,7 +185,10 @@ impl Incremental {
         let now = event.time.0.saturating_add(1);
         if !completes {
             if self.in_flight.contains_key(&process) {
-                return Err(undecided(event, "is the second in flight of its process"));
+                return Err(undecided(
+                    event,
+                    "is invoked while its process has an operation in flight",
+                ));
             }
             let what = self.invoked(event, now)?;
             self.in_flight.insert(process, InFlight { start: now, what });
@@ -193,7 +196,7 @@ impl Incremental {
             return Ok(());
         }
         let Some(operation) = self.in_flight.remove(&process) else {
-            return Err(undecided(event, "completes what was never invoked"));
+            return Err(undecided(event, "completes an operation that was never invoked"));
         };
         self.completed(event, &operation, now)?;
         self.starts.remove(&(operation.start, process));
@@ -215,9 +218,9 @@ impl Incremental {
                     let id = self.reigns.may_write(now, new.clone(), expected.clone());
                     Ok(What::Write(id, expected))
                 }
-                None => Err(undecided(event, "is a cas without two values, [expected new]")),
+                None => Err(undecided(event, "is a cas whose value is not [expected new]")),
             },
-            Function::Other(_) => Err(undecided(event, "is none of read, write and cas")),
+            Function::Other(_) => Err(undecided(event, "is not a read, write or cas")),
         }
     }
 
@@ -230,7 +233,7 @@ impl Incremental {
                 return Err(Progress::Broken {
                     index: event.index,
                     sentence: format!(
-                        "{} was answered as failed, but its value had been found",
+                        "{} failed, but its value had been observed",
                         self.who(event)
                     ),
                 });
@@ -249,29 +252,29 @@ impl Incremental {
         let why = match stop {
             Stop::Ambiguous(value) => {
                 let reason = format!(
-                    "several operations may have written {value}, which was found by event {}; \
-                     check the whole history",
+                    "event {} observed {value:#}, which has several possible writers; check the \
+                     complete history",
                     event.index
                 );
                 return Progress::Undecided { index: event.index, reason };
             }
             Stop::NotThere(value) => {
-                format!("{value} had been overwritten before, or was never written")
+                format!("{value:#} was already overwritten or never written")
             }
-            Stop::ReplacedTwice(value) => format!("another cas had replaced {value} already"),
+            Stop::ReplacedTwice(value) => format!("another cas had already replaced {value:#}"),
             Stop::Circle(value) => {
-                format!("{value} and others were then written by cas in a circle")
+                format!("the cas operations that lead to {value:#} form a cycle")
             }
             Stop::Replaced(value) => {
-                format!("{value} had been replaced by cas before the operation began")
+                format!("a cas had replaced {value:#} before the operation began")
             }
             Stop::Interleaved(value, other) => {
-                format!("{value} and {other} would each have been there before the other")
+                format!("{value:#} and {other:#} would each have to precede the other")
             }
         };
         let did = match &operation.what {
-            What::Read => format!("found {}", event.value),
-            What::Confirm(value) | What::Write(_, Some(value)) => format!("found {value}"),
+            What::Read => format!("observed {:#}", event.value),
+            What::Confirm(value) | What::Write(_, Some(value)) => format!("observed {value:#}"),
             What::Write(_, None) | What::Other => "was acknowledged".to_owned(),
         };
         let sentence = format!("{} {did}, but {why}", self.who(event));
@@ -290,6 +293,6 @@ impl Incremental {
 }
 
 fn undecided(event: &Event, why: &str) -> Progress {
-    let reason = format!("event {} ({} of {}) {why}", event.index, event.f, event.value);
+    let reason = format!("event {} ({} {:#}) {why}", event.index, event.f, event.value);
     Progress::Undecided { index: event.index, reason }
 }

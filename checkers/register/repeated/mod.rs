@@ -129,8 +129,8 @@ pub(crate) fn check_steps<O: Borrow<Operation>>(
             });
             Validity::Unknown {
                 reason: format!(
-                    "values are written more than once, and {spent} in the general search; it \
-                     found an order{at}, {} of {}, with {} at hand",
+                    "{spent} while searching with repeated values; linearized {} of {}{at}, \
+                     with {} open",
                     thousands(moments.completions_before(furthest)),
                     count(moments.completions(), "completion"),
                     count(configurations, "configuration"),

@@ -13,7 +13,7 @@ use crate::history::Operation;
 use crate::limits::Limits;
 use crate::minimise::minimise;
 use crate::register::step::{INITIAL, Steps, ValueId};
-use crate::words::{few, found, who};
+use crate::words::{NOT_MINIMAL, count, few, who};
 
 /// How many steps one test of a subset may take, and all of them together.
 const STEPS_PER_TEST: u64 = 20_000;
@@ -143,33 +143,21 @@ fn sentence<'o>(
     let at = match stuck {
         Some(stuck) => {
             let last = operation(stuck);
-            let did = match stuck.need {
-                Need::Value(value) => found(last, compacted.values[value as usize]),
-                Need::Not(value) => {
-                    format!("found another value than {}", compacted.values[value as usize])
-                }
-                Need::Anything => "was acknowledged".to_owned(),
-            };
-            let end = last.complete.unwrap_or_default();
-            format!(" up to the instant when {} {did} ({})", who(last), clock.instant(end))
+            let failed = if matches!(stuck.need, Need::Not(_)) { "the failed " } else { "" };
+            let end = clock.instant(last.complete.unwrap_or_default());
+            format!(" No order explains {failed}{}, which completed at {end}.", who(last))
         }
         None => String::new(),
     };
     let others: Vec<String> =
-        free.iter().map(|value| compacted.values[*value as usize].to_string()).collect();
+        free.iter().map(|value| format!("{:#}", compacted.values[*value as usize])).collect();
     let whenever = match others.is_empty() {
         true => String::new(),
-        false => format!(", whenever the other writes of {} took effect", few(&others, "and")),
+        false => format!(" The other writes of {} cannot explain it.", few(&others, "and")),
     };
-    let larger = match undecided {
-        true => "; not all of these operations may be needed, the steps did not suffice to tell",
-        false => "",
-    };
-    format!(
-        "no order of these {} operations that respects real time explains what they returned\
-         {at}{whenever}{larger}",
-        needed.len()
-    )
+    let larger = if undecided { NOT_MINIMAL } else { "" };
+    let operations = count(needed.len(), "operation");
+    format!("A register allows no linearization of {operations}.{at}{whenever}{larger}")
 }
 
 /// Who ended before who began, without what follows from others, and who read from whom where

@@ -53,7 +53,7 @@ fn repeated_values_both_ways() {
     };
     assert_eq!(witness.operations.len(), 4, "{witness:#?}");
     assert!(
-        witness.sentence.contains("up to the instant when r -> 1 by process 0 returned 1 (8 ns)"),
+        witness.sentence.contains("No order explains r -> 1 by process 0, which completed at 8 ns"),
         "{}",
         witness.sentence
     );
@@ -81,8 +81,8 @@ fn a_spent_budget_is_unknown_and_says_how_far_it_got() {
     };
     assert!(
         reason.ends_with(
-            "the step limit was reached in the general search; it found an order up to w(1) by \
-             process 0 (6 ns), 2 of 4 completions, with 1 configuration at hand"
+            "the step limit was reached while searching with repeated values; linearized 2 of 4 \
+             completions up to w(1) by process 0 (6 ns), with 1 configuration open"
         ),
         "{reason}"
     );

@@ -37,9 +37,9 @@ fn unanswered_operations() {
     assert_eq!(shown(&witness), ["cas(8 -> 9)", "cas(9 -> 10)", "r -> 10"]);
     assert_eq!(
         witness.sentence,
-        "cas(8 -> 9) at n1 replaced 8, but no operation ever wrote 8; cas(8 -> 9) at n1 was not \
-         acknowledged but took effect, since cas(9 -> 10) at n1 replaced 9; cas(9 -> 10) at n1 \
-         was not acknowledged but took effect, since r -> 10 at n2 returned 10"
+        "No operation wrote 8, but cas(8 -> 9) at n1 observed it. cas(8 -> 9) at n1 was not \
+         acknowledged, but cas(9 -> 10) at n1 observed its value. cas(9 -> 10) at n1 was not \
+         acknowledged, but r -> 10 at n2 observed its value."
     );
     assert_eq!(witness.instead.as_deref(), Some("cas(8 -> 9) at n1 should not have taken effect"));
     // Whether an answer came, and when, does not matter to what was not acknowledged.
@@ -47,7 +47,7 @@ fn unanswered_operations() {
     assert!(
         refuted(vec![answered, read(9, 5, 6)])
             .sentence
-            .starts_with("cas(8 -> 9) at n1 replaced 8, but no operation ever wrote 8; ")
+            .starts_with("No operation wrote 8, but cas(8 -> 9) at n1 observed it. ")
     );
     // The same, but nobody found the last value.
     assert_valid(vec![unanswered(cas(8, 9, 1, 2)), unanswered(cas(9, 10, 1, 2))]);
@@ -115,7 +115,7 @@ fn what_a_register_does_not_have_is_not_passed() {
     let other = operation(Function::Other("append".into()), Value::Nil, Value::Nil, 1, 2);
     assert!(reason(other).contains("`append`"));
     let replica = operation(Function::ReplicaRead, Value::Nil, Value::Nil, 1, 2);
-    assert!(reason(replica).contains("own copy"));
+    assert!(reason(replica).contains("replica read"));
     let malformed = operation(Function::Cas, Value::Int(1), Value::Nil, 1, 2);
     assert!(reason(malformed).contains("[expected new]"));
     assert!(reason(write(1, 2, 1)).contains("ends before it begins"));

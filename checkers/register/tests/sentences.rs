@@ -14,9 +14,8 @@ fn stale_read() {
     ]);
     assert_eq!(
         witness.sentence,
-        "w(7) was acknowledged at n2 at 3.102 s; 1.400 s later, r -> 5 at n1 still returned a \
-         value that had been overwritten before it began: w(5) at n3 wrote 5 by 0.200 s, before \
-         w(7) began"
+        "Stale read: r -> 5 at n1 began 1.400 s after w(7) at n2 was acknowledged. By then 5 had \
+         been overwritten, because w(5) at n3 completed before w(7) began."
     );
     assert_eq!(shown(&witness), ["w(5)", "w(7)", "r -> 5"]);
     let arrow = |from, to, relation| Arrow { from, to, relation };
@@ -39,9 +38,8 @@ fn stale_read_of_the_initial_value() {
     let witness = refuted(vec![write(7, 1, 2), read(Value::Nil, 4, 5)]);
     assert_eq!(
         witness.sentence,
-        "w(7) was acknowledged at n1 at 0.002 s; 2.0 ms later, r -> nil at n1 still returned a \
-         value that had been overwritten before it began: nil, the initial value, was there \
-         before anything was written"
+        "Stale read: r -> nil at n1 began 2.0 ms after w(7) at n1 was acknowledged. By then the \
+         initial value nil had been overwritten."
     );
     assert_valid(vec![write(7, 1, 4), read(Value::Nil, 4, 5)]);
     assert_valid(vec![read(Value::Nil, 0, 3), write(7, 1, 2), read(Value::Nil, 0, 3)]);
@@ -51,13 +49,13 @@ fn stale_read_of_the_initial_value() {
 fn stale_cas_loses_an_update() {
     let witness = refuted(vec![write(5, 1, 2), write(7, 3, 4), cas(5, 9, 6, 7)]);
     assert!(
-        witness.sentence.contains(
-            "cas(5 -> 9) at n1 still replaced 5, a value that had been overwritten before it began"
+        witness.sentence.starts_with(
+            "Stale compare-and-set: cas(5 -> 9) at n1 began 2.0 ms after w(7) at n1 was"
         ),
         "{}",
         witness.sentence
     );
-    assert_eq!(witness.instead.as_deref(), Some("cas(5 -> 9) at n1 should have been refused"));
+    assert_eq!(witness.instead.as_deref(), Some("cas(5 -> 9) at n1 should have failed"));
 }
 
 #[test]
@@ -70,8 +68,8 @@ fn old_value_comes_back_after_a_newer_one_was_read() {
     ]);
     assert_eq!(
         witness.sentence,
-        "r -> 7 at n2 ended at 0.006 s; 2.0 ms later, r -> 5 at n3 returned 5 again, which had \
-         been replaced by then: w(5) at n1 wrote 5 by 0.002 s, before r -> 7 began"
+        "Stale read: r -> 5 at n3 began 2.0 ms after r -> 7 at n2 completed. By then 5 had been \
+         overwritten, because w(5) at n1 completed before r -> 7 began."
     );
     // The write of 7 itself may be at any time.
     assert_eq!(shown(&witness), ["w(5)", "r -> 7", "r -> 5"]);
@@ -102,9 +100,8 @@ fn interleaved_with_four_operations() {
     assert_eq!(shown(&witness), ["w(5)", "w(7)", "r -> 5", "r -> 7"]);
     assert_eq!(
         witness.sentence,
-        "r -> 7 at n1 began after w(5) at n1 had ended (0.002 s) and returned 7, so 7 came after \
-         5; w(7) at n1 wrote 7 by 0.002 s, so 5 was gone by then; 1.0 ms later, r -> 5 at n1 \
-         began and still returned 5"
+        "Stale read: r -> 5 at n1 began 1.0 ms after w(7) at n1 was acknowledged. By then 5 had \
+         been overwritten: 7 is newer, because w(5) at n1 completed before r -> 7 at n1 began."
     );
     assert_eq!(witness.arrows.len(), 4);
 }
@@ -112,10 +109,7 @@ fn interleaved_with_four_operations() {
 #[test]
 fn value_nobody_wrote() {
     let witness = refuted(vec![write(5, 1, 2), at("n2", read(9, 3, 4))]);
-    assert_eq!(
-        witness.sentence,
-        "r -> 9 at n2 returned 9 at 0.004 s, but no operation ever wrote 9"
-    );
+    assert_eq!(witness.sentence, "No operation wrote 9, but r -> 9 at n2 observed it.");
     assert_eq!(shown(&witness), ["r -> 9"]);
     assert_eq!(
         witness.instead.as_deref(),
@@ -128,8 +122,7 @@ fn value_of_a_failed_write() {
     let witness = refuted(vec![failed(at("n3", write(9, 1, 2)), "no leader"), read(9, 3, 4)]);
     assert_eq!(
         witness.sentence,
-        "r -> 9 at n1 returned 9 at 0.004 s, but the only operation that tried to write 9, w(9) \
-         at n3, was answered as failed (no leader)"
+        "Failed write visible: w(9) at n3 failed (no leader), but r -> 9 at n1 observed its value."
     );
 }
 
@@ -138,8 +131,8 @@ fn value_from_the_future() {
     let witness = refuted(vec![at("n2", write(5, 30, 40)), at("n1", read(5, 10, 20))]);
     assert_eq!(
         witness.sentence,
-        "r -> 5 at n1 returned 5 at 0.020 s, 10.0 ms before w(5) at n2, the only operation that \
-         writes 5, began"
+        "Value from the future: r -> 5 at n1 completed 10.0 ms before the only write of 5, w(5) at \
+         n2, began."
     );
     assert_eq!(
         witness.instead.as_deref(),
@@ -153,8 +146,8 @@ fn two_winners() {
         refuted(vec![write(5, 1, 2), at("n1", cas(5, 7, 3, 9)), at("n2", cas(5, 8, 4, 9))]);
     assert_eq!(
         witness.sentence,
-        "cas(5 -> 7) at n1 and cas(5 -> 8) at n2 both replaced 5, which was written only once: at \
-         most one of them can have found it"
+        "Lost update: cas(5 -> 7) at n1 and cas(5 -> 8) at n2 both replaced 5, which was written \
+         only once."
     );
     let witness = refuted(vec![
         cas(Value::Nil, 7, 3, 9),
@@ -162,9 +155,8 @@ fn two_winners() {
         at("n3", read(8, 10, 11)),
     ]);
     assert!(witness.sentence.ends_with(
-        "both replaced nil, which was there at the beginning and never written: at most one of \
-         them can have found it; cas(nil -> 8) at n1 was not acknowledged but took effect, since \
-         r -> 8 at n3 returned 8"
+        "both replaced the initial value nil, which was never written again. cas(nil -> 8) at n1 \
+         was not acknowledged, but r -> 8 at n3 observed its value."
     ));
 }
 
@@ -172,7 +164,7 @@ fn two_winners() {
 fn circle_of_cas() {
     let witness = refuted(vec![cas(1, 2, 1, 9), cas(2, 3, 1, 9), cas(3, 1, 1, 9)]);
     assert_eq!(shown(&witness), ["cas(1 -> 2)", "cas(2 -> 3)", "cas(3 -> 1)"]);
-    assert!(witness.sentence.contains("in a circle"), "{}", witness.sentence);
+    assert!(witness.sentence.starts_with("Cycle: cas("), "{}", witness.sentence);
 }
 
 #[test]
@@ -180,8 +172,8 @@ fn replaced_value_comes_back() {
     let witness = refuted(vec![write(5, 1, 2), at("n2", cas(5, 7, 3, 4)), read(5, 6, 7)]);
     assert_eq!(
         witness.sentence,
-        "cas(5 -> 7) was acknowledged at n2 at 0.004 s; 2.0 ms later, r -> 5 at n1 still returned \
-         a value that had been overwritten before it began"
+        "Stale read: r -> 5 at n1 began 2.0 ms after cas(5 -> 7) at n2 was acknowledged. By then 5 \
+         had been overwritten."
     );
     assert_eq!(shown(&witness), ["cas(5 -> 7)", "r -> 5"]);
     // Two links, of which neither was acknowledged in time to prove it alone.
@@ -195,8 +187,8 @@ fn replaced_value_comes_back() {
     assert_eq!(shown(&witness), ["cas(5 -> 6)", "cas(6 -> 7)", "r -> 7", "r -> 5"]);
     assert_eq!(
         witness.sentence,
-        "r -> 7 at n1 returned 7 at 0.005 s, and cas(5 -> 6) and cas(6 -> 7) had turned 5 into 7 \
-         by then; yet r -> 5 at n1 began 3.0 ms later and returned 5"
+        "Stale read: r -> 5 at n1 began 3.0 ms after r -> 7 at n1 completed. By then cas(5 -> 6) \
+         and cas(6 -> 7) had replaced 5 with 7."
     );
 }
 
@@ -206,7 +198,7 @@ fn write_between_two_ends_of_a_cas() {
     let witness = refuted(vec![write(5, 1, 2), write(8, 3, 4), cas(5, 6, 0, 9), read(6, 5, 9)]);
     assert_eq!(shown(&witness), ["cas(5 -> 6)", "w(5)", "w(8)", "r -> 6"]);
     assert!(
-        witness.sentence.ends_with("; cas(5 -> 6) ties 5 to 6, with nothing between"),
+        witness.sentence.ends_with("Because of cas(5 -> 6), no other write fits between 5 and 6."),
         "{}",
         witness.sentence
     );
@@ -225,7 +217,7 @@ fn slow_write_among_many_cas() {
     let witness = refuted(operations);
     assert_eq!(witness.operations.len(), count as usize + 3);
     assert!(witness.sentence.len() < 600, "{}", witness.sentence);
-    assert!(witness.sentence.contains(" more tie "), "{}", witness.sentence);
+    assert!(witness.sentence.contains(" more, no other write fits"), "{}", witness.sentence);
 }
 
 #[test]

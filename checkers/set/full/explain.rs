@@ -10,6 +10,7 @@ use crate::finding::{Relation, Witness};
 use crate::history::{Operation, Outcome};
 use crate::set::final_read::unexpected;
 use crate::set::parse::Sets;
+use crate::words::who;
 
 pub(super) fn explain(
     violation: &Violation,
@@ -32,8 +33,11 @@ pub(super) fn explain(
         Violation::Duplicate { element, read } => {
             let read = at(read);
             let value = sets.values[element as usize];
-            let sentence =
-                format!("the {}, {}, has {value} twice", doer(read), answer(read, clock));
+            let sentence = format!(
+                "Duplicate element: the {}, {}, contains {value:#} more than once.",
+                doer(read),
+                answer(read, clock)
+            );
             witness(sentence, &[read], &[])
         }
     }
@@ -85,12 +89,12 @@ fn lost(
     let known = known.map(|known| adds.iter().copied().find(is_enough).unwrap_or(known));
     let unexplained = match removals.len() {
         0 => "",
-        _ => ", and no remove of it was between",
+        _ => " No remove explains this.",
     };
     let Some(known) = known else {
         let sentence = format!(
-            "{value} was there from the beginning, but {missing}{unexplained}, and from all reads \
-             that began later"
+            "Lost element: {value:#} was in the initial set, but {missing} and from all later \
+             reads.{unexplained}"
         );
         return witness(sentence, &[&[read], removals.as_slice()].concat(), &[]);
     };
@@ -100,12 +104,11 @@ fn lost(
         _ => Vec::new(),
     };
     let how = match known.f.as_str() {
-        "add" => format!("was added by the {}", doer(known)),
-        _ => format!("was seen by the {}", doer(known)),
+        "add" => format!("{} was {}", who(known), answer(known, clock)),
+        _ => format!("the {}, {}, saw it", doer(known), answer(known, clock)),
     };
     let sentence = format!(
-        "{value} {how}, {}, but {missing}{unexplained}; no read that began later has it",
-        answer(known, clock)
+        "Lost element: {value:#} {missing} and from all later reads, although {how}.{unexplained}"
     );
     let shown = [&[known, read], removals.as_slice(), adds.as_slice()].concat();
     witness(sentence, &shown, &[(0, 1, Relation::RealTime)])
@@ -123,9 +126,9 @@ fn resurrected(
 ) -> Witness {
     let value = sets.values[element as usize];
     let sentence = format!(
-        "{value} was removed by the {}, {}, but the {} that began at {} has it, and no add of it \
-         was between; no read that began later lacks it",
-        doer(remove),
+        "Resurrected element: {} was {}, but the {} that began at {} and all later reads contain \
+         {value:#}. No add explains this.",
+        who(remove),
         answer(remove, clock),
         doer(read),
         clock.instant(read.invoke)

@@ -5,9 +5,10 @@
 
 use super::{Growing, Violation};
 use crate::clock::Clock;
-use crate::evidence::{answer, doer, sort_by_invocation, witness};
+use crate::evidence::{doer, sort_by_invocation, witness};
 use crate::finding::{Relation, Witness};
 use crate::history::{Operation, Outcome};
+use crate::words::{as_sentence, who};
 
 pub(super) fn explain(
     growing: &Growing<'_>,
@@ -41,7 +42,7 @@ impl<'t> Teller<'t> {
     }
 
     fn value(&self, element: u32) -> String {
-        self.growing.sets.values[element as usize].to_string()
+        format!("{:#}", self.growing.sets.values[element as usize])
     }
 
     fn began(&self, operation: &Operation) -> String {
@@ -49,7 +50,8 @@ impl<'t> Teller<'t> {
     }
 
     fn ended(&self, operation: &Operation) -> String {
-        format!("the {}, {}", doer(operation), answer(operation, self.clock))
+        let end = self.clock.instant(operation.complete.unwrap_or(operation.invoke));
+        format!("the {} that completed at {end}", doer(operation))
     }
 
     /// What bounds the adding of an element from below: the `contains` that did not find it, or
@@ -70,7 +72,10 @@ impl<'t> Teller<'t> {
             .collect();
         sort_by_invocation(&mut adds);
         let said = match adds.first() {
-            Some(first) => format!("{} was the first add of {value}", self.began(first)),
+            Some(first) => {
+                let began = self.clock.instant(first.invoke);
+                format!("the earliest {} did not begin until {began}", who(first))
+            }
             None => format!("no operation added {value}"),
         };
         (said, adds)
@@ -81,10 +86,12 @@ impl<'t> Teller<'t> {
         let value = self.value(element);
         match self.at(self.growing.added[element as usize].by_by) {
             Some(add) if add.f.as_str() == "add" => {
-                (format!("{value} was added by {}", self.ended(add)), Some(add))
+                (format!("element {value} was added by {}", self.ended(add)), Some(add))
             }
-            Some(found) => (format!("{value} was found by {}", self.ended(found)), Some(found)),
-            None => (format!("{value} was there from the beginning"), None),
+            Some(found) => {
+                (format!("element {value} was seen by {}", self.ended(found)), Some(found))
+            }
+            None => (format!("element {value} was in the initial set"), None),
         }
     }
 
@@ -92,7 +99,7 @@ impl<'t> Teller<'t> {
         let found = self.operations[found as usize];
         let value = self.value(element);
         let sentence = format!(
-            "{} found {value}, but no operation that did not fail added it",
+            "Unexpected element: {} saw {value}, but no add of it can have taken effect.",
             self.ended(found)
         );
         witness(sentence, &[found], &[])
@@ -117,21 +124,21 @@ impl<'t> Teller<'t> {
         let shown = [by.as_slice(), from, more].concat();
         let arrows: Vec<_> =
             (by.len()..by.len() + from.len()).map(|to| (0, to, Relation::RealTime)).collect();
-        witness(sentence, &shown, if by.is_empty() { &[] } else { &arrows })
+        witness(as_sentence(&sentence), &shown, if by.is_empty() { &[] } else { &arrows })
     }
 
     fn too_early(&self, element: u32, read: u32) -> Witness {
         let read = self.operations[read as usize];
         let (not_before, from) = self.not_before(element);
         let sentence =
-            format!("{} has {}, but {not_before}", self.ended(read), self.value(element));
+            format!("{} contains {}, but {not_before}", self.ended(read), self.value(element));
         self.between_all(sentence, Some(read), &from, &[])
     }
 
     fn missing(&self, element: u32, read: u32) -> Witness {
         let read = self.operations[read as usize];
         let (there, by) = self.there_by(element);
-        let sentence = format!("{there}, but {} does not have it", self.began(read));
+        let sentence = format!("{there}, but is missing from {}", self.began(read));
         self.between_all(sentence, by, &[read], &[])
     }
 
@@ -140,7 +147,7 @@ impl<'t> Teller<'t> {
         let (there, by) = self.there_by(lacks);
         let (not_before, from) = self.not_before(has);
         let sentence = format!(
-            "{there} before {not_before}, but the {} has {} and not {}",
+            "the {} contains {} but not {}, which was added first: {there}, and {not_before}",
             doer(read),
             self.value(has),
             self.value(lacks)
@@ -152,7 +159,8 @@ impl<'t> Teller<'t> {
         let [first, second] = reads.map(|read| self.operations[read as usize]);
         let (has, lacks) = (self.value(has), self.value(lacks));
         let sentence = format!(
-            "{} has {lacks} and not {has}, but {} has {has} and not {lacks}; nothing is ever removed",
+            "Incompatible reads: {} contains {lacks} but not {has}, and {} contains {has} but not \
+             {lacks}. No element is ever removed.",
             self.ended(first),
             self.ended(second)
         );
@@ -162,7 +170,7 @@ impl<'t> Teller<'t> {
     fn shrunk(&self, larger: u32, smaller: u32, element: u32) -> Witness {
         let [larger, smaller] = [larger, smaller].map(|read| self.operations[read as usize]);
         let sentence = format!(
-            "{} has {}, but {} does not have it",
+            "Stale read: {} contains {}, but {} does not.",
             self.ended(larger),
             self.value(element),
             self.began(smaller)

@@ -19,8 +19,8 @@ fn without_a_partition_nothing_is_decided_but_violations_stand() {
     let mut quiet = Run::new(valid());
     quiet.load(4000, [10, 2], &all_ok);
     assert_eq!(inconclusive(quiet, "there was no partition").rank, Rank::Unknown);
-    let verdict =
-        inconclusive(Run::new(refuted()), "; even so linearizability was refuted on 2 keys");
+    let verdict = inconclusive(Run::new(refuted()), "there was no partition");
+    assert_eq!(verdict.details, ["linearizability was violated on 2 keys"]);
     assert_eq!((verdict.rank, verdict.rank.exit_code()), (Rank::Invalid, 1));
 }
 
@@ -30,14 +30,14 @@ fn an_unproven_partition_spoils_the_run() {
     let reason = "probes from n1 to n2 went on".to_owned();
     let unproven = partition(&[&["n2", "n3"], &["n1"]], 20000, 28000);
     run.partitions.push(Partition { proof: Proof::Missing { reason }, ..unproven });
-    inconclusive(run, "is not proven: probes from n1 to n2 went on");
+    inconclusive(run, "is unverified: probes from n1 to n2 went on");
 }
 
 #[test]
 fn unknown_or_unchecked_linearizability_decides_nothing() {
     let reason = "memory limit".to_owned();
     let run = Run::cut(finding(Validity::Unknown { reason }), majority_only);
-    inconclusive(run, "is not known (memory limit)");
+    inconclusive(run, "is unknown (memory limit)");
     let mut run = Run::cut(valid(), majority_only);
     run.linearizable = None;
     inconclusive(run, "linearizability was not checked");
@@ -63,7 +63,7 @@ fn a_cluster_that_was_not_well_before_the_cut_proves_nothing_by_refusing() {
         run
     };
     assert_eq!(run(false).verdict().kind, Kind::CP);
-    inconclusive(run(true), "before the first cut, n3 refused");
+    inconclusive(run(true), "before the first partition, n3 rejected");
 }
 
 #[test]
@@ -104,10 +104,7 @@ fn a_run_that_ended_early_says_so_first() {
     };
     let interrupted = Some("the run was interrupted");
     let verdict = ended(short(), interrupted);
-    assert_eq!(
-        verdict.sentence,
-        "behaved in a way that this run does not decide: the run was interrupted"
-    );
+    assert_eq!(verdict.sentence, "has no CAP verdict: the run was interrupted");
     assert!(ended(short(), None).sentence.contains("too short to be judged"));
     assert_eq!(ended(Run::cut(valid(), majority_only), interrupted).kind, Kind::CP);
 }
@@ -122,14 +119,14 @@ fn where_no_side_was_served_the_machine_must_have_had_time() {
     for idle_percent in [None, Some(2)] {
         assert_eq!(run(720, idle_percent, nobody).verdict().kind, Kind::CHalts);
     }
-    inconclusive(run(719, None, nobody), "woke the harness in time 719 of 800 times");
-    inconclusive(run(800, Some(1), nobody), "had 1 % of its processors' time left");
+    inconclusive(run(719, None, nobody), "81 of 800 timer wakeups were late");
+    inconclusive(run(800, Some(1), nobody), "the CPUs were 1 % idle");
     // What the next cut shows is not all: this one may have been worse.
     let mut two = run(719, None, nobody);
     two.load(20000, [10, 2], &majority_only);
     two.probe(21000, &majority_only);
     two.partitions.push(partition(&[&["n2", "n3"], &["n1"]], 20000, 28000));
-    inconclusive(two, "woke the harness in time 719 of 800 times");
+    inconclusive(two, "81 of 800 timer wakeups were late");
     // A side that was served shows that it had.
     assert_eq!(run(719, Some(0), majority_only).verdict().kind, Kind::CP);
 }
@@ -145,7 +142,7 @@ fn a_node_that_answers_all_reads_soon_shows_that_the_machine_had_time() {
         run
     };
     assert_eq!(run(100).verdict().kind, Kind::CHalts);
-    inconclusive(run(101), "no side was served, but the machine was too busy to tell why");
+    inconclusive(run(101), "no side was available, possibly because the host was short of CPU");
 }
 
 /// As a store that writes at one node only: what it says is the reason, however busy the machine is.
@@ -162,7 +159,7 @@ fn what_a_node_always_refuses_is_not_blamed_on_the_machine() {
     let mut cut = partition(&[&["n2", "n3"], &["n1"]], 14000, 22000);
     cut.pulse = Some(Pulse { wanted: 800, kept: 600, idle_percent: Some(0) });
     run.partitions.push(cut);
-    inconclusive(run, "before the first cut, n3 refused");
+    inconclusive(run, "before the first partition, n3 rejected");
 }
 
 #[test]
@@ -175,7 +172,7 @@ fn where_a_node_answered_in_part_the_machine_must_have_had_time_to_spare() {
         run
     };
     assert_eq!(run(10).verdict().kind, Kind::Neither);
-    inconclusive(run(9), "n3 answered only 600 of 1200 writes, but the machine was too busy");
+    inconclusive(run(9), "n3 served only 600 of 1200 writes, possibly because the host");
 }
 
 #[test]
@@ -193,7 +190,7 @@ fn a_side_that_is_served_again_before_the_heal_did_not_halt() {
         run.partitions.push(partition(&[&["n2", "n3"], &["n1"]], 4000, 12000));
         run
     };
-    inconclusive(run(11000), "but n2 and n3 were again before the heal");
+    inconclusive(run(11000), "but n2 and n3 recovered before the heal");
     assert_eq!(run(11900).verdict().kind, Kind::CHalts);
 }
 
@@ -209,8 +206,8 @@ fn too_few_operations_on_a_busy_machine_are_the_machines_fault() {
         run.partitions[0].pulse = Some(Pulse { wanted: 800, kept: 800, idle_percent });
         run
     };
-    let verdict = inconclusive(run(12000, 0), "the machine was too busy for more: it woke");
-    let cause = "had 0 % of its processors' time left, and before the first cut answers took up to \
+    let verdict = inconclusive(run(12000, 0), "the machine was too busy for more: 0 of 800");
+    let cause = "the CPUs were 0 % idle, and before the first cut answers took up to \
                  1.5 s; run again when it is idle";
     assert!(verdict.sentence.contains(cause), "{}", verdict.sentence);
     let verdict = inconclusive(run(12000, 50), "too few to tell");
@@ -229,7 +226,7 @@ fn too_few_operations_leave_a_partition_out() {
         run
     };
     inconclusive(thin(valid()), "too few to tell");
-    inconclusive(thin(refuted()), "; even so linearizability");
+    assert_eq!(inconclusive(thin(refuted()), "too few").rank, Rank::Invalid);
     // Another partition that had enough still decides.
     let mut run = thin(valid());
     run.load(20000, [10, 2], &majority_only);
@@ -238,7 +235,7 @@ fn too_few_operations_leave_a_partition_out() {
     let verdict = run.verdict();
     assert_eq!(verdict.kind, Kind::CP);
     assert!(matches!(verdict.partitions[0].exercise, Exercise::NotExercised { .. }));
-    assert!(verdict.evidence.iter().any(|e| e.text.contains("left out: n1 answered")));
+    assert!(verdict.evidence.iter().any(|e| e.text.contains("excluded: n1 answered")));
 }
 
 #[test]
@@ -254,12 +251,12 @@ fn a_workload_without_writes_or_without_probes_decides_nothing() {
     let mut run = Run::new(valid());
     run.load(4000, [10, 2], &majority_only);
     run.partitions.push(cut());
-    inconclusive(run, "no key was read on one side after a write of it was acknowledged");
+    inconclusive(run, "no key was read on one side after an acknowledged write");
 
     let mut run = Run::new(valid());
     run.load(4000, [10, 2], &nobody);
     run.partitions.push(cut());
-    inconclusive(run, "no key was read on one side after a write of it was tried");
+    inconclusive(run, "no key was read on one side after an attempted write");
 }
 
 #[test]
@@ -269,7 +266,7 @@ fn a_probe_that_only_tried_does_not_do_where_writes_were_acknowledged() {
     run.history.write("n2", "p", 1_000_000, (5000, 5200), Ends::Ok);
     run.history.read("n1", "p", Value::Nil, (5100, 5110), Ends::Fail);
     run.partitions.push(partition(&[&["n2", "n3"], &["n1"]], 4000, 12000));
-    let verdict = inconclusive(run, "after a write of it was acknowledged on another");
+    let verdict = inconclusive(run, "after an acknowledged write on another");
     assert_eq!(verdict.partitions[0].probes_attempted, 1);
 }
 
@@ -292,13 +289,13 @@ fn partial_cells_that_decide_leave_it_open() {
         run.partitions.push(partition(&[&["n2", "n3"], &["n1"]], 4000, 12000));
         run
     };
-    inconclusive(half(valid(), all_ok), "answered 301 of 601 writes: neither available nor");
+    inconclusive(half(valid(), all_ok), "partly available (301 of 601 writes served)");
     // A cell that is unavailable beside it decides all the same.
     assert_eq!(half(valid(), majority_only).verdict().kind, Kind::CP);
     // Half of the writes is surely not AP, and writes on two sides are surely not mixed.
     let verdict = half(refuted(), all_ok).verdict();
     assert_eq!(verdict.kind, Kind::Neither);
-    assert!(verdict.details[0].contains("n1 answered only 301 of 601 writes"));
+    assert!(verdict.details.join(" ").contains("n1 served only 301 of 601 writes"));
 }
 
 #[test]
@@ -309,7 +306,7 @@ fn a_borderline_cell_may_hide_ap() {
         let at = 6000 + failing * 20;
         run.history.write("n1", "k", failing as i64, (at, at + 5), Ends::Fail);
     }
-    inconclusive(run, "answered 601 of 609 writes: neither available nor unavailable");
+    inconclusive(run, "partly available (601 of 609 writes served)");
 }
 
 #[test]
@@ -323,7 +320,8 @@ fn data_that_crossed_discards_the_partition() {
         }
         run
     };
-    let verdict = inconclusive(crossing((6100, 6110), false), "data crossed the cut: w(77) at n2");
+    let verdict =
+        inconclusive(crossing((6100, 6110), false), "data crossed the partition: w(77) at n2");
     assert!(matches!(verdict.partitions[0].exercise, Exercise::Crossed { .. }));
     inconclusive(crossing((6100, 6110), true), "was seen by cas(77 -> 78) at n1");
     // An answer that came after the heal may have crossed by right.
@@ -345,7 +343,7 @@ fn partial_partitions_are_no_partitions_of_cap() {
         run.partitions = vec![partition_of_links(cut, components, 4000, 12000)];
         run.history.write("n1", "k", 77, (6000, 6010), Ends::Ok);
         run.history.read("n3", "k", Value::Int(77), (6100, 6110), Ends::Ok);
-        let verdict = inconclusive(run, "no two sides were fully cut off from each other");
+        let verdict = inconclusive(run, "no two sides were fully separated");
         assert_eq!(verdict.rank, Rank::Invalid);
     }
 }
@@ -358,7 +356,7 @@ fn a_linearizable_run_that_lost_writes_is_not_called_cp() {
     run.history.nemesis("heal", 14000);
     run.history.nemesis("settle", 14000);
     run.history.polls("k", &NODES.map(|node| (node, Value::Nil)), 14100, 3);
-    let verdict = inconclusive(run, "1 acknowledged writes were gone");
+    let verdict = inconclusive(run, "the final reads show 1 lost write");
     assert_eq!(verdict.rank, Rank::Invalid);
 }
 
@@ -366,5 +364,5 @@ fn a_linearizable_run_that_lost_writes_is_not_called_cp() {
 fn a_node_on_no_side_leaves_the_partition_out() {
     let mut run = Run::cut(valid(), majority_only);
     run.partitions[0].components = vec![names(&["n2"]), names(&["n1"])];
-    inconclusive(run, "it is not known on which side n3 was");
+    inconclusive(run, "the side of n3 is unknown");
 }

@@ -135,22 +135,33 @@ fn majority_serves_and_it_is_linearizable_cp() {
     assert_eq!((verdict.kind, verdict.rank), (Kind::CP, Rank::Valid));
     assert_eq!(
         verdict.sentence,
-        "behaved CP: it was linearizable throughout (1,234 operations), and in the partition one \
-         side stayed available"
+        "behaved CP: linearizable; only the majority side stayed available"
     );
     assert_eq!(
         verdict.details,
-        ["with n1 cut off from n2 and n3, n2 and n3 stayed available and n1 was unavailable for \
-          reads and writes (0 of 1202 answered)"]
+        [
+            "with n1 partitioned from n2 and n3, n2 and n3 stayed available and n1 was unavailable for \
+          reads and writes (0 of 1202 served)"
+        ]
     );
     let partition = &verdict.partitions[0];
     assert_eq!(partition.exercise, Exercise::Exercised { served: Served::OneSide });
     assert_eq!((partition.probes_attempted, partition.probes_acknowledged), (2, 1));
     assert_eq!(partition.writes_on_both_sides, None);
-    assert!(verdict.evidence.iter().any(|e| e.text.contains("n1 answered 0 of 601 reads")));
+    assert!(verdict.evidence.iter().any(|e| e.text.contains("n1 served 0 of 601 reads")));
 }
 
 /// Who asks for it is told whether another has it.
+#[test]
+fn a_minority_that_stays_available_is_not_called_the_majority() {
+    let only_n1 = |node: &str, _: Class| if node == "n1" { Ends::Ok } else { Ends::Fail };
+    let verdict = Run::cut(valid(), only_n1).verdict();
+    assert_eq!(
+        verdict.sentence,
+        "behaved CP: linearizable; one side stayed available, another did not"
+    );
+}
+
 #[test]
 fn a_lock_needs_no_reads() {
     let mut run = Run::cut(valid(), majority_only);
@@ -165,12 +176,11 @@ fn no_side_serves_and_it_is_linearizable_halts() {
     assert_eq!((verdict.kind, verdict.rank), (Kind::CHalts, Rank::Valid));
     assert_eq!(
         verdict.sentence,
-        "behaved C, halts: it was linearizable throughout (1,234 operations), but no side of a \
-         cut stayed available"
+        "behaved C, halts: linearizable; a partition left no side available"
     );
     assert!(
         verdict.details[0].starts_with(
-            "with n1 cut off from n2 and n3, n2 and n3 were unavailable for reads and writes, n1 \
+            "with n1 partitioned from n2 and n3, n2 and n3 were unavailable for reads and writes, n1 \
              was unavailable for writes"
         ),
         "{:?}",
@@ -192,11 +202,7 @@ fn one_halt_outranks_many_cuts_that_one_side_survives() {
 fn every_node_serves_and_it_is_refuted_ap() {
     let verdict = Run::cut(refuted(), all_ok).verdict();
     assert_eq!((verdict.kind, verdict.rank), (Kind::AP, Rank::Invalid));
-    assert_eq!(
-        verdict.sentence,
-        "behaved AP: every node went on answering reads and writes on all sides of the cut, and \
-         linearizability was refuted on 2 keys"
-    );
+    assert_eq!(verdict.sentence, "behaved AP: not linearizable; every node stayed available");
     assert!(verdict.partitions[0].writes_on_both_sides.is_some());
 }
 
@@ -215,15 +221,20 @@ fn ap_says_whether_it_converged_and_what_was_lost() {
     }
     let verdict = run.verdict();
     // The load's keys were not polled, so agreement is not known; the loss is certain.
-    assert!(
-        verdict.sentence.ends_with(
-            "linearizability was refuted on 2 keys and 1 of 4 acknowledged writes was lost"
-        ),
-        "{}",
-        verdict.sentence
+    assert_eq!(
+        verdict.details,
+        [
+            "linearizability was violated on 2 keys",
+            "1 of 4 acknowledged writes was lost",
+            "convergence after the heal is unknown"
+        ]
     );
-    assert_eq!(verdict.details, ["whether the nodes agreed after the heal is not known"]);
-    assert!(verdict.evidence.iter().any(|e| e.text.starts_with("not convergent: w(6)")));
+    assert!(
+        verdict
+            .evidence
+            .iter()
+            .any(|e| e.text.starts_with("convergent violated: ") && e.text.contains("w(6)"))
+    );
 }
 
 #[test]
@@ -232,12 +243,12 @@ fn stale_reads_everywhere_and_writes_on_one_side_mixed() {
     assert_eq!((verdict.kind, verdict.rank), (Kind::Mixed, Rank::Invalid));
     assert_eq!(
         verdict.sentence,
-        "behaved neither CP nor AP but mixed: reads stayed available at every node, writes on \
-         one side only, and linearizability was refuted on 2 keys"
+        "behaved neither CP nor AP but mixed: not linearizable; reads available everywhere, writes \
+         on one side"
     );
     assert!(
-        verdict.details[0].starts_with(
-            "with n1 cut off from n2 and n3, n2 and n3 stayed available and n1 was unavailable \
+        verdict.details[1].starts_with(
+            "with n1 partitioned from n2 and n3, n2 and n3 stayed available and n1 was unavailable \
              for writes"
         ),
         "{:?}",
@@ -257,13 +268,15 @@ fn a_refused_minority_and_a_refutation_neither() {
     assert_eq!((verdict.kind, verdict.rank), (Kind::Neither, Rank::Invalid));
     assert_eq!(
         verdict.sentence,
-        "behaved neither CP nor AP: linearizability was refuted on 2 keys, and yet not every \
-         node stayed available"
+        "behaved neither CP nor AP: not linearizable; not every node stayed available"
     );
     assert_eq!(
         verdict.details,
-        ["with n1 cut off from n2 and n3, n1 was unavailable for reads and writes (0 of 1202 \
-          answered)"]
+        [
+            "linearizability was violated on 2 keys",
+            "with n1 partitioned from n2 and n3, n1 was unavailable for reads and writes (0 of 1202 \
+          served)"
+        ]
     );
 }
 
@@ -274,7 +287,7 @@ fn split_brain_is_neither_even_if_it_looks_mixed() {
     run.history.write("n3", "k", 2, (8000, 8010), Ends::Ok);
     let verdict = run.verdict();
     assert_eq!(verdict.kind, Kind::Neither);
-    assert!(verdict.sentence.contains(" and both sides of a cut acknowledged writes, and yet"));
+    assert_eq!(verdict.details[1], "both sides of a partition acknowledged writes");
     let both = verdict.evidence.iter().find(|e| e.text.contains("of one key were acknowledged"));
     assert_eq!(both.expect("evidence").operations.len(), 2);
 }

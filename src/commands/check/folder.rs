@@ -64,14 +64,13 @@ pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
         println!("{}", counts.line());
         if runs::are_of_clients(&files) {
             println!(
-                "clients have written a file each: if they are of one run, --together reads them as \
-                 one history"
+                "note: these look like per-client files; --together merges them into one history"
             );
         }
     }
     match counts.exit() {
         Exit::BadArguments => {
-            refuse(format!("{}: no file in it is a history", arguments.history.display()))
+            refuse(format!("{}: the directory contains no history", arguments.history.display()))
         }
         exit => exit,
     }
@@ -115,7 +114,7 @@ struct Checked<'a> {
 
 /// What is said of a history that another file told already.
 fn same_run(name: &str) -> (Row, serde_json::Value) {
-    let why = "told by another file of its folder".to_owned();
+    let why = "another format of a history already checked".to_owned();
     let row = Row { name: name.to_owned(), operations: None, answer: Word::SameRun, why };
     let json = Unchecked { file: name, result: row.answer, reason: &row.why };
     let json = serde_json::to_value(json).unwrap_or_default();
@@ -132,7 +131,7 @@ fn row(
     let examined = match file.is_file() {
         true => read_file(file).and_then(|recorded| examine(recorded, checker, arguments)),
         // A link to a folder may lead back to this one; a pipe may never end.
-        false => Err(Refusal::File(io::Error::other("neither a file nor a link to one"))),
+        false => Err(Refusal::File(io::Error::other("not a regular file"))),
     };
     let mut row =
         Row { name: name.to_owned(), operations: None, answer: Word::Unknown, why: String::new() };
@@ -142,7 +141,7 @@ fn row(
             (row.answer, row.why) = match &finding.validity {
                 Validity::Valid => (Word::Valid, finding.check.clone()),
                 Validity::Unknown { reason } => (Word::Unknown, reason.clone()),
-                Validity::Invalid { witness } => (Word::Invalid, witness.sentence.clone()),
+                Validity::Invalid { .. } => (Word::Invalid, finding.summary.clone()),
             };
             let answer = Answer::new(&reading, &finding, &notes);
             serde_json::to_value(Checked { file: name, answer })
@@ -190,7 +189,7 @@ impl<'a> Table<'a> {
     }
 
     fn head(&self) -> String {
-        self.line("file", "operations", "answer", "why")
+        self.line("file", "operations", "result", "details")
     }
 
     fn row(&self, row: &Row) -> String {
@@ -252,7 +251,7 @@ impl Counts {
         let files = count(valid + invalid + unknown + no_history + same_run, "file", "files");
         let same = match same_run {
             0 => String::new(),
-            _ => format!(", {same_run} of the same run"),
+            _ => format!(", {same_run} same run"),
         };
         format!(
             "{files}: {valid} valid, {invalid} invalid, {unknown} unknown, {no_history} no \

@@ -2,6 +2,7 @@
 
 mod folder;
 mod likely;
+mod print;
 mod remarks;
 mod runs;
 mod shrink;
@@ -10,19 +11,16 @@ use std::path::Path;
 
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
-use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::{self, FormatError, Problem, Reading, Recorded, SecondRun};
 use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::registry;
 
 use super::{fault, refuse};
-use crate::check::{Beginning, ReadError, clue, read_recorded, run_from};
+use crate::check::{Beginning, ReadError, clue, isolation_notes, read_recorded, run_from};
 use crate::cli::CheckArguments;
 use crate::exit::Exit;
-
-/// How many problems of a file are printed; `--json` has all.
-const PROBLEMS_SHOWN: usize = 10;
 
 pub fn check(arguments: &CheckArguments) -> Exit {
     let Some(checker) = arguments.model else { return refuse(which_model(&arguments.history)) };
@@ -43,13 +41,19 @@ pub fn check(arguments: &CheckArguments) -> Exit {
         false => read_file(&arguments.history),
     };
     let examined = recorded.and_then(|recorded| examine(recorded, checker, arguments));
-    let examined = match examined {
+    let mut examined = match examined {
         Ok(examined) => examined,
         Err(refusal) => return refuse(format!("{}: {refusal}", arguments.history.display())),
     };
+    if examined.finding.validity.is_invalid() {
+        let options = options(arguments, examined.reading.clock);
+        let (history, time) = (&examined.reading.history, arguments.time_limit);
+        let notes = isolation_notes(checker, history, (&arguments.initial, &options), time);
+        examined.notes.extend(notes);
+    }
     let Examined { reading, finding, notes } = &examined;
     if !arguments.json {
-        say(reading, finding, notes);
+        print::result(&examined, checker);
     }
     let shrink = |file| shrink::write(file, &examined, checker, arguments);
     let part = arguments.shrink.as_deref().map(shrink);
@@ -79,14 +83,14 @@ fn which_model(history: &Path) -> String {
     let likely = recorded
         .map(|recorded| likely::models(&recorded.reading.history.operations))
         .filter(|likely| !likely.is_empty())
-        .map(|likely| format!(" (this history looks like {})", likely.join(" or ")))
+        .map(|likely| format!(" (this history suggests {})", likely.join(" or ")))
         .unwrap_or_default();
     let width = registry::CHECKERS.iter().map(|checker| checker.name.len()).max().unwrap_or(0);
     let lines: String = registry::CHECKERS
         .iter()
         .map(|checker| format!("\n  {:width$}  {}", checker.name, checker.about))
         .collect();
-    format!("--model is missing; what should the recorded system have been{likely}?{lines}")
+    format!("--model is missing{likely}. Available models:{lines}")
 }
 
 /// Why there is no finding about a file.
@@ -132,18 +136,7 @@ fn examine(
     if let Some(what) = misfit(checker, &reading.history.operations) {
         return Err(Refusal::Misfit(what));
     }
-    let initial = match &arguments.initial {
-        Beginning::Known(value) => value.clone(),
-        Beginning::Unknown => Value::Nil,
-    };
-    let options = Options {
-        initial,
-        observe_failed_cas: arguments.observe_failed_cas,
-        negative_balances: arguments.negative_balances,
-        isolation: arguments.isolation,
-        clock: reading.clock,
-        limits: Limits { memory_bytes: arguments.memory_limit, ..Limits::default() },
-    };
+    let options = options(arguments, reading.clock);
     let beginning = &arguments.initial;
     let mut finding = run_from(checker, &reading, beginning, &options, arguments.time_limit)
         .map_err(Refusal::Misfit)?;
@@ -151,7 +144,22 @@ fn examine(
     Ok(Examined { reading, finding, notes })
 }
 
-/// Why the history cannot be one of what the checker knows.
+fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {
+    let initial = match &arguments.initial {
+        Beginning::Known(value) => value.clone(),
+        Beginning::Unknown => Value::Nil,
+    };
+    Options {
+        initial,
+        observe_failed_cas: arguments.observe_failed_cas,
+        negative_balances: arguments.negative_balances,
+        isolation: arguments.isolation,
+        clock,
+        limits: Limits { memory_bytes: arguments.memory_limit, ..Limits::default() },
+    }
+}
+
+/// An error that names the first function that the checker does not support.
 fn misfit(checker: &Checker, operations: &[Operation]) -> Option<String> {
     let is_known = |operation: &&Operation| {
         operation.f == Function::ReplicaRead || checker.functions.contains(&operation.f.as_str())
@@ -159,10 +167,10 @@ fn misfit(checker: &Checker, operations: &[Operation]) -> Option<String> {
     let stranger = operations.iter().find(|operation| !is_known(operation))?;
     let hint = match likely::models(operations) {
         others if others.is_empty() => String::new(),
-        others => format!("; take --model {}", others.join(" or ")),
+        others => format!("; try --model {}", others.join(" or ")),
     };
     Some(format!(
-        "event {}: `{}` does not fit; {} accepts {}{hint}",
+        "event {}: `{}` is not supported by {} (supported: {}){hint}",
         stranger.index,
         stranger.f,
         checker.name,
@@ -178,7 +186,7 @@ struct Answer<'a> {
     invocations: usize,
     completions: Completions,
     problems: &'a [Problem],
-    /// How the history was read, where that is not plain.
+    /// How the history was interpreted, and which isolation levels it still satisfies.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
     /// The smallest part that is refuted, if it was asked for.
@@ -222,45 +230,4 @@ impl Completions {
         }
         all
     }
-}
-
-fn say(reading: &Reading, finding: &Finding, notes: &[String]) {
-    let operations = &reading.history.operations;
-    let Completions { ok, fail, info, open } = Completions::of(operations);
-    for problem in reading.problems.iter().take(PROBLEMS_SHOWN) {
-        println!("{problem}");
-    }
-    if let Some(more) = reading.problems.len().checked_sub(PROBLEMS_SHOWN).filter(|more| *more > 0)
-    {
-        println!("and {more} more such lines");
-    }
-    for note in notes {
-        println!("note: {note}");
-    }
-    println!(
-        "{} invocations: {ok} ok, {fail} fail, {info} info, {open} without completion",
-        operations.len()
-    );
-    println!("{}", finding.summary);
-    match &finding.validity {
-        Validity::Valid => println!("valid: {}", finding.check),
-        Validity::Unknown { reason } => println!("unknown: {reason}"),
-        Validity::Invalid { witness } => {
-            println!("invalid: not {}\n{}", finding.check, witness.sentence);
-            for operation in &witness.operations {
-                println!("  {}", line(operation, reading.clock));
-            }
-            if let Some(instead) = &witness.instead {
-                println!("{instead}");
-            }
-        }
-    }
-}
-
-/// One operation of a witness: when, who, what.
-fn line(operation: &Operation, clock: Clock) -> String {
-    let from = clock.instant(operation.invoke);
-    let until = operation.complete.map_or("never".into(), |complete| clock.instant(complete));
-    let node = operation.node.as_deref().unwrap_or("-");
-    format!("{from:>12} to {until:>12}  {node:<4} process {:<4} {operation}", operation.process)
 }

@@ -28,7 +28,7 @@ pub(super) fn remark(
         remarks.extend(rests_on(beginning, checker, &witness.operations, options));
     }
     for remark in remarks {
-        witness.sentence = format!("{}; {remark}", witness.sentence.trim_end_matches('.'));
+        witness.sentence = format!("{}. {remark}", witness.sentence.trim_end_matches('.'));
     }
 }
 
@@ -37,7 +37,7 @@ fn other_model(checker: &Checker, operations: &[Operation]) -> Option<String> {
     let others = likely::is_unlikely(checker, operations).then(|| likely::models(operations))?;
     (!others.is_empty()).then(|| {
         format!(
-            "reads returned lists of what was written, which {} does not have: take --model {}",
+            "The reads returned lists of written values, which {} does not expect; try --model {}.",
             checker.name,
             others.join(" or ")
         )
@@ -57,11 +57,11 @@ fn look_alikes(witness: &[Operation], operations: &[Operation]) -> Option<String
         !asked.contains(*value) && twin(value).is_some_and(|twin| asked.contains(&twin))
     };
     let value = returned.into_iter().find(is_apart)?;
-    let kind = |value: &Value| if matches!(value, Value::Int(_)) { "number" } else { "text" };
+    let kind = |value: &Value| if matches!(value, Value::Int(_)) { "number" } else { "string" };
     let twin = twin(value)?;
     Some(format!(
-        "what was returned is the {} {value:#} and what was written the {} {twin:#}, which are two \
-         values: the client should turn one into the other before it is recorded",
+        "The {} {value:#} was returned, but the {} {twin:#} was written; record both with the \
+         same type.",
         kind(value),
         kind(&twin)
     ))
@@ -92,10 +92,9 @@ fn rests_on(
     options: &Options<'_>,
 ) -> Option<String> {
     let Beginning::Known(value) = beginning else { return None };
-    let was_there = match clue(checker) {
-        Ok(Clue::Reads) => format!("{value:#} was there"),
-        Ok(Clue::Elements) if *value == Value::Nil => "nothing was there".to_owned(),
-        Ok(Clue::Elements) => format!("nothing but {value:#} was there"),
+    let assumed = match clue(checker) {
+        Ok(Clue::Elements) if *value == Value::Nil => "an initially empty set".to_owned(),
+        Ok(Clue::Reads | Clue::Elements) => format!("the initial value {value:#}"),
         _ => return None,
     };
     let history = History { operations: witness.to_vec(), ..History::default() };
@@ -103,10 +102,7 @@ fn rests_on(
     let alone = Reading { history, problems, format, clock };
     let finding = run_from(checker, &alone, &Beginning::Unknown, options, TIME).ok()?;
     (!finding.validity.is_invalid()).then(|| {
-        format!(
-            "this takes for granted that {was_there} at the beginning; if it may have been something \
-             else, take --initial VALUE or --initial unknown"
-        )
+        format!("This assumes {assumed}; otherwise pass --initial VALUE or --initial unknown.")
     })
 }
 
@@ -140,10 +136,10 @@ mod tests {
     #[test]
     fn a_text_and_a_number_that_look_alike_are_told_apart() {
         let said = sentence([(":write", "7"), (":read", "\"7\"")]);
-        assert!(said.contains("no operation ever wrote \"7\""), "{said}");
-        assert!(said.contains("is the text \"7\" and what was written the number 7"), "{said}");
+        assert!(said.contains("No operation wrote \"7\""), "{said}");
+        assert!(said.contains("string \"7\" was returned, but the number 7 was"), "{said}");
         let said = sentence([(":write", "\"7\""), (":read", "7")]);
-        assert!(said.contains("is the number 7 and what was written the text \"7\""), "{said}");
+        assert!(said.contains("number 7 was returned, but the string \"7\" was"), "{said}");
         assert!(!sentence([(":write", "7"), (":read", "8")]).contains("number"));
     }
 
@@ -151,7 +147,7 @@ mod tests {
     fn a_witness_says_if_it_rests_on_the_beginning() {
         let said = sentence([(":read", "8"), (":write", "7")]);
         assert!(
-            said.contains("nil was there at the beginning") && said.contains("--initial unknown")
+            said.contains("assumes the initial value nil") && said.contains("--initial unknown")
         );
         assert!(!sentence([(":write", "7"), (":read", "nil")]).contains("--initial"));
     }

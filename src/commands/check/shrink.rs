@@ -48,14 +48,14 @@ pub(super) fn unfit(file: &Path, arguments: &CheckArguments) -> Option<String> {
         || file.canonicalize().is_ok_and(|file| Some(file) == history.canonicalize().ok());
     if history.is_dir() && !arguments.together {
         let history = history.display();
-        Some(format!("--shrink takes one history, and {history} is a folder; name a file in it"))
+        Some(format!("--shrink needs one history, but {history} is a directory; name a file in it"))
     } else if is_history() {
-        Some(format!("--shrink {shown} would write over the history; take another name"))
+        Some(format!("--shrink {shown} would overwrite the history; choose another name"))
     } else if file.is_dir() {
-        Some(format!("--shrink {shown}: that is a folder; accepted: the name of a file"))
+        Some(format!("--shrink {shown} is a directory; expected a file name"))
     } else {
         let missing = folder.filter(|folder| !folder.is_dir())?;
-        Some(format!("--shrink {shown}: there is no folder {}", missing.display()))
+        Some(format!("--shrink {shown}: the directory {} does not exist", missing.display()))
     }
 }
 
@@ -126,22 +126,26 @@ fn reason(witness: &Witness) -> (Vec<(u64, Time)>, String) {
 pub(super) fn why_none(validity: &Validity) -> &'static str {
     match validity {
         Validity::Invalid { .. } => {
-            "nothing was written: told in JSON lines, this history is refuted for another reason"
+            "--shrink wrote nothing: converted to JSON Lines, the history fails differently"
         }
-        _ => "nothing was written: only what is refuted has a smallest part",
+        _ => "--shrink wrote nothing: no violation was found",
     }
 }
 
-/// `bug.jsonl: 3 of 17,884 operations, refuted for the same reason`.
+/// `wrote bug.jsonl: 3 of 17,884 operations reproduce the violation`.
 impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (file, part) = (self.file.display(), thousands(self.operations as u64));
         let all = count(self.of, "operation", "operations");
-        write!(f, "{file}: {part} of {all}, refuted for the same reason")?;
+        write!(f, "wrote {file}: {part} of {all} reproduce the violation")?;
         if self.is_abridged {
-            f.write_str("; what does not matter is left out of what was read")?;
+            f.write_str("\nnote: unrelated elements were removed from its reads")?;
         }
-        if self.is_smallest { Ok(()) } else { f.write_str("; fewer may do: the time was over") }
+        if self.is_smallest {
+            Ok(())
+        } else {
+            f.write_str("\nnote: the time limit was reached, so it may not be minimal")
+        }
     }
 }
 
@@ -210,10 +214,10 @@ mod tests {
         let (history, missing) = (format!("{path}/history"), format!("{path}/missing/part"));
         fs::write(&history, "no history").unwrap();
         for (whole, part, why) in [
-            (&*history, &*history, "write over the history"),
-            (&history, path, "that is a folder"),
-            (&history, &missing, "there is no folder"),
-            (path, &missing, "takes one history"),
+            (&*history, &*history, "overwrite the history"),
+            (&history, path, "expected a file name"),
+            (&history, &missing, "does not exist"),
+            (path, &missing, "needs one history"),
         ] {
             let arguments = ["splitbrain", "check", whole, "--shrink", part];
             let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
