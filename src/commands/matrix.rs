@@ -1,4 +1,4 @@
-//! `splitbrain matrix`: every system with every setting, the claim beside the verdict, and what it costs.
+//! `splitbrain matrix`: runs every target with each of its settings and compares claimed and measured behaviour.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,10 +27,10 @@ pub fn matrix(arguments: &MatrixArguments) -> Exit {
     };
     if let Some(system) = systems.iter().find(|system| system.is_empty()) {
         let name = &system.name;
-        return refuse(format!("{name} does not say what is to be measured: it has no `matrix:`"));
+        return refuse(format!("{name} has no `matrix:` section, so there is nothing to measure"));
     }
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
-        return refuse(format!("--collect: there is no folder {}", folder.display()));
+        return refuse(format!("--collect: {} is not a directory", folder.display()));
     }
     let results = match std::fs::create_dir_all(&arguments.results)
         .and_then(|()| arguments.results.canonicalize())
@@ -43,7 +43,7 @@ pub fn matrix(arguments: &MatrixArguments) -> Exit {
     folders.extend(arguments.collect.iter().cloned());
     let left_out = match collect(&mut systems, &folders, arguments.times) {
         Ok(left_out) => left_out,
-        Err(error) => return refuse(format!("the runs cannot be read: {error}")),
+        Err(error) => return refuse(format!("cannot read the runs: {error}")),
     };
     if arguments.planning.plan.is_some() {
         let folder = arguments.results.join("matrix");
@@ -57,15 +57,13 @@ pub fn matrix(arguments: &MatrixArguments) -> Exit {
             Ok(false) => {}
             Ok(true) => {
                 let exit = conclude(&systems, arguments, &results);
-                screen::say(
-                    "splitbrain: interrupted; the same command makes the runs that are missing",
-                );
+                screen::say("splitbrain: interrupted. Run the same command again to resume.");
                 return exit;
             }
-            Err(error) => return fault(format!("the runs cannot be read: {error}")),
+            Err(error) => return fault(format!("cannot read the runs: {error}")),
         }
     } else {
-        left_out.iter().for_each(|run| eprintln!("splitbrain: left out {run}"));
+        left_out.iter().for_each(|run| eprintln!("splitbrain: skipped {run}"));
     }
     conclude(&systems, arguments, &results)
 }
@@ -80,7 +78,9 @@ fn is_lent(plan: &Plan) -> bool {
 fn missing(plan: &Plan) -> Vec<String> {
     if is_lent(plan) {
         let name = &plan.target.name;
-        return vec![format!("it has to run already: `driver: {name}` in a file with its nodes")];
+        return vec![format!(
+            "requires an existing cluster (a target file with `driver: {name}` and its nodes)"
+        )];
     }
     let driver = &plan.target.driver;
     let needs = missing_programs(&plan.target).into_iter();
@@ -182,7 +182,8 @@ fn say(run: &ChildRun, outcome: &Outcome) {
         Ok(summary) if let Some(isolation) = &summary.isolation => {
             let held: Vec<String> =
                 isolation.strongest().iter().map(|level| level.level.to_string()).collect();
-            let held = if held.is_empty() { "none is known".into() } else { held.join("; ") };
+            let held =
+                if held.is_empty() { "no level is known to hold".into() } else { held.join("; ") };
             eprintln!("{}: isolation: {held}", run.name);
         }
         Ok(summary) if run.request.workload == cost::WORKLOAD => eprintln!("{}", summary.sentence),

@@ -6,7 +6,7 @@ use serde::Serialize;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Pacelc, Row, UncutRun};
-use crate::judge::Summary;
+use crate::judge::{Status, Summary};
 use crate::plan::Behaviour;
 
 /// How a row came out. Another verdict outranks what is unknown, as everywhere.
@@ -30,13 +30,16 @@ pub struct Tally {
 }
 
 impl Row {
-    /// Whether a run decides something: it is complete, and conclusive unless the row expects that
-    /// nothing can be concluded. A crash decides too, so that no retry hides it.
+    /// Whether a run counts: it is complete, its faults were verified, and it is conclusive unless the
+    /// row expects otherwise. A crash or a violation counts in spite of doubts, so that no retry hides it.
     fn is_decided(&self, run: &Summary) -> bool {
         let behaviour = run.behaviour();
         let conclusive =
             behaviour != Kind::Inconclusive.into() || self.expected.contains(&behaviour);
-        conclusive && run.incomplete.is_none() || run.server_failure().is_some()
+        let is_in_doubt = run.outcome.as_ref().is_some_and(|outcome| {
+            outcome.status != Status::Fail && outcome.doubts().next().is_some()
+        });
+        conclusive && run.incomplete.is_none() && !is_in_doubt || run.server_failure().is_some()
     }
 
     /// The runs that came to a verdict, oldest first.

@@ -188,3 +188,15 @@ fn a_crash_fails_its_row_although_the_run_is_incomplete_and_a_retry_passes() {
     row.judge(1, true);
     assert_eq!(row.standing, Standing::AsExpected);
 }
+
+#[test]
+fn a_run_with_an_unverified_fault_does_not_count() {
+    use crate::judge::{Outcome, Reason, Source, Status};
+    let (name, message, status) = ("faults".into(), "not verified".into(), Status::Unknown);
+    let reasons = vec![Reason { source: Source::Fault, name, status, message }];
+    let mut row = row(&[], &[Kind::CP], &[Kind::CP]);
+    assert_eq!(row.standing, Standing::AsExpected);
+    row.runs[0].outcome = Some(Outcome { status, reasons, ..Outcome::default() });
+    row.judge(1, true);
+    assert_eq!(row.standing, Standing::Unknown);
+}

@@ -25,7 +25,7 @@ pub struct Uncut {
 /// A finished run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct UncutRun {
-    /// Absent if the links were not slow in steps.
+    /// Absent if the the run had no stepped link delays.
     pub cost: Option<Cost>,
     pub sentence: String,
     /// Path of the report.
@@ -44,7 +44,9 @@ impl Uncut {
         let request = Request { workload: cost::WORKLOAD.into(), ..row.request.clone() };
         let plan = match cost::obstacle(&row.target) {
             Some(obstacle) => Err(obstacle),
-            None if is_one_copy => Err("each key has one copy: there is nobody to wait for".into()),
+            None if is_one_copy => {
+                Err("each key has a single copy, so there is no replication to measure".into())
+            }
             None => load(&request, registry).map_err(|mistakes| mistakes.to_string()),
         };
         let has_copies = !is_one_copy && (row.target.is_attached() || row.target.nodes.len() > 1);
@@ -88,6 +90,6 @@ impl UncutRun {
     /// Why it does not.
     pub fn why_open(&self) -> &str {
         let open = self.cost.as_ref().and_then(|cost| cost.open.as_deref());
-        self.incomplete.as_deref().or(open).unwrap_or("links were not slow in steps")
+        self.incomplete.as_deref().or(open).unwrap_or("the run had no stepped link delays")
     }
 }
