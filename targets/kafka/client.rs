@@ -17,7 +17,7 @@ use super::{KafkaDriver, PORT, requests};
 use crate::driver::{Client, Cluster, Node, Reply, Request};
 use crate::text::{unsendable, value_text};
 
-/// Pause between two attempts to find a leader.
+/// The first pause between two attempts to find a leader. It doubles up to four times this.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub struct KafkaClient {
@@ -35,8 +35,12 @@ pub struct KafkaClient {
 /// The result of a leader lookup.
 enum Route {
     Leader(Node),
-    /// The controller confirms that the topic does not exist.
+    /// The topic does not exist, and nothing was sent to it.
     NoTopic,
+    /// The topic is being created.
+    Pending,
+    /// The topic could not be created.
+    Rejected(String),
 }
 
 #[async_trait]
@@ -48,6 +52,7 @@ impl Client for KafkaClient {
         let until = Instant::now() + limit;
         let mut error =
             format!("cannot connect to the topic's leader within {} ms", limit.as_millis());
+        let mut pause = PAUSE;
         while let Ok(route) = timeout_at(until, self.route(request)).await {
             error = match route {
                 Ok(Route::NoTopic) if request.f == Function::Read => return Reply::Ok(Value::Nil),
@@ -56,13 +61,16 @@ impl Client for KafkaClient {
                     Outcome::Ended(reply) => return reply,
                     Outcome::Elsewhere(why) => why,
                 },
+                Ok(Route::Pending) => "the topic has not been created yet".to_string(),
+                Ok(Route::Rejected(why)) => return Reply::Fail(why),
                 Err(why) => why,
             };
             self.leaders.remove(&request.key);
-            if Instant::now() + PAUSE >= until {
+            if Instant::now() + pause >= until {
                 break;
             }
-            sleep(PAUSE).await;
+            sleep(pause).await;
+            pause = (pause * 2).min(PAUSE * 4);
         }
         Reply::Fail(error)
     }
@@ -148,7 +156,7 @@ impl KafkaClient {
         [broker].into_iter().chain(controller).collect()
     }
 
-    /// One attempt to find the leader of the request's topic. Only a send creates the topic.
+    /// One attempt to find the leader of the request's topic. The first send creates the topic.
     async fn route(&mut self, request: &Request) -> Result<Route, String> {
         let topic = &request.key;
         if request.f == Function::Read {
@@ -168,12 +176,16 @@ impl KafkaClient {
         match ResponseError::try_from_code(code) {
             None => {}
             Some(ResponseError::UnknownTopicOrPartition) => {
-                // The broker's view may be stale, so a poll asks the controller by a dry run.
-                let was_missing = self.create(topic, !is_send, broker, &metadata).await?;
-                return match was_missing && !is_send {
-                    true => Ok(Route::NoTopic),
-                    false => Err("the new topic has no leader yet".to_string()),
-                };
+                // A broker's view may be stale, so "unknown" means empty only if nothing was sent yet.
+                if !is_send && !self.driver.topics.was_requested(topic) {
+                    return Ok(Route::NoTopic);
+                }
+                if self.driver.topics.claim(topic, &self.own, std::time::Instant::now())
+                    && let Err(why) = self.create(topic, broker, &metadata).await
+                {
+                    return Ok(Route::Rejected(why));
+                }
+                return Ok(Route::Pending);
             }
             Some(error) => return Err(error.to_string()),
         }
@@ -208,24 +220,21 @@ impl KafkaClient {
         }
     }
 
-    /// Creates a topic. Returns whether it was missing.
+    /// Creates a topic unless it exists.
     async fn create(
         &mut self,
         topic: &str,
-        is_dry_run: bool,
         broker: Node,
         metadata: &MetadataResponse,
-    ) -> Result<bool, String> {
+    ) -> Result<(), String> {
         let controllers = self.controllers(broker, metadata).await;
         let replicas = self.driver.brokers.replication_factor();
-        let request =
-            requests::create(topic, replicas, self.timeout_ms()).with_validate_only(is_dry_run);
+        let request = requests::create(topic, replicas, self.timeout_ms());
         for node in controllers {
             let answer = self.ask(&node, &request, requests::CREATE_VERSION).await?;
             let result = answer.topics.first().ok_or("CreateTopics returned no result")?;
             match ResponseError::try_from_code(result.error_code) {
-                None => return Ok(true),
-                Some(ResponseError::TopicAlreadyExists) => return Ok(false),
+                None | Some(ResponseError::TopicAlreadyExists) => return Ok(()),
                 Some(ResponseError::NotController) => {}
                 Some(error) => {
                     let detail = result.error_message.as_deref().unwrap_or_default();

@@ -9,6 +9,7 @@ mod outcome;
 mod requests;
 #[cfg(test)]
 mod tests;
+mod topics;
 mod wire;
 
 use std::collections::BTreeMap;
@@ -20,6 +21,7 @@ use splitbrain_checkers::history::{Function, Name};
 
 use self::brokers::{Brokers, unmatched};
 use self::client::KafkaClient;
+use self::topics::Topics;
 use self::wire::Connection;
 use crate::driver::{Client, Cluster, Driver, Node};
 use crate::leaders::leads_most;
@@ -37,6 +39,7 @@ pub struct KafkaDriver {
     /// The number of replicas that have to acknowledge a message, -1 for all in-sync replicas.
     acks: i16,
     brokers: Arc<Brokers>,
+    topics: Arc<Topics>,
 }
 
 impl KafkaDriver {
@@ -52,7 +55,12 @@ impl KafkaDriver {
         let login = Login::alone("kafka", config, &mut mistakes);
         login.require_password("kafka", &mut mistakes);
         let [acks] = crate::choices(settings, [("acks", ["all", "1"].as_slice())], mistakes)?;
-        Ok(KafkaDriver { login, acks: [-1, 1][acks], brokers: Arc::default() })
+        Ok(KafkaDriver {
+            login,
+            acks: [-1, 1][acks],
+            brokers: Arc::default(),
+            topics: Arc::default(),
+        })
     }
 
     /// The metadata of each node that responds.

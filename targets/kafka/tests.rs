@@ -65,9 +65,7 @@ fn respond(state: &mut State, broker: i32, mut request: Bytes) -> anyhow::Result
         ApiKey::CreateTopics => {
             let request = CreateTopicsRequest::decode(&mut request, version)?;
             let topic = &request.topics[0];
-            if !request.validate_only {
-                state.topic = Some((topic.num_partitions, topic.replication_factor));
-            }
+            state.topic = Some((topic.num_partitions, topic.replication_factor));
             let results = vec![CreatableTopicResult::default()];
             CreateTopicsResponse::default().with_topics(results).encode(&mut out, version)?;
         }
