@@ -1,21 +1,27 @@
-//! Commands that do not depend on each other, in the form that a scheduler of many machines takes.
+//! Independent commands as a job for a batch scheduler.
 //!
-//! Each command gets a machine for itself while it runs: beside others a cluster may get no verdict.
+//! Each command should have a machine to itself: on a busy one a run may be inconclusive.
 
 use std::path::{Component, Path};
+use std::time::Duration;
 
 use clap::ValueEnum;
 
+use crate::child_runs::REPEATS;
+use crate::duration;
 use crate::plan::{command, in_yaml};
 
-/// Who makes the runs.
+/// Time allowed for one run, including the cluster's start and the checks.
+const RUN_LIMIT: Duration = Duration::from_secs(30 * 60);
+
+/// A batch scheduler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scheduler {
     /// An array job, for `sbatch`
     Slurm,
     /// An indexed Job, for `kubectl apply -f -`
     Kubernetes,
-    /// A list, for GNU `parallel --jobs 1`
+    /// One command per line, for GNU `parallel --jobs 1`
     Parallel,
 }
 
@@ -32,17 +38,21 @@ pub fn planned(
     let lines: Vec<String> = commands.iter().map(|words| command(words)).collect();
     match scheduler {
         // Neither takes an empty one.
-        Some(_) if lines.is_empty() => Err("nothing is left to be run".into()),
-        Some(Scheduler::Slurm) => Ok(array(&lines)),
+        Some(_) if lines.is_empty() => Err("nothing is left to run".into()),
+        Some(Scheduler::Slurm) => Ok(array(
+            &lines,
+            commands.iter().map(|words| time_limit(words)).max().unwrap_or(RUN_LIMIT),
+        )),
         Some(Scheduler::Kubernetes) => match commands.iter().find_map(|words| lost(words)) {
             Some(path) => Err(format!(
-                "results in {path} would be gone with the pod; accepted: `--results` with a folder \
-                 below the one that pods share, such as `--results results`"
+                "results in {path} would be lost with the pod. Use a relative path inside the shared \
+                 volume, such as `--results results`"
             )),
             None => Ok(job(&lines, image)),
         },
         Some(Scheduler::Parallel) if lines.iter().any(|line| line.contains('\n')) => {
-            Err("a line break in a name or path: the list has a command on each line".into())
+            Err("a name or path contains a line break, but `parallel` reads one command per line"
+                .into())
         }
         Some(Scheduler::Parallel) | None => {
             Ok(lines.iter().map(|line| format!("{line}\n")).collect())
@@ -50,32 +60,46 @@ pub fn planned(
     }
 }
 
-/// The folder of the results, if that is not below the one that the pods share.
+fn option<'a>(words: &'a [String], name: &str) -> Option<&'a str> {
+    words.windows(2).find(|pair| pair[0] == name).map(|pair| pair[1].as_str())
+}
+
+/// A hunt searches for `--for` and then shrinks for as long again. Each stage may overrun by a run.
+fn time_limit(words: &[String]) -> Duration {
+    match option(words, "--for").and_then(|length| duration::parse(length).ok()) {
+        Some(length) => length.saturating_add(RUN_LIMIT).saturating_mul(2),
+        None => RUN_LIMIT,
+    }
+}
+
+/// The results directory, if it is outside the shared volume.
 fn lost(words: &[String]) -> Option<&str> {
-    let results = words.windows(2).find(|pair| pair[0] == "--results")?[1].as_str();
+    let results = option(words, "--results")?;
     let stays = |part| matches!(part, Component::Normal(_) | Component::CurDir);
     (!Path::new(results).components().all(stays)).then_some(results)
 }
 
 /// A script with a branch for each command.
-fn array(lines: &[String]) -> String {
+fn array(lines: &[String], limit: Duration) -> String {
     let branches = lines.iter().enumerate();
     let branches: String =
         branches.map(|(at, line)| format!("{}) exec {line} ;;\n", at + 1)).collect();
     format!(
         "#!/bin/sh
-# For `sbatch`, in a folder that all machines share.
+# Submit with `sbatch` from a directory that all machines share.
 #SBATCH --job-name=splitbrain
 #SBATCH --array=1-{}
 #SBATCH --exclusive
+#SBATCH --time={}
 case \"$SLURM_ARRAY_TASK_ID\" in
 {branches}esac
 ",
-        lines.len()
+        lines.len(),
+        limit.as_secs().div_ceil(60)
     )
 }
 
-/// One pod for each command. What came to a verdict, whichever, is done: its exit code is 0, 1 or 2.
+/// One pod per command. Exit codes 0, 1 and 2 are results, so only the others are retried.
 fn job(lines: &[String], image: &str) -> String {
     // Kubernetes takes `$(NAME)` for a variable, wherever it stands, and `$$` for `$`.
     let text = |text: &str| in_yaml(&text.replace('$', "$$"));
@@ -85,8 +109,9 @@ fn job(lines: &[String], image: &str) -> String {
     let (count, image) = (lines.len(), in_yaml(image));
     format!(
         "\
-# For `kubectl apply -f -`. The pods work in a PersistentVolumeClaim named `splitbrain`, which all machines
-# can write: their results are there, and so are the files that the commands name.
+# Submit with `kubectl apply -f -` (Kubernetes 1.29 or later). The pods need a ReadWriteMany
+# PersistentVolumeClaim named `splitbrain`. It holds the results and any files that the commands name.
+# The pods are privileged and sensitive to load. Add a nodeSelector to keep them on dedicated machines.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -95,13 +120,14 @@ spec:
   completionMode: Indexed
   completions: {count}
   parallelism: {count}
+  backoffLimitPerIndex: {REPEATS}              # a failing command does not stop the others
   template:
     metadata:
       labels: {{ app: splitbrain }}
     spec:
       restartPolicy: Never
       affinity:
-        podAntiAffinity:               # one at a time on each machine
+        podAntiAffinity:               # one splitbrain pod per machine
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {{ matchLabels: {{ app: splitbrain }} }}
@@ -111,7 +137,9 @@ spec:
           command: [sh, -c, {choose}, sh]
           args:
 {commands}          workingDir: /splitbrain
-          securityContext: {{ privileged: true }}   # nodes get networks of their own
+          securityContext: {{ privileged: true }}   # to create network namespaces
+          resources:                   # most of a machine with two CPUs
+            requests: {{ cpu: 1500m, memory: 4Gi }}
           volumeMounts:
             - {{ name: shared, mountPath: /splitbrain }}
       volumes:
@@ -162,6 +190,26 @@ mod tests {
         assert!(script.contains("\n#SBATCH --array=1-2\n"), "{script}");
         let second = given(&script, &[], ("SLURM_ARRAY_TASK_ID", "2"));
         assert_eq!(second, format!("hunt|{ODD}|--results|results|"));
+    }
+
+    #[test]
+    fn an_array_has_time_for_its_longest_command() {
+        let mut commands = commands();
+        let script = |commands: &[Vec<String>]| planned(Some(Scheduler::Slurm), commands, "");
+        assert!(script(&commands).unwrap().contains("\n#SBATCH --time=30\n"));
+        commands.push(["hunt", "--for", "3h"].map(str::to_string).into());
+        assert!(script(&commands).unwrap().contains("\n#SBATCH --time=420\n"));
+    }
+
+    #[test]
+    fn indexes_of_a_job_fail_separately_and_request_resources() {
+        let job = planned(Some(Scheduler::Kubernetes), &commands(), "image").unwrap();
+        let spec = &serde_yaml::from_str::<Value>(&job).unwrap()["spec"];
+        assert_eq!(spec["backoffLimitPerIndex"], 2);
+        // It would limit the failures of all indexes together.
+        assert!(spec["backoffLimit"].is_null());
+        let requests = &spec["template"]["spec"]["containers"][0]["resources"]["requests"];
+        assert!(requests["cpu"].is_string() && requests["memory"].is_string(), "{job}");
     }
 
     #[test]
