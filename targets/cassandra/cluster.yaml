@@ -1,26 +1,26 @@
 # yaml-language-server: $schema=../schema.json
 driver: cassandra
-about: wide rows without a leader; consistency levels one, quorum, all, and serial (Paxos)
+about: wide-column store without a leader; consistency levels one, quorum, all and serial (Paxos)
 nodes: 3
 operations: [read, write]
 failover-allowance: 5s
-warm-up: 10s                         # until the JVM has compiled what is hot
+warm-up: 10s                         # JIT warm-up
 primary: false
 settings:
-  read: [quorum, one, all, serial]   # how many replicas have to answer
-  write: [quorum, one, all, serial]  # serial: each write is a lightweight transaction
-  hints: ["true", "false"]           # whether what a copy missed is kept for it
-  columns: ["1", "2"]                # 2: each write sets two columns of its row, which say the same
-  times: [microseconds, milliseconds]     # that clients give their writes; the latest wins
+  read: [quorum, one, all, serial]   # read consistency level
+  write: [quorum, one, all, serial]  # write consistency level; serial: a lightweight transaction
+  hints: ["true", "false"]           # hinted handoff
+  columns: ["1", "2"]                # 2: each write sets two columns to the same value
+  times: [microseconds, milliseconds]     # precision of client timestamps; the latest wins
 when:
   - { setting: { columns: "2" }, operations: [read, write], requires: { write: [quorum, one, all] } }
-  # Lightweight transactions agree on no order with plain writes.
+  # Lightweight transactions are not ordered with plain writes.
   - { setting: { write: serial }, operations: [read, write, cas], warm-up: 20s }
   - { setting: { read: serial }, requires: { write: serial } }
 claim:
-  { verdict: [AP, CP], says: "AP, the last write wins; tunable to CP by how many replicas answer" }
+  { verdict: [AP, CP], says: "AP with last write wins; tunable to CP by consistency level" }
 matrix:
-  # Linearizable because the clients of a run share a clock: the latest time wins.
+  # Linearizable only because all clients share one clock, and the latest timestamp wins.
   - { expect: CP, workload: register-without-cas, alone: true }
   - { set: { read: one, write: one }, expect: AP, workload: register-without-cas, alone: true }
   - set: { read: one, write: one, hints: "false" }
@@ -30,7 +30,8 @@ matrix:
   - { set: { read: all, write: all }, expect: C-halts, workload: register-without-cas, alone: true }
   - { set: { read: serial, write: serial }, expect: CP, workload: register-many-keys, alone: true }
 needs:
-  - { program: java, debian: default-jre-headless }
+  # Cassandra 5.0 installs a security manager, which Java 18 and later reject.
+  - { program: java@11-17, debian: default-jre-headless }
   - program: "{tools}/lib/cassandra-5.0.6"
     maven:
       dependencies: ["org.apache.cassandra:cassandra-all:5.0.6"]
@@ -39,7 +40,7 @@ lists:
   seeds: { each: "{ip}", join: "," }
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -66,7 +67,7 @@ files:
         parameters: [{{ seeds: "{seeds}" }}]
     hinted_handoff_enabled: {hints}
     hints_flush_period: 1000ms
-    # Fewer round trips for a transaction than the usual variant.
+    # Needs fewer round trips per transaction than the default variant.
     paxos_variant: v2
     read_request_timeout: 1000ms
     write_request_timeout: 1000ms
@@ -133,8 +134,13 @@ files:
 start: >
   exec java @{data}/jvm.options -cp '{data}:{tools}/lib/cassandra-5.0.6/*'
   org.apache.cassandra.service.CassandraDaemon
-# `transport.Client` comes with the server: a console that sends CQL to one node. The table is made when
-# every node is known to the first. A busy one may answer too late, and makes it all the same.
+errors:
+  - "A fatal error has been detected by the Java Runtime"
+  - "java.lang.AssertionError"
+  - "JVM state determined to be unstable"
+  - "Exiting due to error while processing commit log"
+# `transport.Client` is a CQL console that ships with the server. The table is created once the
+# first node knows all others. A busy node may time out and still create it.
 prepare: >
   set -- {addresses}; first=$1;
   console() {{ printf '%s\n' STARTUP "$@" | java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: Raft key-value store of a service registry; reads default, consistent or stale
+about: Consul's Raft key-value store; default, consistent or stale reads
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 6s
 settings:
-  read: [default, consistent, stale]   # default: by the leader, without asking the majority
+  read: [default, consistent, stale]   # default: served by the leader without a quorum check
 claim: { verdict: CP, says: "CP: Raft" }
 matrix:
-  # A new leader may answer before it has applied all that the old one acknowledged: a moment that
-  # a run meets or not.
+  # A new leader may serve reads before it has applied all acknowledged writes. A run may miss that
+  # short window.
   - { set: { read: default }, expect: [CP, neither] }
   - { set: { read: consistent }, expect: CP }
   - { set: { read: stale }, expect: mixed }
@@ -17,20 +17,20 @@ needs:
   - program: consul
     go:
       module: github.com/hashicorp/consul
-      version: v1.16.3         # later ones are under a licence that is no open-source one
+      version: v1.16.3         # later versions are not open source
       package: github.com/hashicorp/consul
       checksum: "h1:XwZrfgL8x0lK0hvGzwD1kUowvkbFtQblc9H6wDfH0Tc="
 lists:
   join: { each: "-retry-join={ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
-# raft_multiplier=1 is what the documentation asks for in production; the default is for tiny
-# machines. Autopilot would remove a server that is cut off: the next cut would leave no majority.
-# A server that gossip holds for dead gets no requests forwarded and is looked for only every 30 s:
-# with suspicion_mult=30 it takes half a minute to be dead. A request is held for 7 s if there is no
-# leader, and so is its connection, of which a client may have 200: here it may have any number.
+# raft_multiplier=1 is the documented production setting. Autopilot would remove a partitioned
+# server, so the next partition would leave no majority. A server that gossip marks as dead gets no
+# forwarded requests and is retried only every 30 s, so suspicion_mult=30 delays that by half a
+# minute. Without a leader, requests hold their connections for 7 s, so the limit of 200 connections
+# per client is lifted.
 start: >
   exec consul agent -server -bootstrap-expect=3 -node={node} -datacenter=dc1
   -bind={ip} -advertise={ip} -client={ip} -data-dir={data}/consul
@@ -40,12 +40,13 @@ start: >
   -hcl='gossip_lan {{ suspicion_mult=30 }}'
   -hcl='limits {{ http_max_conns_per_client=0 }}'
   -hcl='autopilot {{ cleanup_dead_servers=false }}'
-# Whoever is told to leave does so in order, also as the leader, and ends. New data are a new member, which
-# the others find by gossip.
+errors: ["panic: ", "fatal error: "]
+# `consul leave` makes a server leave gracefully and exit, even the leader. With empty data it
+# returns as a new member, which the others discover by gossip.
 members:
   remove: consul leave -http-addr=http://{ip}:8500
   start: rm -r {data}/consul; {start}
-# One of three may fail: all of them vote.
+# A failure tolerance of 1 means that all three servers vote.
 ready:
   http: "http://{ip}:8500/v1/operator/autopilot/health"
   contains: '"FailureTolerance":1'
@@ -69,7 +70,7 @@ http:
     body: "{value}"
     ok: { contains: "true" }
 
-  # Consul compares no values, but the index of the key's last change.
+  # Consul compares the key's modify index, not its value.
   cas:
     first:
       method: GET
@@ -89,8 +90,7 @@ http:
     value: { pointer: /0/Value, decode: base64 }
     missing: 404
 
-  # What the locks of a client hang on. LockDelay: for so long nobody gets a lock whose holder's session has ended;
-  # by default 15 s.
+  # Locks belong to a session. After it ends, nobody can acquire them for LockDelay (default 15 s).
   session:
     method: PUT
     url: http://{address}/v1/session/create
@@ -102,7 +102,7 @@ http:
 
   types:
     lock:
-      # As a transaction, which tells how often the lock was acquired: its fencing token.
+      # A transaction returns the lock index, which is the fencing token.
       acquire:
         method: PUT
         url: http://{address}/v1/txn

@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: CouchDB's API and replication; every node takes writes, conflicts are kept
+about: CouchDB API with multi-master replication; every node accepts writes and keeps conflicts
 nodes: 3
 operations: [read, write, cas]
 primary: false
-keeps-data: false                    # in memory, which is quicker
+keeps-data: false                    # in memory, for speed
 failover-allowance: 1s
-warm-up: 3s                          # until node.js has compiled what is hot
+warm-up: 3s                          # JIT warm-up
 claim: { verdict: AP, says: "AP: multi-master replication, revisions" }
 matrix:
   - { expect: AP, workload: register-light }
 needs:
   - program: pouchdb-server
-    or: /opt/couchdb/bin/couchdb     # where CouchDB's own packages put it
+    or: /opt/couchdb/bin/couchdb     # the path in CouchDB's own packages
     npm:
       package: pouchdb-server
       version: 4.2.0
@@ -23,12 +23,12 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
-  # The server of pouchdb-server with nothing but the API, which takes a third of the time. Every
-  # node pulls from each of the others, again and again: a continuous replication ends with a cut.
+  # Only the API of pouchdb-server, which takes a third of the time. Each node pulls from the others
+  # in a loop, because continuous replication stops at a partition.
   server.js: |
     const PouchDB = require('pouchdb-core')
       .plugin(require('pouchdb-adapter-memory'))
@@ -51,7 +51,7 @@ files:
       }}
     }}
     '{addresses}'.split(' ').filter((peer) => peer !== '{ip}').forEach(follow)
-  # What CouchDB has to be told: who may use it, and to look for a peer again soon after a cut.
+  # Allows anonymous access and retries peers soon after a partition.
   couchdb.ini: |
     [couchdb]
     single_node = true
@@ -79,7 +79,8 @@ start: |
   fi
   export NODE_PATH="$(dirname "$(realpath "$(command -v pouchdb-server)")")/../.."
   exec node {data}/server.js
-# CouchDB pulls by itself once a document says from where. What `_replicate` starts ends with a cut.
+errors: ["FATAL ERROR: ", "AssertionError", "Crash dump is being written"]
+# Replication documents make CouchDB resume after a partition. `_replicate` would not.
 prepare: |
   [ -x /opt/couchdb/bin/couchdb ] || exit 0
   for ip in {addresses}; do
@@ -106,7 +107,7 @@ http:
     value: { pointer: /value }
     missing: { status: 404, contains: '"missing"' }
 
-  # The winner and every conflict that is kept beside it.
+  # The winning revision and all conflicting ones.
   replica-read:
     method: GET
     url: http://{address}/registers/{key}?open_revs=all
@@ -114,8 +115,8 @@ http:
     value: { each: /ok/value }
     missing: { status: 404, contains: '"missing"' }
 
-  # A change names the revision that it replaces. If that is no longer the newest at this node
-  # nothing is changed; the other nodes are not asked.
+  # A write names the revision that it replaces. It is rejected if this node has a newer one. Other
+  # nodes are not consulted.
   write:
     first: &first
       method: GET

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: a graph database with transactions, replicated by Raft; reads linearizable or best effort
+about: Raft-replicated graph database with transactions; linearizable or best-effort reads
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 10s
 settings:
-  read: [linearizable, best-effort]   # best-effort: by the client's own node, from what it has
+  read: [linearizable, best-effort]   # best-effort: served from the local replica
 claim: { verdict: CP, says: "CP: Raft, with linearizable reads" }
 matrix:
   - { expect: CP, workload: failover, alone: true }
@@ -23,36 +23,37 @@ lists:
   addresses: { each: "{ip}", join: " " }
   zeros: { each: "{ip}:5080", join: "," }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
-# Zero hands out the timestamps and decides which transactions commit; alpha has the data.
+# Zero assigns timestamps and decides which transactions commit. Alpha stores the data.
 beside:
   zero: >
     exec dgraph zero --my={ip}:5080 --replicas=3 --raft="idx={index}"
     $([ {index} = 1 ] || echo --peer=n1:5080)
     --telemetry="reports=false; sentry=false" --wal={data}/zero
-# The first node founds both groups, so it leads both when the first cut comes. A zero that is cut off
-# together with the alpha that asks it hands out timestamps for 5 s more.
+# The first node bootstraps both Raft groups, so it leads both at the first partition. A zero that
+# is isolated with its alpha keeps assigning timestamps for 5 s.
 start: >
   [ {index} = 1 ] || [ -e {data}/alpha ] || until curl -s -m 1 http://n1:8080/health | grep -q healthy;
   do sleep 0.2; done;
   exec dgraph alpha --my={ip}:7080 --zero={zeros} --raft="idx={index}"
   --security="whitelist=0.0.0.0/0" --cache="size-mb=128" --telemetry="reports=false; sentry=false"
   --postings={data}/postings --wal={data}/alpha --tmp={data}/tmp
-# `@upsert`: of two transactions that make the same key one is aborted.
+errors: ["panic: ", "fatal error: ", "Assert failed"]
+# `@upsert` aborts one of two transactions that create the same key.
 prepare: >
   schema=$(printf 'name: string @index(exact) @upsert .\nvalue: string @index(exact) .');
   for attempt in $(seq 90); do
   for ip in {addresses}; do
   curl -s -m 10 http://$ip:8080/alter -d "$schema" | grep -q Success && exit 0;
-  done; sleep 1; done; echo "no schema was made"; exit 1
-# A zero that has not joined the others yet has no vote, so the next cut may leave no majority.
+  done; sleep 1; done; echo "cannot create the schema"; exit 1
+# A zero has no vote until it has joined, so an early partition could leave no majority.
 ready:
   command: curl -s -m 5 http://{ip}:6080/state | sed 's/.*"zeros"//' | grep -o ':5080"' | wc -l
   contains: "3"
   within: 90s
-version: grep -ao -m 1 'hypermodeinc/dgraph/v25.v[0-9.]*' $(command -v dgraph) | sed 's/.*v//; q'
+version: grep -ao -m 1 'hypermodeinc/dgraph/v25.v[0-9.]*' "$(command -v dgraph)" | sed 's/.*v//; q'
 
 http:
   port: 8080
@@ -67,7 +68,7 @@ http:
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
-  # Failures are answered with 200 and `errors`; what meets another transaction is aborted.
+  # Errors have status 200 and an `errors` field. A conflicting transaction is aborted.
   write:
     method: POST
     url: http://{address}/mutate?commitNow=true
@@ -98,7 +99,7 @@ http:
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
-  # It knows itself which transactions get in each other's way.
+  # Dgraph detects conflicts itself.
   transaction:
     begin:
       method: POST
@@ -121,7 +122,7 @@ http:
     ok: { present: /data/code }
     mismatch: { contains: Transaction has been aborted }
 
-  # Who leads the group that has the data.
+  # The leader of the Raft group that stores the data.
   primary:
     method: GET
     url: http://{address}/debug/prometheus_metrics

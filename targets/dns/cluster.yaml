@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../schema.json
 driver: dns
-about: BIND, a zone with dynamic update at its primary and two secondaries
+about: BIND zone with dynamic updates; one primary and two secondaries
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 0s
-keeps-data: false                    # in memory, which is quicker
+keeps-data: false                    # in memory, for speed
 settings:
-  read: [own, primary]          # who is asked: the client's own node, or the zone's primary
+  read: [own, primary]          # own: query the client's node; primary: query the zone's primary
 claim: { verdict: AP, says: "AP, eventual: an old address is better than none" }
 matrix:
   - { expect: mixed }
@@ -18,7 +18,7 @@ lists:
   addresses: { each: "{ip}", join: " " }
   servers: { each: "{ip} port 5300;", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -36,7 +36,7 @@ files:
       dnssec-validation no;
       tcp-clients 5000;
       allow-transfer {{ any; }};
-      # The secondaries hear of a change at once, and ask by themselves every few seconds.
+      # Secondaries are notified at once, and also poll every few seconds.
       notify-delay 0;
       notify-rate 1000;
       serial-query-rate 1000;
@@ -62,19 +62,25 @@ files:
       primaries {{ first; }};
       notify no;
     }};
-  # Refresh after 2 s, retry after 1 s; a secondary serves what it has for an hour.
+  # Refresh after 2 s, retry after 1 s. A secondary serves stale data for an hour.
   zone: |
     $TTL 0
     @ IN SOA n1 admin 1 2 1 3600 0
     @ IN NS n1
     n1 IN A {ip}
-# The first node is the primary. Nothing restarts in a run, so zones are kept in memory: the server
-# flushes each change to the disk, and answers nobody while that is busy.
+# The first node is the primary. Zones are on tmpfs because named syncs every change and answers no
+# queries while it waits for the disk.
 start: >
   set -- {addresses}; echo "primaries first {{ $1 port 5300; }};" > first.conf;
   [ {index} = 1 ] && role=primary || role=secondary;
   mkdir memory; exec unshare --mount sh -c "mount -t tmpfs memory memory && cp zone memory &&
   exec /usr/sbin/named -g -n 1 -c {data}/$role.conf"
+errors:
+  - ": REQUIRE("
+  - ": ENSURE("
+  - ": INSIST("
+  - "RUNTIME_CHECK("
+  - "exiting (due to assertion failure)"
 ready:
   command: dig +tcp +short +norecurse -p 5300 @{ip} splitbrain.test soa
   contains: n1.splitbrain.test

@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: DynamoDB Local, one process without replicas; reads eventually or strongly consistent
+about: DynamoDB Local, a single process; eventually or strongly consistent reads
 nodes: 1
 operations: [read, write, cas]
 failover-allowance: 1s
-warm-up: 3s                          # until the JVM has compiled what is hot
+warm-up: 3s                          # JIT warm-up
 primary: false
-keeps-data: false                    # in memory, which is quicker
+keeps-data: false                    # in memory, for speed
 settings:
-  read: [eventual, strong]           # ConsistentRead false, the service's default, and true
+  read: [eventual, strong]           # ConsistentRead: false (the service's default) or true
 claim: { verdict: AP, says: "AP: reads are eventually consistent unless asked otherwise" }
-matrix:                              # one process has nothing to cut
+matrix:                              # a single process cannot be partitioned
   - { expect: single-copy, workload: single }
   - { set: { read: strong }, expect: single-copy, workload: single }
 needs:
@@ -27,6 +27,7 @@ start: >
   -Djava.library.path={tools}/lib/dynamodb-local-2.5.2 -cp '{tools}/lib/dynamodb-local-2.5.2/*'
   com.amazonaws.services.dynamodbv2.local.main.ServerRunner
   -inMemory -sharedDb -port 8000 -disableTelemetry
+errors: ["A fatal error has been detected by the Java Runtime", "java.lang.AssertionError"]
 prepare: >
   curl --silent --show-error --fail-with-body --retry 60 --retry-connrefused --retry-delay 1
   -H 'X-Amz-Target: DynamoDB_20120810.CreateTable'
@@ -58,7 +59,7 @@ http:
     headers:
       X-Amz-Target: DynamoDB_20120810.GetItem
       Content-Type: application/x-amz-json-1.0
-      # DynamoDB Local wants a signature and does not check it.
+      # DynamoDB Local requires a signature but does not verify it.
       Authorization: &unsigned >-
         AWS4-HMAC-SHA256 Credential=local/20250101/local/dynamodb/aws4_request,
         SignedHeaders=host, Signature=0
@@ -79,7 +80,7 @@ http:
     body:
       TableName: registers
       Item: { id: { S: "{key}" }, value: { S: "{value|text}" } }
-    fail: 400                        # refused; after 500 and 503 it may have been written
+    fail: 400                        # rejected; after 500 or 503 the write may have been applied
 
   cas:
     method: POST

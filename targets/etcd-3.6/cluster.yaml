@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
-# What is sent is that of targets/etcd; here is how the newer server comes up.
+# The requests are those of targets/etcd. This file only starts the newer server.
 driver: etcd
-about: the newer etcd, built from its Go module
+about: etcd 3.6, built from its Go module
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 4s
@@ -9,7 +9,7 @@ settings:
   read: [linearizable, serializable]
 claim: { verdict: CP, says: "CP: linearizable reads, refuses without a majority" }
 matrix:
-  # Beside another cluster on two cores, its requests piled up once the leader had been cut off.
+  # On two CPUs shared with another cluster, requests pile up after the leader is isolated.
   - { expect: CP, alone: true }
   - { set: { read: serializable }, expect: mixed, alone: true }
 needs:
@@ -21,10 +21,10 @@ needs:
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
-# The JSON gateway has a port of its own, as etcd wants it: on one port with gRPC it starves.
+# The JSON gateway has its own port, as etcd recommends. It starves on a port shared with gRPC.
 start: >
   exec etcd-3.6 --name {node} --data-dir {data}/etcd
   --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
@@ -33,6 +33,7 @@ start: >
   --initial-cluster {members} --initial-cluster-state new
   --heartbeat-interval 100 --election-timeout 1000
   --log-outputs stderr
+errors: ["panic: ", "fatal error: "]
 ready: { http: "http://{ip}:2379/health", contains: '"health":"true"', within: 30s }
 version: >
   etcd-3.6 --version | sed 's/^etcd Version: //; q'

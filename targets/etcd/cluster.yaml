@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: Raft key-value store, through its JSON gateway; reads linearizable or serializable
+about: Raft key-value store, through its JSON gateway; linearizable or serializable reads
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 4s
 settings:
   read: [linearizable, serializable]
-  lease: ["10", "2"]            # seconds after which a lock is free whose holder is silent
-  pre-vote: ["true", "false"]    # false is the default of 3.4, true that of 3.5 and later
+  lease: ["10", "2"]            # lease TTL of locks, in seconds
+  pre-vote: ["true", "false"]    # the default is false in 3.4 and true from 3.5
   n: [3, 5, 2, 1]                # nodes
 when:
   - { setting: { n: 5 }, nodes: 5 }
@@ -24,8 +24,8 @@ needs:
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:
-  # With the kernel's defaults a connection that was cut for 28 s takes another 25 s to recover:
-  # the pauses between retransmissions double. So few of them that it is given up and made anew.
+  # Retransmissions back off exponentially, so by default a connection takes 25 s to recover from a
+  # 28 s partition. With few retries it fails and is reopened instead.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 start: >
@@ -35,6 +35,7 @@ start: >
   --initial-cluster ${{MEMBERS:-{members}}} --initial-cluster-state ${{STATE:-new}}
   --heartbeat-interval 100 --election-timeout 1000 --pre-vote={pre-vote}
   --log-outputs stderr --logger zap
+errors: ["panic: ", "fatal error: "]
 members:
   remove: >
     id=$(etcdctl --endpoints {at}:2379 member list | sed -n 's/, .*, {node}, .*//p') &&
@@ -54,8 +55,8 @@ http:
   variables:
     serializable: { from: read, map: { linearizable: false, serializable: true } }
 
-  # With `user` and `password`. A node that was started again has forgotten its tokens; all are refused
-  # when somebody has changed a user or a role.
+  # Used with `user` and `password`. Tokens expire when a node restarts or when a user or role
+  # changes.
   token:
     method: POST
     url: http://{address}/v3/auth/authenticate
@@ -77,8 +78,8 @@ http:
     body: { key: "{key|base64}", value: "{value|base64}" }
     ok: { present: /header }
 
-  # The gateway leaves out what is false: no `succeeded` in an answer means that the comparison
-  # did not hold (a key that is not there compares as different).
+  # The gateway omits false fields, so a response without `succeeded` means that the comparison
+  # failed. A missing key compares as different.
   cas:
     method: POST
     url: http://{address}/v3/kv/txn
@@ -97,14 +98,14 @@ http:
     value: { pointer: /kvs/0/value, decode: base64 }
     missing: { present: /header, absent: /kvs }
 
-  # Also what is behind a `-`, as below.
+  # Also deletes the `KEY-...` keys of sets.
   delete:
     method: POST
     url: http://{address}/v3/kv/deleterange
     body: { key: "{key|base64}", range_end: "{key '.'|base64}" }
     ok: { present: /header }
 
-  # What the locks of a client hang on.
+  # The lease that a client's locks are attached to.
   session:
     method: POST
     url: http://{address}/v3/lease/grant
@@ -122,7 +123,7 @@ http:
     ended: { contains: lease not found }
 
   types:
-    # Whoever asks waits for its turn. The revision at which it came is the fencing token.
+    # The request waits for the lock. Its revision is the fencing token.
     lock:
       acquire:
         method: POST
@@ -137,7 +138,7 @@ http:
         body: { key: "{held}" }
         ok: { present: /header }
 
-    # A key for each element. `.` is the character behind `-`.
+    # One key per element. `.` follows `-` in ASCII.
     set:
       add:
         method: POST
@@ -163,7 +164,7 @@ http:
         value: { pointer: /kvs, each: /value, decode: base64 }
         missing: { present: /header, absent: /kvs }
 
-    # Every change has a revision of its own.
+    # Every write has a unique revision.
     ids:
       generate:
         method: POST
@@ -184,7 +185,7 @@ http:
         ok: { pointer: /succeeded, equals: true }
         mismatch: { present: /header, absent: /succeeded }
 
-  # A key that is not there has the revision 0, and what is 0 may be left out.
+  # A missing key has revision 0, and fields that are 0 may be omitted.
   transaction:
     read:
       method: POST

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../schema.json
 driver: mongodb
-about: MongoDB's protocol over SQLite, one process without replicas
+about: MongoDB protocol on SQLite; a single process
 nodes: 1
 operations: [read, write, cas]
 failover-allowance: 1s
-matrix:                              # one process has nothing to cut
+matrix:                              # a single process cannot be partitioned
   - { expect: neither, workload: single }
 needs:
   - program: ferretdb
@@ -38,4 +38,5 @@ needs:
           }
         }
 start: exec ferretdb {ip}:27017 {data}
+errors: ["panic: ", "fatal error: "]
 version: ls {tools}/lib | sed -n 's/^ferretdb-//p'

@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
-about: MariaDB Galera, three nodes that all accept writes; conflicts are found when committing
+about: MariaDB Galera; all three nodes accept writes, and conflicts are detected at commit
 nodes: 3
 operations: [read, write, cas]
 primary: false
 failover-allowance: 7s
 settings:
-  wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait for what the cluster has agreed on before
-  isolation: [repeatable-read, read-committed, serializable]     # of transactions
+  wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait until earlier commits are applied
+  isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   flush: ["1", "0"]              # innodb-flush-log-at-trx-commit; 0: once a second
 claim: { verdict: CP, says: "replicated synchronously CP (PC/EC)" }
 matrix:
-  # A node answers for some milliseconds before it has applied what another one committed. With few
-  # operations a run may miss that.
+  # For a few milliseconds a node serves reads without another node's commit. A run with few
+  # operations may miss that.
   - { expect: neither, workload: register-without-primary }
   - { set: { wsrep-sync-wait: "3" }, expect: CP, workload: register-light }
   - { set: { isolation: read-committed }, promises: read-committed, called: READ COMMITTED }
@@ -25,7 +25,7 @@ needs:
 lists:
   addresses: { each: "{ip}", join: "," }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -37,10 +37,12 @@ files:
     pid-file = {data}/pid
     bind-address = {ip}
     skip-name-resolve
-    # Clients that gave up leave connections behind until what they asked for has ended.
+    # Connections of clients that timed out stay open until their statements finish.
     max-connections = 4000
-    # As long as clients wait. With the default of 50 s hundreds queue for a row when a commit hangs.
+    # The clients' timeout. With the default of 50 s, hundreds would queue behind a blocked commit.
     innodb-lock-wait-timeout = 1
+    # On by default from 11.6.2, which changes repeatable read. `loose`: old versions lack the option.
+    loose-innodb-snapshot-isolation = OFF
     binlog-format = ROW
     innodb-flush-log-at-trx-commit = {flush}
     innodb-log-file-size = 16M
@@ -60,8 +62,9 @@ files:
     GRANT SHUTDOWN ON *.* TO splitbrain;
     CREATE DATABASE splitbrain;
     CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
-# The first node makes the data, and the others copy them when they join; whoever has some goes on from
-# them. As root, the copying rsync would become a user that the sandbox does not have.
+# The first node initializes the data and the others copy it when they join. A restarted node keeps
+# its data. The server runs as a mapped user because rsync, as root, would switch to a user that the
+# sandbox does not have.
 start: >
   if mkdir {data}/mysql 2> /dev/null && [ {index} = 1 ]; then
   unshare --user --map-user=1000 --map-group=1000
@@ -72,7 +75,8 @@ start: >
   set -- --wsrep-new-cluster;
   fi && exec unshare --user --map-user=1000 --map-group=1000
   /usr/sbin/mariadbd --defaults-file={data}/my.cnf "$@"
-# When all have ended nobody knows whose data are the newest: that node has to begin the cluster anew.
+errors: [" got signal ", "Assertion failure in file", "[FATAL] InnoDB", "Inconsistency detected: "]
+# After all nodes have stopped, the one with the newest data must bootstrap the cluster.
 recover: >
   for node in {data}/../n*; do
   rm -f $node/mysql/gvwstate.dat;

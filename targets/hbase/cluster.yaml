@@ -1,16 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: HBase on HDFS, through its REST gateway; one server at a time has a region
+about: HBase on HDFS, through its REST gateway; each region has one server at a time
 nodes: 3
 names: true
 operations: [read, write, cas]
 failover-allowance: 30s
-warm-up: 15s                         # until the JVMs have compiled what is hot
+warm-up: 15s                         # JIT warm-up
 claim: { verdict: CP, says: "CP: one region server for each region, unavailable while it is down" }
 matrix:
   - { expect: CP, workload: failover, alone: true }
 needs:
-  - { program: java, debian: default-jre-headless }
+  # Hadoop 3.3 calls Subject.getSubject, which throws from Java 23 on.
+  - { program: java@11-22, debian: default-jre-headless }
   - { program: curl, debian: curl }
   - program: "{tools}/lib/hbase-2.6.1"
     maven:
@@ -31,7 +32,7 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -88,11 +89,11 @@ files:
       <property><name>hbase.rest.host</name><value>{ip}</value></property>
       <property><name>hbase.rest.port</name><value>8080</value></property>
       <property><name>hbase.rest.info.port</name><value>-1</value></property>
-      <!-- A gateway gives up before its clients do. Else requests that nobody waits for any more
-           pile up while a region is away, until its memory is full. -->
+      <!-- The gateway times out before its clients do. Otherwise abandoned requests would fill its
+           memory while a region is unavailable. -->
       <property><name>hbase.rest.threads.max</name><value>200</value></property>
       <property><name>hbase.rest.task.queue.size</name><value>200</value></property>
-      <!-- What a gateway sends twice, it applies twice: it is told 0. The servers need theirs. -->
+      <!-- A retry by the gateway could apply a write twice, so it sets 0. The servers need retries. -->
       <property><name>hbase.client.retries.number</name><value>${{env.RETRIES:-1}}</value></property>
       <property><name>hbase.client.write.buffer</name><value>65536</value></property>
       <property><name>hbase.client.pause</name><value>100</value></property>
@@ -133,14 +134,15 @@ files:
     log4j.appender.console=org.apache.log4j.ConsoleAppender
     log4j.appender.console.layout=org.apache.log4j.PatternLayout
     log4j.appender.console.layout.ConversionPattern=%d %p %c{{1}}: %m%n
-  # A program of HBase or HDFS: `sh program MEGABYTES CLASS ...`. The two jars of HDFS hold no web
-  # pages, and without the folders for them its servers end.
+  # Runs an HBase or HDFS class: `sh program MEGABYTES CLASS ...`. The HDFS jars contain no web
+  # pages, but its servers exit without their directories.
   program: |
     mkdir -p {data}/webapps/hdfs {data}/webapps/datanode {data}/webapps/static
     memory=$1; shift
     exec java @{data}/jvm.options -Xmx${{memory}}m -cp '{data}:{tools}/lib/hbase-2.6.1/*' "$@"
-# n1 has what there is one of, the others have the regions: cut off n1 and nothing is served at all.
-# A region server that was cut off ends after the heal, and what starts too early ends too.
+# n1 runs the NameNode, ZooKeeper and the master, so isolating n1 stops all service. The other nodes
+# run region servers. Processes are restarted because a partitioned region server aborts, and a
+# process that starts before its dependencies exits.
 restart: true
 beside:
   namenode: >
@@ -157,22 +159,24 @@ beside:
     exec sh {data}/program 256 org.apache.hadoop.hbase.master.HMaster start; fi; sleep 6;
     exec sh {data}/program 256 org.apache.hadoop.hbase.regionserver.HRegionServer start
 start: RETRIES=0 exec sh {data}/program 512 org.apache.hadoop.hbase.rest.RESTServer start
-# The table can be made once both region servers are known.
+# Not `ABORTING`: a region server aborts by design when its ZooKeeper session expires.
+errors: ["A fatal error has been detected by the Java Runtime", "java.lang.AssertionError"]
+# The table can be created once both region servers have registered.
 prepare: >
   set -- {addresses};
   for attempt in $(seq 90); do
   code=$(curl -s -m 10 -o /dev/null -w '%{{http_code}}' -X PUT -H 'Content-Type: application/json'
   -d '{{"name":"registers","ColumnSchema":[{{"name":"f","VERSIONS":"1"}}]}}'
   http://$1:8080/registers/schema);
-  [ "$code" = 201 ] && exit 0; sleep 1; done; echo "no table was made: $code"; exit 1
+  [ "$code" = 201 ] && exit 0; sleep 1; done; echo "cannot create the table: $code"; exit 1
 version: >
   ls {tools}/lib/hbase-2.6.1 | sed -n 's/^hbase-server-\([0-9.]*\).*\.jar$/\1/p'
 
 http:
   port: 8080
 
-  # A gateway answers some reads that failed with 404 too. So a key is there before its first use, with
-  # the text `nothing yet` if it had no value; a read that finds no key has failed.
+  # The gateway also returns 404 for some failed reads. So each key is created before its first use
+  # with the text `nothing yet`, and 404 counts as a failure.
   first-use:
     method: PUT
     url: http://{address}/registers/{key}?check=put
@@ -196,7 +200,7 @@ http:
     headers: { Content-Type: application/octet-stream }
     body: "{value}"
 
-  # The new value, then the one that it is to replace; both of the column `f:v`.
+  # The new value, then the expected value, both in column `f:v`.
   cas:
     method: PUT
     url: http://{address}/registers/{key}?check=put
@@ -208,7 +212,7 @@ http:
             - { column: Zjp2, $: "{expected|base64}" }
     mismatch: 304
 
-  # Who has the region.
+  # The server that holds the region.
   primary:
     method: GET
     url: http://{address}/registers/regions

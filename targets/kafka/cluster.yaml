@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 driver: kafka
-about: logs of messages; acks, the least replicas in sync, elections of replicas that are behind
-# n4 is the controller and has no messages: so replicas can be cut off from each other while somebody still
-# decides which one leads.
+about: replicated logs; configurable acks, min.insync.replicas and unclean leader election
+# n4 is the controller and stores no messages, so it can elect leaders while brokers are partitioned
+# from each other.
 nodes: 4
-failover-allowance: 15s               # a broker is missed after 9 s
-warm-up: 10s                          # until the JVMs have compiled what is hot
+failover-allowance: 15s               # a broker's session expires after 9 s
+warm-up: 10s                          # JIT warm-up
 settings:
-  acks: [all, "1"]                    # who has to have a message: all replicas in sync, or the leader
-  min-insync-replicas: ["1", "2", "3"]           # fewer in sync: with `acks=all` messages are refused
-  unclean-leader-election: ["false", "true"]     # whether a replica that was behind may lead
-claim: { verdict: [CP, AP], says: "nothing that all replicas in sync have is lost; with acks=1 it may be" }
+  acks: [all, "1"]                    # all: all in-sync replicas acknowledge; 1: only the leader
+  min-insync-replicas: ["1", "2", "3"]           # with fewer, `acks=all` writes are rejected
+  unclean-leader-election: ["false", "true"]     # true: an out-of-sync replica may become leader
+claim: { verdict: [CP, AP], says: "messages on all in-sync replicas are never lost; with acks=1 they may be" }
 matrix:
   - { expect: kept, workload: log, alone: true }
   - { set: { min-insync-replicas: "2" }, expect: kept, workload: log, alone: true }
@@ -24,7 +24,7 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -57,7 +57,12 @@ start: >
   cat {data}/$role.properties {data}/common.properties > {data}/server.properties;
   echo controller.quorum.voters=4@$controller:9093 >> {data}/server.properties;
   exec java @{data}/jvm.options -cp '{tools}/lib/kafka-3.9.1/*' kafka.Kafka {data}/server.properties
-# A broker listens when the controller knows it.
+errors:
+  - "A fatal error has been detected by the Java Runtime"
+  - "java.lang.AssertionError"
+  - "Encountered fatal fault"
+  - "Exiting Kafka due to fatal exception"
+# A broker listens once it has registered with the controller.
 ready:
   command: >
     bash -c 'for port in 9092 9093; do (exec 3<>/dev/tcp/{ip}/$port) 2>&1 && echo listens; done; true'

@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
-about: a primary and two replicas that only read; replication asynchronous or semi-synchronous
+about: one primary and two read-only replicas; asynchronous or semi-synchronous replication
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 3s
 settings:
-  # semi-sync: a commit waits for a replica to have it, for 2 s; strict: for as long as it takes.
+  # semi-sync: a commit waits up to 2 s for a replica. semi-sync-strict: it waits indefinitely.
   replication: [async, semi-sync, semi-sync-strict]
-  read: [primary, local]         # local: the client's own node answers, primary or replica
-  isolation: [repeatable-read, read-committed, serializable]     # of transactions
-  queue: [skip-locked, compare-and-set]  # an item that another client is about to take is skipped
+  read: [primary, local]         # local: read from the client's node, which may be a replica
+  isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
+  queue: [skip-locked, compare-and-set]  # skip-locked: dequeue with SELECT ... SKIP LOCKED
 claim: { verdict: [AP, CP], says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)" }
 matrix:
   - { expect: CP }
   - { set: { read: local }, expect: mixed }
   - { set: { replication: semi-sync }, expect: CP }
-  # A cas that finds another value is answered without a commit, also when no commit gets through.
+  # A mismatched cas needs no commit, so it gets a response even while commits block.
   - { set: { replication: semi-sync-strict }, expect: C-halts, workload: register-primary-without-cas }
   - { set: { isolation: read-committed }, promises: read-committed, called: READ COMMITTED }
   - { promises: repeatable-read, called: REPEATABLE READ }
@@ -26,7 +26,7 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -39,19 +39,21 @@ files:
     pid-file = {data}/pid
     bind-address = {ip}
     skip-name-resolve
-    # Clients that gave up leave connections behind until what they asked for has ended.
+    # Connections of clients that timed out stay open until their statements finish.
     max-connections = 4000
-    # As long as clients wait. With the default of 50 s hundreds queue for a row when a commit hangs.
+    # The clients' timeout. With the default of 50 s, hundreds would queue behind a blocked commit.
     innodb-lock-wait-timeout = 1
+    # On by default from 11.6.2, which changes repeatable read. `loose`: old versions lack the option.
+    loose-innodb-snapshot-isolation = OFF
     server-id = {index}
     log-bin = binlog
     binlog-format = ROW
     innodb-log-file-size = 16M
     innodb-buffer-pool-size = 32M
-    # A replica does not notice by itself that its connection was cut; the default is a minute.
+    # By default a replica takes a minute to notice a dead connection.
     slave-net-timeout = 2
     rpl-semi-sync-slave-enabled = ON
-  # What the primary does first is replicated: replicas have accounts and table from it.
+  # Replicas get the accounts and the table through replication.
   primary.sql: |
     CREATE USER replica IDENTIFIED BY 'replica';
     GRANT REPLICATION SLAVE ON *.* TO replica;
@@ -70,7 +72,8 @@ start: >
   set -- {addresses} && sed -i "s/PRIMARY/$1/" {data}/replica.sql &&
   if [ {ip} = $1 ]; then role=primary; else role=replica; fi &&
   exec /usr/sbin/mariadbd --defaults-file={data}/my.cnf --init-file={data}/$role.sql
-# The account and the table are at a replica when it has caught up with its primary.
+errors: [" got signal ", "Assertion failure in file", "[FATAL] InnoDB"]
+# A replica has the account and the table once it has caught up.
 ready:
   command: >
     mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain splitbrain

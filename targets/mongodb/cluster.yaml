@@ -1,23 +1,23 @@
 # yaml-language-server: $schema=../schema.json
 driver: mongodb
-about: a replica set; write concern, read concern and read preference as MongoDB names them
+about: replica set; configurable write concern, read concern and read preference
 nodes: 3
 operations: [read, write, cas]
-failover-allowance: 25s              # a primary is missed for 10 s; writes to a majority took up to 21 s
+failover-allowance: 25s              # election timeout 10 s; majority writes can take 21 s
 settings:
   write-concern: [majority, "1"]
   read-concern: [local, majority, linearizable]
-  read-preference: [primary, nearest]      # nearest: the client's own node
-  cas: [command, transaction]              # transaction: reads, compares and sets in one
-  isolation: [local, snapshot]             # read concern of transactions of several commands
+  read-preference: [primary, nearest]      # nearest: read from the client's node
+  cas: [command, transaction]              # transaction: read, compare and write in one transaction
+  isolation: [local, snapshot]             # read concern of multi-statement transactions
 when:
   - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command } }
 claim:
   { verdict: CP, says: "CP (PC/EC): refuses without a majority; some add that it depends on settings" }
 matrix:
-  # For 10 s a primary that is cut off answers reads with writes that no majority will ever have.
+  # For 10 s an isolated primary serves writes that will be rolled back.
   - { expect: neither, workload: failover }
-  # It answers what was overwritten only if another is elected before it steps down: a race.
+  # It serves stale reads only if a new primary is elected before it steps down.
   - { set: { read-concern: majority }, expect: [CP, neither], workload: failover }
   - { set: { read-concern: majority, cas: transaction }, expect: [CP, neither], workload: failover }
   - { set: { read-concern: linearizable }, expect: CP, workload: failover }
@@ -32,7 +32,7 @@ needs:
       build: h8ca7601_0
       checksum: "sha256:029796af887b7f1e696bc64c19990b2a8a489962c7d22ce1ffc9e652f1df5a37"
   - program: mongosh
-    npm:                               # the last one that Debian 12's Node.js can run
+    npm:                               # the last version that runs on Debian 12's Node.js
       package: mongosh
       version: 2.5.0
       before: 2025-04-15
@@ -41,14 +41,15 @@ lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{{ _id: {index}, host: '{ip}:27017' }}", join: ", " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 start: >
   mkdir -p {data}/db && exec mongod --replSet splitbrain --bind_ip {ip} --port 27017
   --dbpath {data}/db --nounixsocket --wiredTigerCacheSizeGB 0.25
+errors: ["Invariant failure", "Fatal assertion", "Got signal: "]
 listens: 27017
-# The shell keeps a log in its user's home.
+# mongosh writes a log to the home directory.
 prepare: >
   set -- {addresses}; HOME=$TMPDIR mongosh --quiet --host $1
   --eval "rs.initiate({{ _id: 'splitbrain', members: [{members}] }})"

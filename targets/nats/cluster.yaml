@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 driver: nats
-about: a key-value bucket on a replicated stream of messages; reads by any replica or by the leader
+about: JetStream key-value bucket and streams; reads from any replica or from the leader
 nodes: 3
 operations: [read, write, cas]
-failover-allowance: 12s         # a leader is missed after 4 to 9 s
+failover-allowance: 12s         # the election timeout is 4 to 9 s
 settings:
-  read: [direct, leader]        # direct: by any replica, as the libraries do
-  sync-interval: ["2m", always] # how often what was acknowledged is synced to disk; 2m is the default
+  read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
+  sync-interval: ["2m", always] # fsync interval; 2m is the default
 claim: { verdict: CP, says: "CP: Raft; immediately consistent, without reading one's own writes" }
 matrix:
   - { set: { read: direct }, expect: mixed, workload: failover }
-  # A leader that is cut off answers reads for a moment or for some seconds more, until it notices:
-  # one cut in some five shows no stale read.
+  # An isolated leader serves reads for up to a few seconds. About one partition in five shows no
+  # stale read.
   - { set: { read: leader }, expect: [neither, CP], workload: failover-three-times }
 needs:
   - program: nats-server
@@ -24,7 +24,7 @@ lists:
   addresses: { each: "{ip}", join: " " }
   routes: { each: "nats://{ip}:6222", join: ", " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -34,8 +34,9 @@ files:
     jetstream {{ store_dir: "{data}/store", max_mem: 64M, max_file: 1G, sync_interval: {sync-interval} }}
     cluster {{ name: splitbrain, listen: "{ip}:6222", routes: [{routes}] }}
 start: exec nats-server --config {data}/nats.conf
-# The bucket `registers`, as NATS' own tools make one, and the stream `logs`. The protocol is text, so a shell
-# can speak it.
+errors: ["panic: ", "fatal error: "]
+# Creates the bucket `registers`, as the NATS CLI would, and the stream `logs`, using the text
+# protocol.
 prepare: >
   for attempt in $(seq 60); do
   for ip in {addresses}; do
@@ -49,5 +50,5 @@ prepare: >
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.KV_registers" "${{#bucket}}" "$bucket" >&3;
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.logs" "${{#logs}}" "$logs" >&3;
   [ "$(grep -m 2 -c "\"created\":" <&3)" = 2 ]' streams $ip && exit 0;
-  done; sleep 0.5; done; echo "no stream was made"; exit 1
+  done; sleep 0.5; done; echo "cannot create the streams"; exit 1
 version: nats-server --version | sed 's/.*v//'

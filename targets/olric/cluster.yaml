@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 driver: olric
-about: a hash table in memory, shared by its members; each key has an owner and two copies
+about: distributed in-memory hash table; each key has one owner and two replicas
 nodes: 3
 operations: [read, write]
 failover-allowance: 6s
 keeps-data: false               # in memory only
-primary: false                  # every member owns a part of the keys
+primary: false                  # each member owns some of the keys
 settings:
-  quorum: ["1", "2"]            # the least copies that answer a read, and take a write
+  quorum: ["1", "2"]            # read and write quorum
 claim: { verdict: AP, says: "AP: a cache shared by its members; the last write wins" }
 matrix:
   - { expect: neither, workload: register-without-cas }
@@ -18,11 +18,11 @@ needs:
       version: v0.5.6
       checksum: "h1:fYvf+jMZ20igrxmnw+QdY3dKPQb3+6WUONCKkUEgnU8="
       package: github.com/buraksezer/olric/cmd/olricd
-  - { program: redis-cli, debian: redis-tools }     # asks whether all members are there
+  - { program: redis-cli, debian: redis-tools }     # for the readiness check
 lists:
   peers: { each: "- {ip}:3322", join: "\n    " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -37,15 +37,15 @@ files:
       writeQuorum: {quorum}
       readQuorum: {quorum}
       readRepair: true
-      replicationMode: 0        # a write is answered when the copies have been asked
+      replicationMode: 0        # synchronous replication
       memberCountQuorum: 1
       routingTablePushInterval: 10s
-    client:                     # of the members to each other
+    client:                     # between members
       dialTimeout: 1s
       readTimeout: 1s
       writeTimeout: 1s
-      maxRetries: 1             # the least: olric takes 0 and -1 for 3
-      poolSize: 1000           # connections to each other member
+      maxRetries: 1             # the minimum: Olric treats 0 and -1 as 3
+      poolSize: 1000           # per peer
     logging:
       verbosity: 3
       level: WARN
@@ -64,14 +64,15 @@ files:
         name: kvstore
         config:
           tableSize: 524288
-# One after another: members that begin at the same time may found a cluster each. None accepts
-# itself among its peers.
+# Members start in sequence, or each might form its own cluster. A member must not list itself as a
+# peer.
 start: >
   sleep $((2 * ({index} - 1))); sed -i '/- {ip}:3322/d' {data}/olricd.yaml;
   exec olricd -c {data}/olricd.yaml
+errors: ["panic: ", "fatal error: "]
 ready:
   command: redis-cli -h {ip} -p 3320 cluster.members | grep -c :3320
   contains: "3"
   within: 60s
-# What it says of itself is an older number than that of the module it was built from.
-version: grep -ao -m 1 'buraksezer/olric.v[0-9.]*' $(command -v olricd) | sed 's/.*v//; q'
+# The binary reports an older version than its module has.
+version: grep -ao -m 1 'buraksezer/olric.v[0-9.]*' "$(command -v olricd)" | sed 's/.*v//; q'

@@ -1,25 +1,25 @@
 # yaml-language-server: $schema=../schema.json
 driver: postgres
-about: PostgreSQL under Patroni, which fails over by a lease in etcd
+about: PostgreSQL with automatic failover by Patroni and etcd
 nodes: 3
 operations: [read, write, cas]
-failover-allowance: 40s          # a lease is for 30 s and looked at every 10 s, as it is by default
+failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every 10 s
 settings:
-  synchronous-mode: ["false", "true"]    # true: a commit waits for a standby, which alone may take over
+  synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
 claim: { verdict: CP, says: "CP with synchronous replication" }
 matrix:
-  # What the old leader acknowledges is lost.
+  # Writes that the old leader acknowledges are lost.
   - { expect: neither, workload: failover }
-  # Commits that were given up can be read until the failover undoes them.
+  # Commits that timed out are visible until the failover rolls them back.
   - { set: { synchronous-mode: "true" }, expect: neither, workload: failover }
 needs:
-  - { program: /usr/lib/postgresql/15/bin/postgres, debian: postgresql-15 }
+  - { program: /usr/lib/postgresql/*/bin/postgres, or: postgres, debian: postgresql }
   - { program: patroni, debian: patroni }
   - { program: etcd, debian: etcd-server }
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -49,7 +49,6 @@ files:
       listen: {ip}:5432
       connect_address: {ip}:5432
       data_dir: {data}/database
-      bin_dir: /usr/lib/postgresql/15/bin
       pg_hba:
         - host all,replication all all trust
       authentication:
@@ -68,14 +67,23 @@ files:
       --initial-cluster {members} --initial-cluster-state new \
       --heartbeat-interval 100 --election-timeout 1000 --pre-vote \
       --log-outputs stderr --logger zap &
+    # Debian has a directory for each major version. Use the newest.
+    PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
     exec patroni {data}/patroni.yml
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
-# Not ready before both standbys stream: the primary knows of two, each standby of its primary. The
-# primary also has to have chosen the one that commits wait for.
+errors:
+  - "PANIC: "
+  - "TRAP: "
+  - "was terminated by signal 11:"
+  - "was terminated by signal 6:"
+  - "panic: "
+  - "fatal error: "
+# Ready when both standbys are streaming and, in synchronous mode, the primary has chosen its
+# synchronous standby.
 ready:
   command: >
-    /usr/lib/postgresql/15/bin/psql --host {ip} --username postgres --no-align --tuples-only --command
+    psql --host {ip} --username postgres --no-align --tuples-only --command
     "SELECT 'streams' WHERE 2 = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
     AND {synchronous-mode} = EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"

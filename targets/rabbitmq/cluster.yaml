@@ -1,15 +1,20 @@
 # yaml-language-server: $schema=../schema.json
 driver: rabbitmq
-about: queues of messages; quorum or mirrored queues, publisher confirms, partition handling
+about: message queues; quorum or mirrored queues, publisher confirms, partition handling
 nodes: 3
 names: true
-failover-allowance: 15s               # a node is missed after net_ticktime, 5 s here
+failover-allowance: 15s               # failure detection takes net_ticktime, 5 s here
 warm-up: 3s
 settings:
-  queue: [quorum, mirrored, classic]  # classic: one copy, at the node where it was declared
-  confirms: ["true", "false"]         # whether a message counts only when the server has confirmed it
-  partition-handling: [ignore, pause_minority, autoheal]   # as RabbitMQ names them
-claim: { verdict: [CP, AP], says: "quorum queues are CP; of mirrored ones partition handling decides" }
+  queue: [quorum, mirrored, classic]  # classic: not replicated; mirrored: RabbitMQ 3 only
+  confirms: ["true", "false"]         # publisher confirms
+  partition-handling: [ignore, pause_minority, autoheal]   # cluster_partition_handling
+when:
+  - setting: { queue: mirrored }
+    needs:
+      - program: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
+        install: "queue=mirrored requires RabbitMQ 3, because 4.0 removed mirrored queues"
+claim: { verdict: [CP, AP], says: "quorum queues are CP; mirrored queues depend on partition handling" }
 matrix:
   - { expect: kept, workload: messages, alone: true }
   - { set: { queue: mirrored }, expect: broken, workload: messages, alone: true }
@@ -17,7 +22,7 @@ matrix:
     expect: broken
     workload: messages
     alone: true
-  # Broken if a leader that is cut off confirms messages before it knows that it has to pause.
+  # Fails if an isolated leader confirms messages before it pauses.
   - set: { queue: mirrored, partition-handling: pause_minority }
     expect: [broken, kept]
     workload: messages
@@ -29,7 +34,7 @@ lists:
   nodes: { each: "cluster_formation.classic_config.nodes.{index} = rabbit@{node}", join: "\n    " }
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -47,8 +52,8 @@ files:
     log.file = false
     vm_memory_high_watermark.absolute = 1GB
     disk_free_limit.absolute = 1MB
-in-turn: true                         # whoever finds nobody begins a cluster of its own
-# Of nodes that are started again at once, one may ask another for its features before that knows them, and end.
+in-turn: true                         # a node that finds no peer forms its own cluster
+# When nodes restart together, one may query another's feature flags too early and exit.
 restart: true
 start: >
   chmod 400 {data}/.erlang.cookie;
@@ -57,7 +62,9 @@ start: >
   RABBITMQ_ENABLED_PLUGINS_FILE={data}/plugins
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1:1 +sbwt none';
   exec /usr/lib/rabbitmq/bin/rabbitmq-server
-# The nodes before it are there and it has joined them.
+# Not `crasher` or `BOOT FAILED`: partitions and simultaneous restarts cause those in normal operation.
+errors: ["(): Internal error: ", "Segmentation fault", "leader_saw_append_entries_rpc_in_same_term"]
+# Ready when the node has joined all earlier nodes.
 ready:
   command: >
     [ $(curl -s -u guest:guest http://{ip}:15672/api/nodes | grep -o '"running":true' | wc -l)

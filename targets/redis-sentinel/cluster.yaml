@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis-sentinel
-about: Redis, one primary and two replicas; a sentinel beside each decides on failovers
+about: Redis with one primary and two replicas; Sentinel handles failover
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 6s
 settings:
-  read: [primary, replica]       # replica: the client's own node answers
-  wait: ["0", "1"]               # replicas that have to confirm each write (WAIT)
-  min-replicas: ["0", "1"]       # replicas that a primary has to hear from to accept writes
-  appendonly: ["no", "yes"]      # whether writes are kept on disk
-  appendfsync: [everysec, always]  # how soon they are synced there
+  read: [primary, replica]       # replica: read from the client's node
+  wait: ["0", "1"]               # replicas that must acknowledge each write (WAIT)
+  min-replicas: ["0", "1"]       # min-replicas-to-write
+  appendonly: ["no", "yes"]      # append-only file (AOF)
+  appendfsync: [everysec, always]  # fsync policy of the AOF
 claim: { verdict: AP, says: "availability, as a cache" }
 matrix:
   - { expect: neither, workload: register-replica-first }
@@ -23,7 +23,7 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -39,19 +39,20 @@ files:
     appendonly {appendonly}
     appendfsync {appendfsync}
     save ""
-  # The sentinel writes what it learns into this file.
+  # Sentinel rewrites this file.
   sentinel.conf: |
     port 26379
     bind {ip}
     sentinel announce-ip {ip}
     protected-mode no
     dir {data}
-# The sentinel ends with the server beside it.
+# Sentinel exits with the node's server.
 start: >
   setpriv --pdeathsig KILL redis-server {data}/sentinel.conf --sentinel &
   exec redis-server {data}/redis.conf
-# The first node begins as the primary. The sentinels hear of it when its replicas are there:
-# they would ask for these again only ten seconds later.
+errors: ["crashed by signal", "=== ASSERTION FAILED ===", "Guru Meditation"]
+# The first node starts as the primary. Sentinels start monitoring after the replicas have
+# connected, or they would discover them only ten seconds later.
 prepare: >
   set -- {addresses}; primary=$1;
   for ip in {addresses}; do
@@ -63,8 +64,8 @@ prepare: >
   redis-cli -h $ip -p 26379 sentinel monitor main $primary 6379 2;
   redis-cli -h $ip -p 26379 sentinel set main down-after-milliseconds 2000 failover-timeout 2000;
   done
-# Not ready before every sentinel knows both replicas and both other sentinels: until then a
-# failover has nobody to elect, or nobody who votes.
+# Ready when every sentinel knows both replicas and both other sentinels. A failover needs them as
+# candidates and voters.
 ready:
   command: redis-cli -h {ip} -p 26379 info sentinel
   contains: "slaves=2,sentinels=3"

@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis
-about: Redis Cluster, three primaries with a replica each; asynchronous replication
+about: Redis Cluster with three primaries and one replica each; asynchronous replication
 nodes: 6
 operations: [read, write, cas]
 failover-allowance: 6s
 settings:
-  read: [primary, replica]       # replica: the client's own node answers if it has a copy
-  wait: ["0", "1"]               # replicas that have to confirm each write (WAIT)
-  min-replicas: ["0", "1"]       # replicas that a primary has to hear from to accept writes
-  appendonly: ["no", "yes"]      # whether writes are kept on disk
-  appendfsync: [everysec, always]  # how soon they are synced there
-  lock: [compare-and-set, set-nx]  # set-nx: by SET NX PX, without a fencing token
+  read: [primary, replica]       # replica: read from the client's node if it has the slot
+  wait: ["0", "1"]               # replicas that must acknowledge each write (WAIT)
+  min-replicas: ["0", "1"]       # min-replicas-to-write
+  appendonly: ["no", "yes"]      # append-only file (AOF)
+  appendfsync: [everysec, always]  # fsync policy of the AOF
+  lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
 claim:
   verdict: [CP, AP]
   says: "CP: stops writes without a majority; elsewhere AP, as a cache"
@@ -26,7 +26,7 @@ lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{ip}:6379", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -46,12 +46,13 @@ files:
     appendfsync {appendfsync}
     save ""
 start: exec redis-server {data}/redis.conf
+errors: ["crashed by signal", "=== ASSERTION FAILED ===", "Guru Meditation"]
 prepare: >
   for ip in {addresses}; do
   until redis-cli -h $ip ping 2>&1 | grep -q PONG; do sleep 0.1; done;
   done;
   redis-cli --cluster create {members} --cluster-replicas 1 --cluster-yes
-# A primary lets a replica take its slots before it leaves. Whoever joins becomes a replica.
+# A primary fails over to its replica before it leaves. A node joins as a replica.
 members:
   remove: >
     id=$(redis-cli -h {ip} cluster myid) &&
@@ -65,8 +66,8 @@ members:
     (until redis-cli -h {ip} ping | grep -q PONG; do sleep 0.1; done;
     for ip in {addresses}; do [ $ip = {ip} ] || break; done;
     exec redis-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave) & {start}
-# Not ready before every replica has its first copy: until then a failover has nobody to elect.
-# `connected_slaves` would count a replica that is still being copied to.
+# Ready when every replica has finished its initial sync, so that it can be promoted.
+# `connected_slaves` would also count replicas that are still syncing.
 ready:
   command: >
     redis-cli -h {ip} cluster info | grep -q cluster_state:ok &&

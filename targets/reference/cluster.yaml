@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
-# Our own small replicated store, in modes whose verdicts are known in advance: see README.md.
+# A small replicated store whose modes have known verdicts. See README.md.
 driver: reference-store
-about: our own replicated store in the designs that people argue about, with seeded bugs
+about: built-in replicated store with many replication modes and seeded bugs
 nodes: 3
 operations: [read, write, cas, replica-read]
 failover-allowance: 3s
@@ -55,10 +55,10 @@ settings:
     - timer-lease
     - wall-clock-lease
   n: [3, 5, 2]                       # nodes
-  r: [2, 1, 3, 4, 5]                 # mode quorum: how many replicas a read asks
-  w: [2, 1, 3, 4, 5]                 # mode quorum: how many have to have a write
-  find-by: [address, name]           # how nodes find each other
-  log: [quiet, requests]             # requests: nodes/<node>/log has every client request
+  r: [2, 1, 3, 4, 5]                 # read quorum of mode quorum
+  w: [2, 1, 3, 4, 5]                 # write quorum of mode quorum
+  find-by: [address, name]           # how nodes address each other
+  log: [quiet, requests]             # requests: log every client request in nodes/<node>/log
 when:
   - { setting: { n: 5 }, nodes: 5 }
   - { setting: { n: 2 }, nodes: 2 }
@@ -71,7 +71,7 @@ when:
       remove: "{self} reference-member remove {node} --at {at}:8000"
       add: "{self} reference-member add {node} --at {at}:8000"
       start: rm {data}/journal.jsonl; {start} --joins
-  # Which bug which mode can have. The node itself refuses the others too.
+  # The modes that support each bug. The node also rejects other combinations.
   - { setting: { bug: acknowledge-before-commit }, requires: { mode: [primary-sync, majority] } }
   - { setting: { bug: acknowledge-before-fsync }, requires: { mode: [majority] } }
   - { setting: { bug: acknowledge-before-write }, requires: { mode: [single] } }
@@ -103,7 +103,7 @@ when:
   - { setting: { bug: stale-cache }, requires: { mode: [single, primary-sync, majority] } }
   - { setting: { bug: timer-lease }, requires: { mode: [majority] } }
   - { setting: { bug: wall-clock-lease }, requires: { mode: [majority] } }
-  # A quorum larger than the cluster.
+  # A quorum cannot be larger than the cluster.
   - { setting: { mode: quorum, r: 3 }, requires: { n: [3, 5] } }
   - { setting: { mode: quorum, w: 3 }, requires: { n: [3, 5] } }
   - { setting: { mode: quorum, r: [4, 5] }, requires: { n: 5 } }
@@ -113,9 +113,10 @@ lists:
 start: >
   exec {self} reference-node --node {node} --peers {members} --data {data}
   --mode {mode} --bug {bug} --read-quorum {r} --write-quorum {w} --find-by {find-by} --log {log}
+errors: ["panicked at"]
 ready: { http: "http://{ip}:8000/status", contains: '"ready":true', within: 30s }
 
-reference-store:                     # as a section `http:`
+reference-store:                     # same format as an `http:` section
   port: 8000
 
   read:
@@ -128,7 +129,7 @@ reference-store:                     # as a section `http:`
     method: PUT
     url: http://{address}/registers/{key}
     body: { value: "{value}" }
-    fail: [501, 503]                 # surely did not happen; 504 and all else: it may have
+    fail: [501, 503]                 # definite failures; 504 and all others are indeterminate
 
   cas:
     method: POST

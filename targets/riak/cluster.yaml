@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
-# Not run here: there was no server to be had. The nodes are those that Riak's developer release
-# starts on one machine; for others write a file with `driver: riak` (docs/attach.md).
+# Untested. These are the nodes that Riak's developer release starts on one machine. For other
+# nodes, write a target file with `driver: riak` (docs/attach.md).
 driver: http
-about: Riak KV by its HTTP API, with vector clocks
+about: Riak KV over its HTTP API, with vector clocks
 access: local
 nodes:
   n1: 127.0.0.1:10018
@@ -23,13 +23,13 @@ http:
     url: http://{address}/buckets/splitbrain/keys/{key}
     missing: 404
 
-  # Not quite the node's own copy: whichever replica answers it first.
+  # The first replica to respond, which need not be the local one.
   replica-read:
     method: GET
     url: http://{address}/buckets/splitbrain/keys/{key}?r=1
     missing: 404
 
-  # Without the vector clock of what it replaces, a write would be concurrent to all before it.
+  # Without the current vector clock, a write would be concurrent with all earlier ones.
   write:
     first:
       method: GET

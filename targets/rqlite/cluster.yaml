@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
-about: SQLite replicated by Raft; reads none, weak, linearizable or strong
+about: SQLite replicated with Raft; read levels none, weak, linearizable and strong
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 5s
 settings:
-  read: [weak, none, linearizable, strong]   # weak: by the leader, without asking the majority
+  read: [weak, none, linearizable, strong]   # weak: served by the leader without a quorum check
 claim: { verdict: CP, says: "CP: Raft" }
 matrix:
-  # A new leader may answer before it has applied all that the old one acknowledged: a moment that
-  # a run meets or not.
+  # A new leader may serve reads before it has applied all acknowledged writes. A run may miss that
+  # short window.
   - { set: { read: weak }, expect: [CP, neither] }
   - { set: { read: none }, expect: mixed }
   - { set: { read: linearizable }, expect: CP }
@@ -26,12 +26,13 @@ lists:
   join: { each: "{ip}:4002", join: "," }
   addresses: { each: "{ip}", join: " " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 start: >
   exec rqlited -node-id {node} -http-addr {ip}:4001 -raft-addr {ip}:4002
   -bootstrap-expect 3 -join {join} {data}/rqlite
+errors: ["panic: ", "fatal error: "]
 prepare: >
   for ip in {addresses}; do
   until curl -s http://$ip:4001/readyz | grep -q 'leader ok'; do sleep 0.1; done;
@@ -44,7 +45,7 @@ version: rqlited -version 2>&1 | sed 's,^rqlited \([^ ]*\).*,\1,'
 http:
   port: 4001
 
-  # Many failures are answered with 200 and an "error" in the body: only a result counts.
+  # Many errors have status 200 and an "error" field, so success requires a result.
   read:
     method: POST
     url: http://{address}/db/query?level={read}
@@ -61,7 +62,7 @@ http:
         - "{value}"
     ok: { pointer: /results/0/rows_affected, equals: 1 }
 
-  # What is zero is left out of an answer: no `rows_affected` means that no row had that value.
+  # Fields that are 0 are omitted, so no `rows_affected` means that no row matched.
   cas:
     method: POST
     url: http://{address}/db/execute

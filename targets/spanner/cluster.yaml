@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../schema.json
-# Not run here: it is a service of Google's. PGAdapter stands between, with your project, instance and
-# database; where it listens elsewhere, write a file with `driver: spanner` (docs/attach.md).
+# Untested. Run PGAdapter for your project, instance and database. If it listens on another address,
+# write a target file with `driver: spanner` (docs/attach.md).
 driver: postgres
-about: Google's Spanner through PGAdapter, which speaks PostgreSQL's protocol
+about: Google Spanner through PGAdapter, over the PostgreSQL protocol
 access: local
 nodes: { n1: 127.0.0.1:5432 }
 operations: [read, write, cas]
 primary: false
 failover-allowance: 1s
-claim: { verdict: CP, says: "CP: linearizable, by clocks whose error is known" }
+claim: { verdict: CP, says: "CP: linearizable, using clocks with bounded uncertainty" }
 matrix:
-  # Nobody outside can cut Google's network: a run sees one address that answers.
+  # Google's network cannot be partitioned from outside, so a run sees a single node.
   - { expect: single-copy, workload: single }
 
 postgres: { user: postgres, database: splitbrain }

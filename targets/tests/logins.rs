@@ -137,7 +137,7 @@ async fn postgres_with_scram_and_tls() {
     // The server refuses to run as root, and a key that others may read.
     scene.serve(
         "chmod a+rwx . && exec unshare --user --map-user=postgres --map-group=postgres sh -c '
-         PATH=/usr/lib/postgresql/15/bin:$PATH
+         PATH=$(dirname $(ls -v /usr/lib/postgresql/*/bin/postgres | tail -n 1)):$PATH
          cp key.pem own.pem && chmod 600 own.pem
          initdb --username app --pwfile password --auth scram-sha-256 data &&
          exec postgres -D data -c listen_addresses={ip} -c unix_socket_directories= \

@@ -1,30 +1,30 @@
 # yaml-language-server: $schema=../schema.json
-# Not run here: there was no cluster to be had. The nodes are hosts, each with a server and a
-# coordinator; name yours in a file with `driver: voldemort` (docs/attach.md).
+# Untested. Each node is a host with a server and a coordinator. List yours in a target file with
+# `driver: voldemort` (docs/attach.md).
 driver: external
-about: Voldemort by the REST interface of its coordinators
+about: Voldemort through the REST API of its coordinators
 access: ssh
 nodes:
-  n1: 192.0.2.1:8080             # addresses that are kept for examples: nobody has them
+  n1: 192.0.2.1:8080             # reserved example addresses
   n2: 192.0.2.2:8080
   n3: 192.0.2.3:8080
 operations: [read, write]
 primary: false
 failover-allowance: 2s
-claim: { verdict: AP, says: "AP: what is in conflict is resolved by the application" }
+claim: { verdict: AP, says: "AP: the application resolves conflicts" }
 matrix:
   - { expect: AP, workload: register-without-cas }
 
 external:
-  # Standard input is for requests, so Python reads its program elsewhere.
+  # Standard input carries the requests, so Python reads its program from descriptor 3.
   command: |
     exec python3 /dev/fd/3 3<<'PYTHON'
     import base64, concurrent.futures, email, http.client, json, sys, threading, time
 
     start = json.loads(sys.stdin.readline())
     COORDINATOR = start["node"]["port"] or 8080
-    SERVER = 8085  # answers from its own copy alone
-    own = threading.local()  # every thread has connections of its own
+    SERVER = 8085  # serves only its local replica
+    own = threading.local()  # per-thread connections
 
     def ask(port, method, key, body=None):
         if port not in own.__dict__:
@@ -46,7 +46,8 @@ external:
             return {"type": "ok", "value": None}
         if status != 200:
             return {"type": "fail", "error": f"{status} {body}"}
-        # Concurrent versions are parts of one answer. As Voldemort's own clients do: the latest wins.
+        # Concurrent versions arrive as a multipart response. The latest wins, as in Voldemort's
+        # clients.
         boundary = body.strip().split(b"\r\n")[0][2:].decode()
         parts = email.message_from_bytes(
             f'Content-Type: multipart/mixed; boundary="{boundary}"\r\n\r\n'.encode() + body
@@ -67,14 +68,14 @@ external:
         if f == "sleep":
             time.sleep(value)
             return {"type": "ok"}
-        return {"type": "fail", "error": f"no {f} here"}
+        return {"type": "fail", "error": f"{f} is not supported"}
 
     def answer(id, f, key, value):
         try:
             outcome = operate(f, key, value)
         except (OSError, http.client.HTTPException) as error:
-            own.__dict__.clear()  # a late answer must not be taken for the next one
-            outcome = {"type": "info", "error": str(error)}  # nobody knows what became of it
+            own.__dict__.clear()  # a late response must not be matched to the next request
+            outcome = {"type": "info", "error": str(error)}  # indeterminate
         print(json.dumps({"id": id, **outcome}) + "\n", end="", flush=True)  # one whole line
 
     with concurrent.futures.ThreadPoolExecutor(500) as threads:

@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 driver: zookeeper
-about: ZAB; writes agreed by a majority, reads from the client's own server
+about: ZAB; writes need a majority, and reads are served by the client's node
 nodes: 3
 operations: [read, write, cas]
-failover-allowance: 7s                # two elections that fail, see the README
-warm-up: 10s                         # until the JVM has compiled what is hot
+failover-allowance: 7s                # allows two failed elections; see README.md
+warm-up: 10s                         # JIT warm-up
 settings:
-  read: [local, sync, confirmed] # sync: a sync before each read; confirmed: by the majority
+  read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority
 claim: { verdict: CP, says: "CP: linearizable, one leader" }
 matrix:
-  # A follower that is cut off answers for two seconds more, in which others write.
+  # An isolated follower serves stale reads for two seconds.
   - { set: { read: local }, expect: neither, workload: register-replica-first }
-  # A leader that was deposed answers a sync by itself until it notices.
+  # A deposed leader completes a sync without a quorum until it steps down.
   - { set: { read: sync }, expect: [CP, neither] }
   - { set: { read: confirmed }, expect: CP, alone: true }
 needs:
@@ -21,11 +21,11 @@ needs:
 lists:
   servers: { each: "server.{index}={ip}:2888:3888", join: "\n" }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
-  # initLimit: so many ticks does a new leader wait for a majority before another election.
+  # initLimit: ticks that a new leader waits for a majority before the next election.
   zoo.cfg: |
     tickTime=500
     initLimit=3
@@ -47,7 +47,13 @@ start: >
   -Dzookeeper.fastleader.maxNotificationInterval=1000
   -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
   org.apache.zookeeper.server.quorum.QuorumPeerMain {data}/zoo.cfg
-# A server that has no quorum says "not currently serving requests" instead of its mode.
+# Not `Severe unrecoverable error`: a server can log it when it loses its leader, and then recover.
+errors:
+  - "A fatal error has been detected by the Java Runtime"
+  - "java.lang.AssertionError"
+  - "Unable to load database on disk"
+  - "Unexpected exception, exiting abnormally"
+# Without a quorum the server reports "not currently serving requests" instead of its mode.
 ready:
   command: bash -c 'exec 3<>/dev/tcp/{ip}/2181 && printf srvr >&3 && cat <&3'
   contains: "Mode:"

@@ -6,6 +6,7 @@ mod advice;
 mod brokers;
 mod browser;
 mod bugs;
+mod built_in_recipes;
 mod ci;
 mod clocks;
 mod cost;

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../targets/schema.json
-# One etcd, before and after a mistake was mended: see ../etcd-power-cut.yaml.
+# etcd before and after a bug fix. See ../etcd-power-cut.yaml.
 driver: http
-about: one etcd 3.5, which acknowledged before the disk had it, or does so no more
+about: single etcd 3.5 node, before and after the fix for acknowledging writes before fsync
 nodes: 1
 operations: [read, write, cas]
 settings:
@@ -22,6 +22,7 @@ start: >
   --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
   --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
   --initial-cluster {node}=http://{ip}:2380 --log-outputs stderr
+errors: ["panic: ", "fatal error: "]
 ready: { http: "http://{ip}:2379/health", contains: '"health":"true"', within: 30s }
 
 http:

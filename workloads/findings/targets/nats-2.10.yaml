@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../targets/schema.json
-# NATS before and after a mistake was mended: see ../nats-kills.yaml.
+# NATS before and after a bug fix. See ../nats-kills.yaml.
 driver: nats
-about: NATS JetStream 2.10, which loses a whole stream when servers are killed again and again, or does so no more
+about: NATS JetStream 2.10, before and after the fix for losing a stream to repeated kills
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 12s
@@ -23,7 +23,7 @@ lists:
   addresses: { each: "{ip}", join: " " }
   routes: { each: "nats://{ip}:6222", join: ", " }
 sysctl:
-  # Few retransmissions, so that a connection that was cut is given up and made anew at once.
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 files:
@@ -33,7 +33,8 @@ files:
     jetstream {{ store_dir: "{data}/store", max_mem: 64M, max_file: 1G, sync_interval: always }}
     cluster {{ name: splitbrain, listen: "{ip}:6222", routes: [{routes}] }}
 start: exec nats-server-{version} --config {data}/nats.conf
-# The bucket `registers`, as NATS' own tools make one. The protocol is text, so a shell can speak it.
+errors: ["panic: ", "fatal error: "]
+# Creates the bucket `registers`, as the NATS CLI would, using the text protocol.
 prepare: >
   for attempt in $(seq 60); do
   for ip in {addresses}; do
@@ -45,4 +46,4 @@ prepare: >
   printf "CONNECT {{\"verbose\":false}}\r\nSUB answer 1\r\n" >&3;
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.KV_registers" "${{#bucket}}" "$bucket" >&3;
   grep -m 1 -q "\"created\":" <&3' bucket $ip && exit 0;
-  done; sleep 0.5; done; echo "no bucket was made"; exit 1
+  done; sleep 0.5; done; echo "cannot create the bucket"; exit 1

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../../targets/schema.json
-# PostgreSQL before a mistake was mended: see ../postgres-serializable.yaml.
+# PostgreSQL before a bug fix. See ../postgres-serializable.yaml.
 driver: postgres
-about: one PostgreSQL 12.3, whose serializable transactions are not
+about: single PostgreSQL 12.3 node, with a bug in serializable isolation
 nodes: 1
 operations: [read, write, cas]
 settings:
@@ -27,6 +27,7 @@ files:
       -c shared_buffers=32MB -c dynamic_shared_memory_type=mmap
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
-# There is no client in the package; the server writes there what becomes of it.
+errors: ["PANIC: ", "TRAP: ", "was terminated by signal 11:", "was terminated by signal 6:"]
+# The package has no client, so readiness is read from the server's PID file.
 ready: { command: "sed -n 8p {data}/database/postmaster.pid", contains: ready, within: 60s }
 version: echo 12.3

@@ -1,0 +1,99 @@
+//! Properties of the built-in recipes that need no running server.
+
+use serde_json::Value;
+use splitbrain::plan::OWN_TARGETS;
+use splitbrain_targets::TARGETS;
+
+/// The recipes that start servers. The others describe existing clusters, which have no logs.
+fn recipes() -> Vec<(&'static str, Value)> {
+    let texts = TARGETS.iter().map(|target| (target.name, target.recipe));
+    let parse = |(name, text)| (name, serde_yaml::from_str::<Value>(text).unwrap());
+    let all = texts.chain(OWN_TARGETS.iter().copied()).map(parse);
+    all.filter(|(_, recipe)| recipe.get("start").is_some()).collect()
+}
+
+fn recipe(name: &str) -> Value {
+    recipes().into_iter().find(|(other, _)| *other == name).expect(name).1
+}
+
+fn is_error(target: &str, line: &str) -> bool {
+    let recipe = recipe(target);
+    recipe["errors"].as_array().unwrap().iter().any(|text| line.contains(text.as_str().unwrap()))
+}
+
+#[test]
+fn every_recipe_that_starts_servers_has_error_patterns() {
+    assert!(recipes().len() > 20);
+    for (name, recipe) in recipes() {
+        assert!(recipe["errors"].as_array().is_some_and(|errors| !errors.is_empty()), "{name}");
+    }
+}
+
+#[test]
+fn error_patterns_match_crashes_and_not_the_effects_of_faults() {
+    for (target, crash, normal) in [
+        (
+            "etcd",
+            "panic: tocommit(14) is out of range",
+            "\"msg\":\"received signal; shutting down\"",
+        ),
+        (
+            "postgres",
+            "LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault",
+            "LOG:  server process (PID 7) was terminated by signal 9: Killed",
+        ),
+        (
+            "patroni",
+            "PANIC:  could not locate a valid checkpoint record",
+            "FATAL:  the database system is starting up",
+        ),
+        ("mariadb", "[ERROR] mariadbd got signal 11 ;", "[ERROR] Slave I/O: error reconnecting"),
+        ("redis", "# === ASSERTION FAILED ===", "signal-handler (1) Received SIGTERM"),
+        ("dns", "db.c:80: REQUIRE(db != NULL) failed", "failed to connect: timed out"),
+        ("mongodb", "\"msg\":\"Invariant failure\"", "\"msg\":\"Received signal\""),
+        ("hbase", "java.lang.AssertionError", "ERROR HRegionServer: ***** ABORTING region server"),
+        ("zookeeper", "Unable to load database on disk", "Unexpected exception causing shutdown"),
+    ] {
+        assert!(is_error(target, crash), "{target}: {crash}");
+        assert!(!is_error(target, normal), "{target}: {normal}");
+    }
+}
+
+/// Its default depends on the version of MariaDB.
+#[test]
+fn mariadb_recipes_set_snapshot_isolation() {
+    for name in ["mariadb", "galera"] {
+        let recipe = recipe(name);
+        let config = recipe["files"]["my.cnf"].as_str().unwrap();
+        assert!(config.contains("\nloose-innodb-snapshot-isolation = OFF\n"), "{name}");
+    }
+}
+
+/// Each Debian release has a different one.
+#[test]
+fn no_recipe_names_a_version_of_debians_postgresql() {
+    for (name, recipe) in recipes() {
+        let text = recipe.to_string();
+        assert!(!text.contains("/postgresql/1") && !text.contains("postgresql-1"), "{name}");
+    }
+}
+
+#[test]
+fn cassandra_is_rejected_on_a_java_that_it_does_not_support() {
+    if splitbrain_targets::is_left_out("cassandra") {
+        return;
+    }
+    let scene = crate::scene::Scene::new();
+    let java = scene.file("java", "#!/bin/sh\necho 'openjdk 25.0.1 2025-10-21'\n");
+    std::fs::set_permissions(&java, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    let output = crate::support::splitbrain()
+        .args(["run", "register-without-cas", "--target", "cassandra", "--results"])
+        .arg(scene.results())
+        .env("PATH", format!("{}:/usr/bin:/bin", scene.path().display()))
+        .output()
+        .unwrap();
+    let text = String::from_utf8_lossy(&output.stderr);
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(output.status.code(), Some(254), "{text}");
+    assert!(text.contains("java 11 to 17") && text.contains("is version 25"), "{text}");
+}
