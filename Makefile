@@ -7,8 +7,7 @@ BINARY := target/release/splitbrain
 demo: build
 	$(BINARY) demo
 
-# Without the drivers that bring a client library of their own; `make build FEATURES=--all-features`
-# has them all, and so have the tests.
+# Includes the default drivers. `make build FEATURES=--all-features` includes all, as the tests do.
 build:
 	scripts/install-dependencies run
 	cargo build --release --locked $(FEATURES)
@@ -47,14 +46,14 @@ test test-all:
 # would compile everything again.
 LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__
 QUICK := --workspace --release --locked --config tests/unoptimised.toml
-TEST = $(LINTED) SPLITBRAIN=$(CURDIR)/$(TESTED) cargo test --all-features $(QUICK)
+TEST = $(LINTED) SPLITBRAIN="$(CURDIR)/$(TESTED)" cargo test --all-features $(QUICK)
 
 style:
 	cargo fmt --all --check
 
 # Lints what no test is made of: the build without optional drivers, and benchmarks.
 lint:
-	$(LINTED) nice cargo build --lib --features splitbrain-targets/libraries $(QUICK)
+	$(LINTED) nice cargo build --lib --no-default-features --features splitbrain-targets/libraries $(QUICK)
 	$(TEST) --bench '*' --no-run
 
 unit:
