@@ -95,7 +95,7 @@ pub fn play(
 fn bar(bars: &MultiProgress, run: &ChildRun) -> ProgressBar {
     let bar = bars.add(progress::bar());
     bar.set_prefix(run.name.clone());
-    bar.set_message("waits");
+    bar.set_message("waiting");
     bar
 }
 

@@ -1,7 +1,7 @@
-//! `splitbrain doctor`: what this machine allows, and how to mend what it does not.
+//! `splitbrain doctor`: checks this host's prerequisites and suggests fixes.
 //!
-//! Every check tries the thing itself in a throwaway sandbox, up to a proven cut between two
-//! nodes; versions and settings are only read to explain. Nothing is left behind.
+//! Each check exercises the feature in a temporary sandbox, up to a verified partition between two
+//! nodes. Versions and settings are read only to explain a result. Nothing is left behind.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,7 +29,7 @@ use crate::screen::wrap_beside;
 const IPTABLES: &str = "install it: sudo apt-get install iptables";
 const IPROUTE2: &str = "install it: sudo apt-get install iproute2";
 /// Loads what a user's sandbox may not load by itself.
-const MODULES: &str = "load the kernel's parts: sudo modprobe -a nf_tables nft_compat xt_comment \
+const MODULES: &str = "load the kernel modules: sudo modprobe -a nf_tables nft_compat xt_comment \
                        (legacy iptables: ip_tables iptable_filter ip6table_filter)";
 /// Where the text begins, behind status and name.
 const INDENT: usize = 24;
@@ -38,22 +38,22 @@ const INDENT: usize = 24;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// As it should be, or not needed.
+    /// Works, or is not needed.
     Ok,
     /// It works, with a restriction.
     Warn,
-    /// Runs are not possible before this is mended.
+    /// Runs are not possible until this is fixed.
     Fail,
 }
 
-/// One thing that was tried.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
     pub name: String,
     pub status: Status,
     /// What was found.
     pub found: String,
-    /// What to do about it; for `ok` there is nothing.
+    /// The suggested fix. Absent for `ok`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mend: Option<String>,
 }
@@ -73,7 +73,7 @@ impl Check {
     }
 }
 
-/// Tries everything. Takes about half a second.
+/// Runs all checks. Takes about half a second.
 ///
 /// # Panics
 /// If the process has more than one thread: call it before any is started.
@@ -124,21 +124,24 @@ pub fn render(checks: &[Check], columns: usize) -> String {
 fn sandbox_checks(own_user_namespace: bool) -> Vec<Check> {
     let facts = Facts::read();
     let user = if own_user_namespace {
-        Check::ok("user namespaces", "made one, with mount, network, pid, IPC and UTS namespaces")
+        Check::ok(
+            "user namespaces",
+            "created one, with mount, network, pid, IPC and UTS namespaces",
+        )
     } else {
         let mend = match facts.mend().as_slice() {
-            [] => "no need to; in a container, start it with --privileged".to_string(),
+            [] => "no action needed as root. In a container, use --privileged".to_string(),
             commands => commands.join(" && "),
         };
-        let found = "refused; as root it goes without, for an ordinary user it would not";
+        let found = "not permitted. Root can run without them, but other users cannot";
         Check::not(Status::Warn, "user namespaces", found, mend)
     };
     let apparmor = match facts.apparmor_restrict.as_deref() {
-        Some("1") => "restricts user namespaces, but not this program's",
+        Some("1") => "restricts user namespaces, but not for splitbrain",
         Some(_) => "does not restrict user namespaces",
         None => "this kernel has no such restriction",
     };
-    let proc = Check::ok("private /proc", "mounted a fresh one");
+    let proc = Check::ok("private /proc", "mounted");
     vec![user, Check::ok("AppArmor", apparmor), proc]
 }
 
@@ -148,7 +151,7 @@ fn refused(refusal: &Refusal) -> Vec<Check> {
     let found = refusal.to_string().replace(&refusal.mend(), "");
     let mut checks = vec![Check::not(Status::Fail, name, found.trim(), refusal.mend())];
     for (program, package) in [("ip", IPROUTE2), ("iptables", IPTABLES), ("ip6tables", IPTABLES)] {
-        let rest = "; whether it works inside could not be tried";
+        let rest = " (not tested without a sandbox)";
         checks.push(match version(program) {
             Ok(version) => Check::ok(program, format!("{version}{rest}")),
             Err(error) => Check::not(Status::Fail, program, error.to_string(), package),
@@ -167,7 +170,7 @@ fn version(program: &str) -> io::Result<String> {
 fn attempt(program: &str, arguments: &str) -> Result<(), String> {
     let mut command = Command::new(system_program(program));
     let output = command.args(arguments.split_whitespace()).output();
-    let output = output.map_err(|error| format!("{program} cannot be run: {error}"))?;
+    let output = output.map_err(|error| format!("cannot run {program}: {error}"))?;
     if output.status.success() {
         return Ok(());
     }
@@ -190,7 +193,7 @@ fn examine_inside(inside: &Inside) -> Vec<Check> {
     checks.push(if fs::exists("/proc/sys/net/ipv6").unwrap_or(false) {
         ipv6_check()
     } else {
-        Check::ok("IPv6", "this kernel has none, so nodes have IPv4 only")
+        Check::ok("IPv6", "not supported by this kernel, so nodes use IPv4 only")
     });
     checks.push(rehearsal(inside));
     let queue = "-A INPUT -p udp --dport 9 -j NFQUEUE --queue-num 7 --queue-bypass";
@@ -205,9 +208,9 @@ fn examine_inside(inside: &Inside) -> Vec<Check> {
 fn clocks(inside: &Inside) -> Check {
     let name = "clocks";
     match an_hour_ahead(inside) {
-        Ok(true) => Check::ok(name, "a program was an hour ahead of the others"),
-        Ok(false) => Check::ok(name, "all programs have the machine's (only clock faults mind)"),
-        Err(error) => Check::ok(name, format!("{error} (only clock faults mind)")),
+        Ok(true) => Check::ok(name, "clock skew works: a test process ran one hour ahead"),
+        Ok(false) => Check::ok(name, "clock skew has no effect (needed only for clock faults)"),
+        Err(error) => Check::ok(name, format!("{error} (needed only for clock faults)")),
     }
 }
 
@@ -225,10 +228,11 @@ fn an_hour_ahead(inside: &Inside) -> io::Result<bool> {
 }
 
 fn probe_check() -> Check {
-    let (name, mend) = ("probes", "Linux with SO_TIMESTAMPNS and a working loopback is needed");
+    let (name, mend) =
+        ("probes", "use a kernel with SO_TIMESTAMPNS and a working loopback interface");
     match probe_arrives(Ipv4Addr::LOCALHOST.into()) {
-        Ok(true) => Check::ok(name, "a UDP datagram arrives, with the kernel's time stamp"),
-        Ok(false) => Check::not(Status::Fail, name, "a UDP datagram does not arrive", mend),
+        Ok(true) => Check::ok(name, "a UDP probe arrived with a kernel timestamp"),
+        Ok(false) => Check::not(Status::Fail, name, "a UDP probe did not arrive", mend),
         Err(error) => Check::not(Status::Fail, name, error.to_string(), mend),
     }
 }
@@ -245,10 +249,17 @@ fn rule_check(program: &str, ip: IpAddr) -> Check {
         .and_then(|arrived| attempt(program, &format!("-D {rule}")).map(|()| arrived));
     match tried {
         Ok(false) => match probe_arrives(ip) {
-            Ok(true) => Check::ok(program, format!("{version}: a DROP rule cuts and heals")),
-            _ => Check::not(Status::Fail, program, "a removed DROP rule still drops", MODULES),
+            Ok(true) => {
+                Check::ok(program, format!("{version}: adding and removing a DROP rule works"))
+            }
+            _ => Check::not(
+                Status::Fail,
+                program,
+                "packets are still dropped after removing a DROP rule",
+                MODULES,
+            ),
         },
-        Ok(true) => Check::not(Status::Fail, program, "a DROP rule does not drop", MODULES),
+        Ok(true) => Check::not(Status::Fail, program, "a DROP rule has no effect", MODULES),
         Err(error) => Check::not(Status::Fail, program, error, MODULES),
     }
 }
@@ -260,7 +271,7 @@ fn ipv6_check() -> Check {
         Status::Ok => check,
         _ => Check {
             status: Status::Warn,
-            found: format!("{}; so nodes have IPv4 only", check.found),
+            found: format!("{}. Nodes use IPv4 only", check.found),
             ..check
         },
     }
@@ -271,7 +282,7 @@ fn rehearsal(inside: &Inside) -> Check {
     let name = "rehearsal";
     match proven_cut(inside) {
         Ok(found) => Check::ok(name, found),
-        Err(error) => Check::not(Status::Fail, name, error, "mend what failed above first"),
+        Err(error) => Check::not(Status::Fail, name, error, "fix the failures above first"),
     }
 }
 
@@ -290,12 +301,17 @@ fn proven_cut(inside: &Inside) -> Result<String, String> {
     thread::sleep(Duration::from_millis(100));
     let partition = nemesis.heal_blocking(active).map_err(|error| said(&error))?;
     match (partition.proof, partition.healed) {
-        (Proof::Missing { reason }, _) => Err(format!("the cut could not be proven: {reason}")),
-        (Proof::Confirmed, None) => Err("after the heal no probe came back".to_string()),
+        (Proof::Missing { reason }, _) => {
+            Err(format!("the partition could not be verified: {reason}"))
+        }
+        (Proof::Confirmed, None) => Err("no probe arrived after the heal".to_string()),
         (Proof::Confirmed, Some(_)) => {
             let packets: u64 = partition.dropped_packets.iter().map(|(_, count)| count).sum();
             let families = if network.ipv6() { "IPv4 and IPv6" } else { "IPv4" };
-            Ok(format!("two nodes cut and healed, {families}, proven by {packets} lost probes"))
+            Ok(format!(
+                "partitioned and healed two nodes ({families}), verified by {packets} dropped \
+                 probes"
+            ))
         }
     }
 }
@@ -309,8 +325,8 @@ fn isolate_first(network: &Network) -> Result<Cut, String> {
 /// Partitions do without; only faults that delay packets would need it.
 fn optional(name: &str, tried: Result<(), String>) -> Check {
     match tried {
-        Ok(()) => Check::ok(name, "works (partitions do not need it)"),
-        Err(_) => Check::ok(name, "not available here (partitions do not need it)"),
+        Ok(()) => Check::ok(name, "works (not needed for partitions)"),
+        Err(_) => Check::ok(name, "not available (not needed for partitions)"),
     }
 }
 
@@ -319,8 +335,8 @@ fn cores() -> Check {
         1 => Check::not(
             Status::Warn,
             "cores",
-            "1: nodes and clients wait for each other, so latencies say little",
-            "use a machine with two or more",
+            "1: nodes and clients share one CPU, so latencies are unreliable",
+            "use a machine with at least two CPUs",
         ),
         count => Check::ok("cores", count.to_string()),
     }
@@ -339,11 +355,16 @@ fn available_kibibytes(meminfo: &str) -> Option<u64> {
 fn memory_check(kibibytes: Option<u64>) -> Check {
     let name = "memory";
     let Some(kibibytes) = kibibytes else {
-        return Check::not(Status::Warn, name, "/proc/meminfo does not say", "look at `free`");
+        return Check::not(
+            Status::Warn,
+            name,
+            "MemAvailable is missing from /proc/meminfo",
+            "check with `free`",
+        );
     };
     let found = format!("{:.1} GiB available", kibibytes as f64 / f64::from(1 << 20));
     if kibibytes < 1 << 20 {
-        let mend = "end other programs; three etcd nodes take 0.1 GiB, three Java ones 0.3 GiB";
+        let mend = "close other programs. Three etcd nodes use 0.1 GiB, three Java nodes 0.3 GiB";
         return Check::not(Status::Warn, name, found, mend);
     }
     Check::ok(name, found)

@@ -60,7 +60,7 @@ impl Interrupt {
             // The runs end with this process.
             std::process::exit(i32::from(ENDED_AT_ONCE));
         }
-        say("splitbrain: ending the runs that are up; once more ends at once");
+        say("splitbrain: stopping the active runs. Interrupt again to exit immediately");
         for run in &state.running {
             // One that has just ended needs no signal.
             let _ = kill(*run, Signal::SIGINT);

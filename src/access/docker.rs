@@ -66,10 +66,16 @@ pub fn default_socket() -> PathBuf {
 /// # Errors
 /// Why there is none that could be used, and what to do about it.
 pub async fn find(socket: &Path, name: &str) -> Result<Container, String> {
+    let container = inspect(socket, name).await?;
+    container.ok_or_else(|| format!("container `{name}` is not running: start it"))
+}
+
+/// As [`find`], but a container that is not running is `None`.
+pub(crate) async fn inspect(socket: &Path, name: &str) -> Result<Option<Container>, String> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "_.-".contains(c);
     if !name.starts_with(|c: char| c.is_ascii_alphanumeric()) || !name.chars().all(fits) {
         return Err(format!(
-            "`{name}` cannot be the name of a container: expected letters, digits, `_`, `.` and `-`"
+            "`{name}` is not a valid container name: expected letters, digits, `_`, `.` and `-`"
         ));
     }
     let engine = Engine::open(socket).await?;
@@ -77,7 +83,7 @@ pub async fn find(socket: &Path, name: &str) -> Result<Container, String> {
     match status {
         StatusCode::OK => engine.read::<Inspected>(&answer)?.into_container(name),
         StatusCode::NOT_FOUND => {
-            Err(format!("there is no container `{name}`; {}", engine.running().await))
+            Err(format!("there is no container `{name}` ({})", engine.running().await))
         }
         _ => Err(engine.complaint(status, &answer)),
     }
@@ -96,28 +102,28 @@ impl Engine<'_> {
             let socket = socket.display();
             match error.kind() {
                 ErrorKind::NotFound => format!(
-                    "there is no container engine's socket {socket}: start docker or podman, or \
-                     say where it is by `docker: {{ socket: PATH }}` or DOCKER_HOST=unix://PATH"
+                    "no container engine socket at {socket}. Start docker or podman, or \
+                     set `docker: {{ socket: PATH }}` or DOCKER_HOST=unix://PATH"
                 ),
                 ErrorKind::PermissionDenied => format!(
-                    "the container engine's socket {socket} is not open to you: add yourself to \
-                     the group docker, or run with sudo"
+                    "permission denied on the container engine socket {socket}. Add \
+                     yourself to the group docker, or run with sudo"
                 ),
                 ErrorKind::ConnectionRefused => {
-                    format!("nobody listens at {socket}: start docker or podman")
+                    format!("nothing is listening on {socket}. Start docker or podman")
                 }
-                _ => format!("the container engine's socket {socket}: {error}"),
+                _ => format!("cannot connect to the container engine socket {socket}: {error}"),
             }
         })?;
         let client = client_builder(None).unix_socket(socket).timeout(PATIENCE).build();
-        let client = client.map_err(|error| format!("no http client: {error}"))?;
+        let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
         Ok(Engine { socket, client })
     }
 
     async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), String> {
         let failed = |error: reqwest::Error| {
             let why = if error.is_timeout() {
-                format!("no answer within {} s", PATIENCE.as_secs())
+                format!("no response within {} s", PATIENCE.as_secs())
             } else {
                 root_cause(&error)
             };
@@ -131,7 +137,10 @@ impl Engine<'_> {
 
     fn read<T: DeserializeOwned>(&self, answer: &[u8]) -> Result<T, String> {
         serde_json::from_slice(answer).map_err(|error| {
-            format!("what {} answers is not a container engine's: {error}", self.socket.display())
+            format!(
+                "unexpected response from {} (not a container engine?): {error}",
+                self.socket.display()
+            )
         })
     }
 
@@ -149,13 +158,13 @@ impl Engine<'_> {
         };
         let names = match &listed {
             Ok(listed) => listed.iter().filter_map(|container| container.names.first()),
-            Err(why) => return format!("which ones there are cannot be said: {why}"),
+            Err(why) => return format!("cannot list containers: {why}"),
         };
         let mut names: Vec<&str> = names.map(|name| name.trim_start_matches('/')).collect();
         names.sort_unstable();
         match &*names {
-            [] => "none runs".to_string(),
-            names => format!("these run: {}", names.join(", ")),
+            [] => "none is running".to_string(),
+            names => format!("running: {}", names.join(", ")),
         }
     }
 }
@@ -208,30 +217,30 @@ struct Listed {
 }
 
 impl Inspected {
-    fn into_container(self, name: &str) -> Result<Container, String> {
+    fn into_container(self, name: &str) -> Result<Option<Container>, String> {
         let process = self.state.pid;
         if !self.state.running || process == 0 {
-            return Err(format!("container `{name}` is not running: start it"));
+            return Ok(None);
         }
         if self.host_config.network_mode == "host" {
             // To cut it off would be to cut this host off.
             return Err(format!(
-                "container `{name}` has no network of its own but the host's (`--network host`): \
-                 use `access: local` and `process: {process}`"
+                "container `{name}` uses the host's network (`--network host`). Use \
+                 `access: local` and `process: {process}`"
             ));
         }
         if i32::try_from(process).is_ok_and(|id| kill(Pid::from_raw(id), None) == Err(Errno::ESRCH))
         {
             return Err(format!(
-                "container `{name}` has the process {process}, which is not of this host: its \
-                 engine is on another one or in a virtual machine; run splitbrain there"
+                "process {process} of container `{name}` is not on this host. The engine \
+                 runs on another host or in a virtual machine. Run splitbrain there"
             ));
         }
         let NetworkSettings { networks, ip_address } = self.network_settings;
         let of_networks = networks.into_iter().flat_map(BTreeMap::into_values);
         let mut written = of_networks.map(|network| network.ip_address).chain([ip_address]);
         let ip = written.find_map(|ip| ip.parse().ok());
-        Ok(Container { process, ip, restart: self.host_config.restart_policy })
+        Ok(Some(Container { process, ip, restart: self.host_config.restart_policy }))
     }
 }
 

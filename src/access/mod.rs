@@ -48,9 +48,9 @@ impl Output {
 /// Why something could not be done on a machine. Each message says what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AccessError {
-    #[error("{machine} cannot be reached: {reason}")]
+    #[error("cannot reach {machine}: {reason}")]
     Unreached { machine: String, reason: String },
-    #[error("no right to act as root on {machine}: {reason}\n{mend}")]
+    #[error("no root privileges on {machine}: {reason}\n{mend}")]
     NoRights { machine: String, reason: String, mend: String },
     #[error("`{command}` on {machine}: {complaint}")]
     Failed { machine: String, command: String, complaint: String },

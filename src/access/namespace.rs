@@ -35,8 +35,8 @@ impl NamespaceMachine {
         let process = self.process;
         let reason = match &self.handle {
             Ok(handle) if runs(handle) => return Ok(()),
-            Ok(_) | Err(Errno::ESRCH) => format!("there is no process {process} any more"),
-            Err(errno) => format!("process {process} cannot be watched (pidfd_open): {errno}"),
+            Ok(_) | Err(Errno::ESRCH) => format!("process {process} no longer exists"),
+            Err(errno) => format!("cannot monitor process {process} (pidfd_open): {errno}"),
         };
         Err(AccessError::Unreached { machine: self.name.clone(), reason })
     }
@@ -81,12 +81,12 @@ pub fn open(process: u32) -> io::Result<OwnedFd> {
 pub fn enter(site: &Site) -> Result<(), String> {
     let process = site
         .namespace_process()
-        .ok_or("clients can be beside a node only in a network namespace")?;
+        .ok_or("`clients: beside` requires nodes with their own network namespace")?;
     let enter = || Ok::<(), io::Error>(setns(open(process)?, CloneFlags::CLONE_NEWNET)?);
     enter().map_err(|error| {
         format!(
-            "the network of process {process}: {error}; `clients: beside` needs root: run \
-             splitbrain with sudo"
+            "cannot enter the network namespace of process {process}: {error}. `clients: \
+             beside` needs root: run splitbrain with sudo"
         )
     })
 }
@@ -134,7 +134,7 @@ mod tests {
         let error = machine.run(&["true"], b"").await.unwrap_err();
         assert_eq!(
             error.to_string(),
-            format!("n1 (process 7) cannot be reached: there is no process {process} any more")
+            format!("cannot reach n1 (process 7): process {process} no longer exists")
         );
     }
 

@@ -11,8 +11,8 @@ use super::{AccessError, Output, program};
 use crate::sandbox::system_program;
 
 const SUDO: [&str; 2] = ["sudo", "-n"];
-const MEND: &str = "run `sudo -v` first, or run splitbrain itself with sudo; `splitbrain plan` shows what \
-                    is run as root";
+const MEND: &str = "run `sudo -v` first, or run splitbrain with sudo. `splitbrain plan` shows the commands \
+     that run as root";
 /// What an ordinary user's PATH often lacks. Root runs nothing that was installed in a user's home,
 /// where recipes find their programs.
 const SYSTEM_FOLDERS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
@@ -45,7 +45,7 @@ pub(super) async fn run_as_root(
     let program = system_program(&words[0]);
     if program.is_relative() {
         if by_sudo {
-            return Err(no_rights("the program sudo is missing".to_string()));
+            return Err(no_rights("sudo is not installed".to_string()));
         }
         let stderr = format!("{}: command not found\n", words[0]).into_bytes();
         return Ok(Output { status: 127, stdout: Vec::new(), stderr });
@@ -56,7 +56,7 @@ pub(super) async fn run_as_root(
     let output = program::run(&mut started, input).await.map_err(|error| AccessError::Failed {
         machine: machine.to_string(),
         command: words[0].clone(),
-        complaint: format!("it cannot be started: {error}"),
+        complaint: format!("cannot start it: {error}"),
     })?;
     match refusal(&output) {
         Some(reason) if by_sudo => Err(no_rights(reason)),

@@ -43,8 +43,7 @@ impl AddressFilter {
     /// of the nodes: our clients would be cut off.
     pub async fn new(nodes: &[NodePlan], keepers: &[Keeper]) -> Result<AddressFilter, KeeperError> {
         let ask = async |(plan, keeper): (&NodePlan, &Keeper)| {
-            let said = keeper.ask(&COMMAND).await?;
-            let mut addresses: BTreeSet<IpAddr> = parse(&said).collect();
+            let mut addresses = of(keeper).await?;
             addresses.insert(plan.ip.into());
             Ok::<Addressed, KeeperError>(Addressed {
                 plan: plan.clone(),
@@ -59,10 +58,11 @@ impl AddressFilter {
         {
             return Err(KeeperError::Refused {
                 machine: node.plan.name.to_string(),
-                verb: "looking for the nodes".to_string(),
+                verb: "locating the nodes".to_string(),
                 complaint: format!(
-                    "this host reaches the nodes from {ip}, which is {}'s own address: cutting \
-                     {} off would cut off the clients, too; run splitbrain on another host",
+                    "this host reaches the nodes from {ip}, which is {}'s own address. \
+                     Isolating {} would also isolate the clients. Run splitbrain on \
+                     another host",
                     node.plan.name, node.plan.name
                 ),
             });
@@ -70,7 +70,7 @@ impl AddressFilter {
         let mut filter = AddressFilter { nodes, strangers: Vec::new() };
         for (node, address) in detours::refuse(keepers, &filter.addresses()).await? {
             let name = &filter.nodes[node].plan.name;
-            filter.strangers.push(format!("{name} talks to {address}, {NOT_IN_FILE}"));
+            filter.strangers.push(format!("{name} communicates with {address}, {NOT_IN_FILE}"));
         }
         Ok(filter)
     }
@@ -89,6 +89,11 @@ impl AddressFilter {
         };
         AddressFilter { nodes: nodes.iter().map(addressed).collect(), strangers: Vec::new() }
     }
+}
+
+/// The global addresses of a keeper's machine.
+pub async fn of(keeper: &Keeper) -> Result<BTreeSet<IpAddr>, KeeperError> {
+    Ok(parse(&keeper.ask(&COMMAND).await?).collect())
 }
 
 /// Leaves out addresses that several nodes have (those of a container bridge, on each host the

@@ -63,19 +63,20 @@ pub async fn refuse(
     let ip = through.ip.map(|ip| ip.to_string()).unwrap_or_default();
     let port = through.port.unwrap_or_default();
     let complaint = format!(
-        "it reaches {} through {ip} port {port} and arrives there from {seen}, which is no node's \
-         address: a cut would not stop that; accepted: nodes that reach each other at their own \
-         addresses (containers in a common network, by their names instead of published ports)",
+        "it reaches {} through {ip} port {port} and arrives there from {seen}, which is \
+         no node's address. A partition would not block that traffic. Nodes must connect \
+         to each other directly, without NAT. Put containers on one network and use their \
+         names instead of published ports",
         keepers[to].machine().name()
     );
-    Err(keepers[from].refused("looking for the nodes", complaint))
+    Err(keepers[from].refused("locating the nodes", complaint))
 }
 
 async fn look(keeper: &Keeper, nodes: &[BTreeSet<IpAddr>]) -> Result<Vec<Outside>, KeeperError> {
     let said = keeper.ask(&COMMAND).await?;
     let is_known = |ip: IpAddr| ip.is_loopback() || nodes.iter().any(|own| own.contains(&ip));
     let found = parse(&said, is_known);
-    found.map_err(|line| keeper.refused(&COMMAND.join(" "), format!("cannot be read: {line}")))
+    found.map_err(|line| keeper.refused(&COMMAND.join(" "), format!("cannot parse: {line}")))
 }
 
 /// The connections with addresses that are not known. An error is a line that cannot be read.

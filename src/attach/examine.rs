@@ -14,14 +14,14 @@ use super::leftovers::held_by;
 use super::machines;
 use crate::access::{AccessError, Machine};
 use crate::doctor::{Check, Status};
-use crate::drivers;
+use crate::drivers::{self, NewTables};
 use crate::plan::Target;
 
 /// How long a node may take to answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Clocks that differ by more are told: logs of nodes would be hard to compare.
 const CLOCKS_APART: Duration = Duration::from_millis(500);
-const PACKAGES: &str = "install what is missing there: apt-get install util-linux coreutils \
+const PACKAGES: &str = "install the missing programs: apt-get install util-linux coreutils \
                         diffutils bash iproute2 iptables";
 const CGROUP2: &str = "mount it: mkdir -p /sys/fs/cgroup/unified && \
                        mount -t cgroup2 none /sys/fs/cgroup/unified";
@@ -41,16 +41,23 @@ pub async fn examine(target: &Target) -> Result<Vec<Check>, String> {
             Err(error) => checks.push(unreached(&node.name, &error)),
         }
     }
-    for node in &cluster.nodes {
-        checks.push(connects(node).await);
-        checks.push(answers(&*driver, &cluster, node).await);
+    let probes = async {
+        for node in &cluster.nodes {
+            checks.push(connects(node).await);
+            checks.push(answers(&*driver, &cluster, node).await);
+        }
+    };
+    NewTables::around(&*driver, &cluster, probes).await;
+    if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
+        let fix = "reconfigure the cluster or correct the target file";
+        checks.push(Check::not(Status::Fail, "driver", unsupported, fix));
     }
     checks.push(leads(&*driver, &cluster).await);
     Ok(checks)
 }
 
 fn unreached(node: &str, error: &AccessError) -> Check {
-    Check::not(Status::Fail, &format!("{node} reached"), error.to_string(), "mend that first")
+    Check::not(Status::Fail, &format!("{node} reached"), error.to_string(), "fix this first")
 }
 
 /// Rights, programs, who holds it, its clock.
@@ -65,7 +72,7 @@ async fn of_a_machine(machine: &Arc<dyn Machine>, local: bool) -> Vec<Check> {
         }
         Err(error) => {
             let check = format!("{short} reached");
-            return vec![Check::not(Status::Fail, &check, error.to_string(), "mend that first")];
+            return vec![Check::not(Status::Fail, &check, error.to_string(), "fix this first")];
         }
     };
     let mut checks = vec![Check::ok(&format!("{short} rights"), format!("root on {name}"))];
@@ -74,11 +81,13 @@ async fn of_a_machine(machine: &Arc<dyn Machine>, local: bool) -> Vec<Check> {
         missing.into_iter().filter(|what| local || what != "cgroup2").collect();
     let programs = format!("{short} programs");
     checks.push(match missing.as_slice() {
-        [] => Check::ok(&programs, "iptables and all that is needed beside it"),
+        [] => Check::ok(&programs, "iptables and the other required programs are installed"),
         [only] if only == "cgroup2" => {
-            Check::not(Status::Fail, &programs, "no cgroup2 is mounted", CGROUP2)
+            Check::not(Status::Fail, &programs, "cgroup2 is not mounted", CGROUP2)
         }
-        all => Check::not(Status::Fail, &programs, format!("no {}", all.join(", ")), PACKAGES),
+        all => {
+            Check::not(Status::Fail, &programs, format!("missing: {}", all.join(", ")), PACKAGES)
+        }
     });
     if let Some(held) = held {
         checks.push(held_by(&format!("{short} free"), &held, "splitbrain heal --target FILE"));
@@ -95,12 +104,12 @@ async fn clock(machine: &dyn Machine, short: &str) -> Option<Check> {
     let after = now();
     let theirs: f64 = said.trim().parse().ok()?;
     let (apart, unsure) = (theirs - f64::midpoint(before, after), (after - before) / 2.0);
-    let found = format!("{:.0} ms from ours, give or take {:.0} ms", apart * 1e3, unsure * 1e3);
+    let found = format!("offset from this host {:.0} ms (± {:.0} ms)", apart * 1e3, unsure * 1e3);
     let name = format!("{short} clock");
     Some(match apart.abs() > CLOCKS_APART.as_secs_f64() + unsure {
         true => {
-            let mend = "let both follow a time server (chrony); the verdict does not need it, \
-                        but a database may";
+            let mend = "synchronize both clocks, for example with chrony. The checks do not depend \
+                 on them, but the database may";
             Check::not(Status::Warn, &name, found, mend)
         }
         false => Check::ok(&name, found),
@@ -116,7 +125,7 @@ async fn connects(node: &Node) -> Check {
         Ok(Ok(_)) => Check::ok(&name, format!("{address} in {:.1?}", began.elapsed())),
         Ok(Err(error)) => Check::not(Status::Fail, &name, format!("{address}: {error}"), mend),
         Err(_) => {
-            let found = format!("{address}: no answer within {} s", PATIENCE.as_secs());
+            let found = format!("{address}: no response within {} s", PATIENCE.as_secs());
             Check::not(Status::Fail, &name, found, mend)
         }
     }
@@ -131,15 +140,15 @@ async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
         let mut client = driver.connect(cluster, node).await?;
         match client.request(&request).await {
             Reply::Ok(_) => Ok(()),
-            Reply::Mismatch => Err("a read was answered with a mismatch".to_string()),
+            Reply::Mismatch => Err("a read returned a mismatch".to_string()),
             Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => Err(error),
         }
     };
-    let mend = "look at the database's own status, and whether it asks for a login: `user`, \
-                `password` and `tls` in the target file";
-    let late = format!("no answer within {} s", PATIENCE.as_secs());
+    let mend = "check the database's status. If it requires authentication, set `user`, `password` \
+         and `tls` in the target file";
+    let late = format!("no response within {} s", PATIENCE.as_secs());
     match timeout(PATIENCE, asked).await.unwrap_or(Err(late)) {
-        Ok(()) => Check::ok(&name, "a read"),
+        Ok(()) => Check::ok(&name, "a read succeeded"),
         Err(error) => Check::not(Status::Fail, &name, error, mend),
     }
 }
@@ -147,11 +156,11 @@ async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
 /// Whether the node that leads can be told.
 pub async fn leads(driver: &dyn Driver, cluster: &Cluster) -> Check {
     let name = "primary";
-    let mend = "without one, `isolate: primary` cannot be asked for";
-    let late = format!("no answer within {} s", PATIENCE.as_secs());
+    let mend = "`isolate: primary` requires a leader";
+    let late = format!("no response within {} s", PATIENCE.as_secs());
     match timeout(PATIENCE, driver.primary(cluster)).await.unwrap_or(Err(late)) {
         Ok(Some(primary)) => Check::ok(name, primary.to_string()),
-        Ok(None) => Check::not(Status::Warn, name, "nobody leads", mend),
+        Ok(None) => Check::not(Status::Warn, name, "no leader found", mend),
         Err(error) => Check::not(Status::Warn, name, error, mend),
     }
 }

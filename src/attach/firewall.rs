@@ -117,7 +117,10 @@ impl Firewall {
         for restart in &restarts {
             let is_cut = |link: &Link| [&link.from, &link.to].contains(&&restart.node);
             if state.links.iter().any(is_cut) {
-                state.doubts.push(format!("{}, and was not cut off until then", told(restart)));
+                state.doubts.push(format!(
+                    "{}, and the partition did not apply to it until then",
+                    told(restart)
+                ));
             }
         }
         Ok(restarts.iter().map(told).collect())

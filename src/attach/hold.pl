@@ -1,27 +1,27 @@
-# Lets processes stand still, with all that they have started, for as long as this program runs.
+# Pauses processes and their descendants for as long as this program runs.
 #
 #   perl THIS MACHINE FOLDER SILENCE PROCESS...
 #
-# It traces them, and the kernel lets traced processes go on when their tracer ends, whatever ends it. It
-# ends by itself when nothing was heard of the run in FOLDER for more than SILENCE seconds.
+# It uses ptrace, so the kernel resumes them when the tracer exits for any reason. It exits when the
+# heartbeat in FOLDER is more than SILENCE seconds old.
 #
-# Prints `held NUMBER` when all processes stand still, or what keeps them from it.
+# Prints `held NUMBER` once all threads have stopped, or an error.
 use strict;
 
 my ($machine, $folder, $silence, @roots) = @ARGV;
 my $calls = { x86_64 => [101, 61], aarch64 => [117, 260] }->{$machine}
-    or refuse("no way to trace on $machine");
+    or refuse("ptrace is not supported on $machine");
 my ($ptrace, $wait) = @$calls;
 my ($CONT, $SEIZE, $INTERRUPT) = (7, 0x4206, 0x4207);
 my ($NOHANG, $WALL) = (1, 0x40000000);
 my $STOPPED = 128;    # PTRACE_EVENT_STOP
-# Threads that were told to stop, and those that have.
+# Threads that were interrupted, and those that have stopped.
 my (%told, %held);
 
 sub refuse { print "@_\n"; exit 1 }
 
 sub first_line {
-    # Not nothing: in a list the next one would take its place.
+    # An empty return would shift the other values in list context.
     open my $file, '<', $_[0] or return undef;
     return scalar <$file>;
 }
@@ -31,15 +31,15 @@ sub entries {
     return grep { /^\d+$/ } readdir $folder;
 }
 
-# The parent of a process or thread; nothing if it has ended, also if it waits for that to be noticed.
+# The parent of a process or thread; undefined if it has exited or is a zombie.
 sub parent {
     # `ID (NAME) STATE PARENT ...`
     my ($parent) = (first_line("/proc/$_[0]/stat") // '') =~ /\) [^ZX] (\d+) [^)]*$/;
     return $parent;
 }
 
-# The threads of the eldest processes that do not stand still yet. Parents come first: one that is
-# starting a program (vfork) cannot stop until its child has got that far.
+# The running threads of the oldest generation. Parents come first: one in vfork cannot stop until
+# its child has called exec.
 sub next_threads {
     my %parent = map { $_ => parent($_) } entries('/proc');
     my @alive = grep { defined $parent{$_} } keys %parent;
@@ -50,13 +50,13 @@ sub next_threads {
         @next = grep { !$held{$_} && defined parent($_) } map { entries("/proc/$_/task") } @found if !@next;
         @found = grep { exists $family{ $parent{$_} } && !exists $family{$_} } @alive;
     }
-    # Somebody else's listening socket may be that of the system's first process.
-    refuse('they have started the whole system, or this program') if exists $family{1} || exists $family{$$};
+    # With socket activation, init may hold the listening socket.
+    refuse('its descendants include init or the tracer itself') if exists $family{1} || exists $family{$$};
     return map { $_ + 0 } @next;
 }
 
-# Takes note of the next thread that stops or ends; false if there is none. It never waits for a certain
-# one: the end of a process's first thread is told only after that of all its others.
+# Records the next thread that stops or exits; false if there is none. It never waits for a specific
+# one, because a main thread's exit is reported only after all other threads have exited.
 sub notice {
     my ($how) = @_;
     # Perl's own `waitpid` keeps only a part of the status.
@@ -70,7 +70,8 @@ sub notice {
         delete $told{$thread};
         $held{$thread} = 1;
     } else {
-        # A signal came first and is passed on. Stopping for it may have used up what the thread was told.
+        # Forward a signal that arrived first. Its stop may have consumed the interrupt, so repeat
+        # that.
         syscall($ptrace, $INTERRUPT, $thread, 0, 0);
         syscall($ptrace, $CONT, $thread, 0, $status >> 8);
     }
@@ -78,13 +79,13 @@ sub notice {
 }
 
 $| = 1;
-# A thread that waits for a disk stands still only when that has answered.
+# A thread in disk I/O stops only when the I/O completes.
 my $patience = 15;
 $SIG{ALRM} = sub {
-    my ($thread) = keys %told or refuse("they started new ones for $patience s");
-    # The kernel's function in which it waits; 0 if it does not.
-    my $place = first_line("/proc/$thread/wchan") || 'no call that waits';
-    refuse("thread $thread did not within $patience s: does it wait for a disk? It is in $place");
+    my ($thread) = keys %told or refuse("it kept starting new threads for $patience s");
+    # The kernel function that it is blocked in; 0 if it is not blocked.
+    my $place = first_line("/proc/$thread/wchan") || 'no blocking call';
+    refuse("thread $thread did not stop within $patience s and may be waiting for a disk. It is in $place");
 };
 alarm $patience;
 while (my @next = next_threads()) {
@@ -94,20 +95,20 @@ while (my @next = next_threads()) {
             $told{$thread} = 1;
         } else {
             my $why = "$!";
-            refuse("process $thread cannot be traced: $why") if defined parent($thread);
+            refuse("cannot trace process $thread: $why") if defined parent($thread);
         }
     }
     1 while %told && notice(0);
 }
 alarm 0;
-refuse('they were ended, while they were to stand still') if !%held;
+refuse('its processes have exited') if !%held;
 print 'held ', scalar(keys %held), "\n";
 close STDOUT;
 close STDERR;
 
 while (%held) {
     select undef, undef, undef, 0.1;
-    # Somebody else may end them, and others wait for their end.
+    # Reap threads that were killed, because their parents wait for that.
     1 while notice($NOHANG);
     my ($heard, $now) = (first_line("$folder/heard"), first_line('/proc/uptime'));
     last if !defined $heard || $now - $heard > $silence;

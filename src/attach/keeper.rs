@@ -30,15 +30,17 @@ pub enum KeeperError {
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error(
-        "{machine} is held by {owner}; wait for its end, or take out what it put in with \
-         `splitbrain heal --target FILE`"
+        "{machine} is held by {owner}. Wait for that run to finish, or remove its rules \
+         with `splitbrain heal --target FILE`"
     )]
     Taken { machine: String, owner: String },
-    #[error("{machine} is not ours any more: {reason}; its rules have been taken out")]
+    #[error("this run no longer holds {machine}: {reason}. Its rules have been removed")]
     Lost { machine: String, reason: String },
     #[error(
-        "nobody would start these servers again if this program died, so they are not ended:\n{0}\n\
-         they can be cut off and paused: `partition:`, `pause:`"
+        "`kill`, `stop` and `restart` require a supervisor that restarts the node and \
+         runs nothing else:\n\
+         {0}\n\
+         `partition` and `pause` do not need one"
     )]
     Unattended(String),
     #[error("{verb} on {machine}: {complaint}")]
@@ -227,7 +229,7 @@ impl Keeper {
         match attempts.iter().find(|attempt| !found.contains_key(&attempt.link)) {
             None => Ok(found),
             Some(attempt) => {
-                let missing = format!("nothing of {}", attempt.link);
+                let missing = format!("no result for {}", attempt.link);
                 Err(self.unreadable("connect", &missing))
             }
         }
@@ -276,11 +278,7 @@ impl Keeper {
     /// # Errors
     /// If it cannot be asked for them.
     pub async fn sockets(&self) -> Result<Vec<Socket>, KeeperError> {
-        let said = self.ask(&sockets::COMMAND).await?;
-        sockets::parse(&said).map_err(|line| {
-            let complaint = format!("a line that cannot be read: {line}");
-            self.refused(&sockets::COMMAND.join(" "), complaint)
-        })
+        sockets(&*self.machine()).await
     }
 
     /// That something on this machine does not do.
@@ -299,8 +297,20 @@ impl Keeper {
     }
 
     fn unreadable(&self, verb: &str, said: &str) -> KeeperError {
-        self.refused(verb, format!("an answer that cannot be read: {said:?}"))
+        self.refused(verb, format!("unexpected output: {said:?}"))
     }
+}
+
+/// Every socket on a machine, which need not be claimed.
+pub(super) async fn sockets(machine: &dyn Machine) -> Result<Vec<Socket>, KeeperError> {
+    let output = machine.run(&sockets::COMMAND, b"").await?.text();
+    let parse =
+        |text: String| sockets::parse(&text).map_err(|line| format!("cannot parse: {line}"));
+    output.and_then(parse).map_err(|complaint| KeeperError::Refused {
+        machine: machine.name().to_string(),
+        verb: sockets::COMMAND.join(" "),
+        complaint,
+    })
 }
 
 /// Takes a machine for this owner. Returns the firewalls that it has.

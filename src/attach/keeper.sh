@@ -1,17 +1,17 @@
-# What splitbrain runs as root on a machine whose nodes it did not start.
+# The node agent: splitbrain runs it as root on each machine of an existing cluster.
 #
 #   sh -c THIS keeper VERB OWNER [ARGUMENT...]
 #
-# Everything is in one folder per network namespace, on a file system that a reboot empties, as
-# it empties the firewall. Before anything is changed, the folder's journal, a script, says how
-# to take it out. A guard, a process of its own, runs the journal if the owner falls silent.
+# State is in one directory per network namespace, on a file system that a reboot clears along with
+# the firewall. Each change is first recorded in the journal, a script that reverts it. A watchdog
+# process (`guard`) runs the journal if the owner's heartbeat stops.
 #
-# If the guard is ended, too, the kernel ends the cut: the rule that leads to our chain holds only
-# for some seconds after the last stamp in a table of the match `recent`, and each word from the
-# owner adds a stamp. Such stamps are of a clock that nobody sets.
+# If the watchdog is killed too, the kernel ends the partition: the jump to our chain matches only
+# for some seconds after the last timestamp in an `xt_recent` table. Each call adds a timestamp,
+# from a monotonic clock.
 #
-# Exit codes: 0 done, 3 another owner holds the machine, 4 this owner does not hold it any more,
-# 5 refused by a program (said on standard error).
+# Exit codes: 0 success, 3 another owner holds the machine, 4 this owner no longer holds it, 5 other
+# error (message on standard error).
 set -u
 umask 077
 LC_ALL=C
@@ -25,7 +25,7 @@ namespace=$(readlink /proc/self/ns/net)
 namespace=${namespace#*[}
 root=/run/splitbrain
 here=$root/${namespace%]}
-# Seconds of silence after which the guard takes everything out. The kernel waits a little longer.
+# Seconds without a heartbeat before the watchdog cleans up. The kernel waits slightly longer.
 silence=25
 stamps=/proc/net/xt_recent
 
@@ -33,15 +33,15 @@ fail() {
     echo "$2" >&2
     exit "$1"
 }
-# What the shell can do by itself starts no process.
+# Shell builtins only, to avoid starting processes.
 first_line() { read -r line <"$1" && echo "$line"; } 2>/dev/null
 seconds() { read -r up _ </proc/uptime && echo "${up%%.*}"; }
-# Seconds since the owner was heard; none yet is no silence.
+# Seconds since the last heartbeat; 0 before the first.
 silent_for() {
     heard=$(first_line "$here/heard") || heard=$(seconds)
     echo $(($(seconds) - heard))
 }
-# Lets cuts go on. Without the rule that leads to our chain there is no table.
+# Records a heartbeat, which keeps partitions active. The tables exist only while the jump does.
 hear() {
     [ ! -e $stamps/splitbrain4 ] || echo +0.0.0.0 >$stamps/splitbrain4 || return 1
     [ ! -e $stamps/splitbrain6 ] || echo +:: >$stamps/splitbrain6 || return 1
@@ -49,61 +49,61 @@ hear() {
 }
 # One verb at a time; the lock ends with the process.
 lock() {
-    exec 9>"$here/lock" || fail 4 "nobody holds this machine any more"
+    exec 9>"$here/lock" || fail 4 "no run holds this machine"
     flock 9
 }
-# Holds the lock as the owner, or ends.
+# Takes the lock as the owner, or exits.
 as_owner() {
-    [ -d "$here" ] || fail 4 "nobody holds this machine any more"
+    [ -d "$here" ] || fail 4 "no run holds this machine"
     lock
     held_by=$(first_line "$here/owner")
-    [ "$held_by" = "$owner" ] || fail 4 "it is held by ${held_by:-nobody}"
-    # A cut that lapsed must not come back as if nothing had been.
+    [ "$held_by" = "$owner" ] || fail 4 "it is held by ${held_by:-no run}"
+    # An expired partition must not silently resume.
     [ "$verb" = release ] || [ "$(silent_for)" -le "$silence" ] ||
-        fail 4 "nothing was heard of us for $(silent_for) s, which ends a cut"
-    # A cut should be quick: what takes time comes after it.
-    [ "$verb" = apply ] || hear || fail 5 "$here cannot be written"
+        fail 4 "no heartbeat for $(silent_for) s, so the partition has expired"
+    # `apply` skips the heartbeat so that partitions take effect quickly.
+    [ "$verb" = apply ] || hear || fail 5 "cannot write to $here"
 }
 families() {
     echo iptables
-    # Without IPv6, or without a firewall for it, there is nothing to cut.
+    # IPv6 is handled only where it and its firewall exist.
     if [ -e /proc/net/if_inet6 ] && ip6tables -w -S INPUT >/dev/null 2>&1; then echo ip6tables; fi
 }
 # The rules of a family without counters and dates.
 rules_of() { "$1-save" -t filter 2>/dev/null | sed -e '/^#/d' -e 's/\[[0-9]*:[0-9]*\]//'; }
-# Whether a chain of ours is there. Asks for no table by name, which could make it.
+# Whether our chain exists. Names no table, because that could create it.
 ours_left() {
     for family in iptables ip6tables; do
         "$family-save" 2>/dev/null | grep -q '^:SPLITBRAIN ' && return 0
     done
     return 1
 }
-# Whether a guard watches over the machine. One that is just taken has none yet.
+# Whether the watchdog is running. A machine that was just claimed has none yet.
 is_guarded() {
     guard=$(first_line "$here/guard") || [ "$(silent_for)" -le 5 ] || return 1
     [ -z "$guard" ] || grep -qF "$here/keeper" "/proc/$guard/cmdline" 2>/dev/null
 }
-# Runs the journal; fails, and keeps it, if something of ours is still there.
+# Runs the journal. Fails and keeps it if our chain remains.
 undo() {
     [ ! -e "$here/journal" ] || sh "$here/journal"
     if ours_left; then return 1; fi
     for family in $(families); do
         rules_of "$family" | cmp -s - "$here/before.$family" ||
-            echo "$family: rules of others have changed since we came"
+            echo "$family: other firewall rules changed during the run"
     done
     is_guarded || guard=
     rm -rf "$here"
     rmdir "$root" 2>/dev/null
-    # It would end by itself within a second. It leads a group of its own.
+    # The watchdog would exit within a second anyway. It leads its own process group.
     [ -z "$guard" ] || [ "$verb" = guard ] || kill -- "-$guard"
     return 0
 }
 
 write_journal() {
     cat >"$here/journal" <<'JOURNAL'
-# How to take out what splitbrain put in.
+# Reverts splitbrain's changes.
 for family in iptables ip6tables; do
-    # Again if somebody has changed the firewall meanwhile.
+    # Retry if the firewall changed concurrently.
     for attempt in 1 2 3; do
         there=$("$family-save" 2>/dev/null | grep SPLITBRAIN) || break
         ways=$(printf '%s\n' "$there" | sed -n 's/^-A \(.* -j SPLITBRAIN\)$/-D \1/p')
@@ -113,34 +113,34 @@ for family in iptables ip6tables; do
         echo "$family -F SPLITBRAIN; $family -X SPLITBRAIN"
     done
 done
-# Deletes a table that was not there before, if nobody has put anything into it since.
+# Deletes a table that we created, if it is still empty.
 without_table() {
     "$1-save" -t filter 2>&1 | grep -v '^#' | grep -qv '^\*filter$\|^:[A-Z]* ACCEPT \|^COMMIT$' ||
         printf '*filter\nCOMMIT\n' | "$1-restore" -w
 }
-# Gives the processes of a group back to where each was and removes the group.
+# Moves the processes of a cgroup back to their original cgroups and removes it.
 give_back() {
     for attempt in 1 2 3 4 5 6 7 8 9 10; do
         for process in $(cat "$1/cgroup.procs" 2>/dev/null); do
             origin=$(sed -n "s/^$process //p" "$3" | head -n 1)
             echo "$process" >"${origin:-$2}/cgroup.procs" 2>/dev/null &&
-                echo "process $process back to ${origin:-$2}"
+                echo "moved process $process back to ${origin:-$2}"
         done
         rmdir "$1" 2>/dev/null
         [ -d "$1" ] || return 0
         sleep 0.1
     done
 }
-# Lets processes go on that stand still: the kernel does when whoever holds them ends.
+# Resumes paused processes by killing their tracer.
 let_go() {
     holds() { grep -qF "${1%/*}/hold" "/proc/$holder/cmdline"; }
     read -r holder <"$1" && holds "$1" || return 0
-    kill -KILL "$holder" && echo "kill $holder, which lets processes go on"
+    kill -KILL "$holder" && echo "killed tracer $holder to resume the paused processes"
     while holds "$1"; do sleep 0.01; done
 } 2>/dev/null
 JOURNAL
     for family in iptables ip6tables; do
-        # Asked for by name, a table that is not there would be printed, too.
+        # A missing table would also be printed if it were named.
         "$family-save" 2>&1 | grep -q '^\*filter\|incompatible' ||
             echo "without_table $family" >>"$here/journal"
     done
@@ -148,72 +148,72 @@ JOURNAL
 }
 
 case $verb in
-# SIZE: takes the machine for this owner. The keeper itself, of so many bytes, comes on standard input, for
-# the guard.
+# SIZE: claims the machine for this owner. Reads this script (SIZE bytes) from standard input, for
+# the watchdog.
 claim)
-    mkdir -p "$root" || fail 5 "$root cannot be made"
+    mkdir -p "$root" || fail 5 "cannot create $root"
     if ! mkdir "$here" 2>/dev/null; then
-        # Whoever goes takes an empty root along.
-        [ -d "$root" ] || fail 5 "$root was taken away at this moment; try again"
-        # One that was killed at this very step is silent from now on.
+        # A concurrent release removes an empty root.
+        [ -d "$root" ] || fail 5 "$root was removed concurrently. Try again"
+        # Starts the timeout for an owner that was killed at exactly this step.
         [ -e "$here/heard" ] || hear
         ! is_guarded || fail 3 "$(first_line "$here/owner")"
-        # The guard would have seen to it; it was killed.
+        # The watchdog was killed before it could clean up.
         lock
-        undo >/dev/null || fail 5 "what an earlier run left in $here cannot be taken out"
+        undo >/dev/null || fail 5 "cannot remove the state that an earlier run left in $here"
         mkdir -p "$root" && mkdir "$here" || fail 3 "$(first_line "$here/owner")"
     fi
     hear && echo "$owner" >"$here/owner" && timeout 20 cat >"$here/keeper" ||
-        fail 5 "$here cannot be written"
+        fail 5 "cannot write to $here"
     if [ "$(wc -c <"$here/keeper")" -ne "$1" ]; then
-        # Whoever began to speak was ended, and half a guard is none.
+        # The sender was killed, and a truncated watchdog is unsafe.
         rm -rf "$here"
         rmdir "$root" 2>/dev/null
-        fail 5 "the keeper did not arrive as a whole"
+        fail 5 "the node agent script arrived truncated"
     fi
     lock
-    # First of all: asking for a rule may make a table that was not there.
+    # Must come first: querying a rule may create a table.
     for family in iptables ip6tables; do rules_of "$family" >"$here/before.$family"; done
     if grep -q SPLITBRAIN "$here"/before.*; then
         rm -rf "$here"
-        fail 5 "a chain SPLITBRAIN is there that no run knows of; splitbrain heal takes it out"
+        fail 5 "found a SPLITBRAIN chain that belongs to no run. Remove it with splitbrain heal"
     fi
-    write_journal || fail 5 "$here/journal cannot be written"
-    # Without the variables by which whoever started the run may find what it has left.
+    write_journal || fail 5 "cannot write $here/journal"
+    # Clear the environment, which a CI runner may use to find and kill leftover processes.
     env -i PATH="$PATH" setsid sh "$here/keeper" guard "$owner" </dev/null >/dev/null 2>&1 9>&- &
     echo $! >"$here/guard"
     families
     ;;
-# Fails if the kernel would not end a cut by itself.
+# Heartbeat. Fails if the kernel would not expire a partition.
 beat)
     as_owner
     [ -e $stamps/splitbrain4 ] ||
-        fail 5 "the rule that leads to our chain is gone, or $stamps/splitbrain4 is not to be had"
+        fail 5 "the jump to the SPLITBRAIN chain is gone, or $stamps/splitbrain4 is not available"
     ;;
-# Prints the process of the guard, which stays when the node's have ended.
+# Prints the watchdog's PID. It outlives the node's processes.
 guarded)
     as_owner
-    first_line "$here/guard" || fail 5 "it has no guard any more"
+    first_line "$here/guard" || fail 5 "the watchdog is gone"
     ;;
-# NODE PROCESS...: puts processes into a group of their own below that of the first one. Prints
-# the folder of the group and its path for the firewall, then every process that was not in it.
+# NODE PROCESS...: moves the processes into a new cgroup below that of the first one. Prints the
+# cgroup's directory, its path for the firewall, and each process that was moved.
 group)
     as_owner
     node=$1
     shift
     mount=$(sed -n 's/^[^ ]* \([^ ]*\) cgroup2 .*/\1/p' /proc/mounts | head -n 1)
-    [ -n "$mount" ] || fail 5 "no cgroup2 is mounted: mount -t cgroup2 none /sys/fs/cgroup"
+    [ -n "$mount" ] || fail 5 "cgroup2 is not mounted: mount -t cgroup2 none /sys/fs/cgroup"
     group_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" | sed 's:/$::'; }
     origin=$(group_of "$1") || fail 5 "there is no process $1"
     own=splitbrain-${here##*/}-$node
-    # It may have been started by one that is in the group.
+    # The process may already be in our cgroup, inherited from its parent.
     origin=${origin%"/$own"}
     group=$origin/$own
     grep -qF "give_back '$mount$group'" "$here/journal" ||
         echo "give_back '$mount$group' '$mount$origin' '$here/origins'" >>"$here/journal" ||
-        fail 5 "$here/journal cannot be written"
-    # Who starts a server again may have removed what was below its group.
-    [ -d "$mount$group" ] || mkdir "$mount$group" || fail 5 "$mount$group cannot be made"
+        fail 5 "cannot write $here/journal"
+    # A supervisor may remove child cgroups when it restarts a server.
+    [ -d "$mount$group" ] || mkdir "$mount$group" || fail 5 "cannot create $mount$group"
     moved=
     for process in "$@"; do
         was=$(group_of "$process" 2>/dev/null)
@@ -222,53 +222,53 @@ group)
         if echo "$process" >"$mount$group/cgroup.procs"; then
             moved="$moved $process"
         elif [ -d "/proc/$process" ]; then
-            fail 5 "process $process cannot be put into $mount$group"
+            fail 5 "cannot move process $process into $mount$group"
         fi
     done
     echo "$mount$group"
     echo "${group#/}"
     for process in $moved; do echo "$process"; done
     ;;
-# LINE: runs it, and sees to it that it is run again when everything is taken out. It takes marks
-# from connections, which no program of a bare system can.
+# LINE: runs the command now and again at cleanup. It clears connection marks, which no standard
+# program can do.
 unmark)
     as_owner
-    echo "$1 || echo 'the marks of connections could not be taken away'" >>"$here/journal" ||
-        fail 5 "$here/journal cannot be written"
-    sh -c "$1" || fail 5 "the marks of connections cannot be taken away"
+    printf '%s\n' "$1 || echo 'cannot clear connection marks'" >>"$here/journal" ||
+        fail 5 "cannot write $here/journal"
+    sh -c "$1" || fail 5 "cannot clear connection marks"
     ;;
-# NODE [PROCESS...]: lets these stand still, with all that they have started, until `go-on`. Without
-# one it is tried on a process of our own. The program that holds them comes on standard input.
+# NODE [PROCESS...]: pauses the processes and their descendants until `go-on`. Without any, tests
+# pausing on a dummy process. Reads the tracer script from standard input.
 pause)
     as_owner
     holder=$here/holder-$1
     shift
-    command -v perl >/dev/null || fail 5 "perl is missing, which lets processes stand still"
+    command -v perl >/dev/null || fail 5 "perl is required for pause, but is not installed"
     grep -qF "let_go '$holder'" "$here/journal" || echo "let_go '$holder'" >>"$here/journal" ||
-        fail 5 "$here/journal cannot be written"
-    timeout 20 cat >"$here/hold" || fail 5 "$here cannot be written"
+        fail 5 "cannot write $here/journal"
+    timeout 20 cat >"$here/hold" || fail 5 "cannot write to $here"
     tried=
     [ $# -gt 0 ] || { sleep 10 >/dev/null 2>&1 9>&- & tried=$!; }
-    # It says one line, and then closes what this waits for.
+    # The tracer prints one line and then closes its output.
     said=$(env -i PATH="$PATH" setsid perl "$here/hold" "$(uname -m)" "$here" $silence $tried "$@" \
         2>&1 </dev/null 9>&- & echo $! >"$holder")
-    [ "$said" != "${said#held }" ] || fail 5 "its processes do not stand still: $said"
+    [ "$said" != "${said#held }" ] || fail 5 "cannot pause the node: $said"
     [ -z "$tried" ] || kill -KILL $tried
     ;;
-# NODE: lets its processes go on. Fails if they have done so already.
+# NODE: resumes its processes. Fails if they are no longer paused.
 go-on)
     as_owner
     is_held() { grep -qF "$here/hold" "/proc/$holder/cmdline" 2>/dev/null; }
     holder=$(first_line "$here/holder-$1") && is_held ||
-        fail 5 "its processes went on, or were ended, while they were to stand still"
+        fail 5 "the node resumed or exited during the pause"
     kill -KILL "$holder"
     while is_held; do sleep 0.01; done
     rm "$here/holder-$1"
     ;;
-# IPV4-RULES IPV6-RULES: gives both to iptables-restore.
+# IPV4-RULES IPV6-RULES: passes them to iptables-restore and ip6tables-restore.
 apply)
     as_owner
-    refused() { fail 5 "$1-restore refused our rules"; }
+    refused() { fail 5 "$1-restore rejected the rules"; }
     if [ -n "$2" ]; then printf '%s' "$2" | ip6tables-restore --noflush -w & fi
     printf '%s' "$1" | iptables-restore --noflush -w || refused iptables
     [ -z "$2" ] || wait $! || refused ip6tables
@@ -281,15 +281,15 @@ counters)
         "$family-save" -c -t filter | grep SPLITBRAIN
     done
     ;;
-# Lines `FROM TO ADDRESS PORT [GROUP]` on standard input: tries to connect on all at once, from
-# within the group where there is one. Prints `FROM TO yes|no`; refused is an answer, too.
+# Reads lines `FROM TO ADDRESS PORT [CGROUP]` and tries all connections concurrently, each from its
+# cgroup if given. Prints `FROM TO yes|no`. A refused connection counts as reachable.
 connect)
     as_owner
     exec 9>&-
-    command -v bash >/dev/null || fail 5 "bash is missing, which tries to connect (/dev/tcp)"
+    command -v bash >/dev/null || fail 5 "bash is required to test connections (/dev/tcp), but is not installed"
     while read -r from to address port group; do
         sh -c '
-            # A node that is gone may take its group along, and cannot connect.
+            # The cgroup of a dead node may be gone. Such a node cannot connect.
             [ -z "$6" ] || [ -d "$6" ] || { echo "$2 $3 no"; exit; }
             [ -z "$6" ] || echo $$ >"$6/cgroup.procs" || exit 5
             said=$(timeout 1 bash --norc -c "exec 3<>\"/dev/tcp/\$0/\$1\"" "$4" "$5" 2>&1)
@@ -300,25 +300,25 @@ connect)
     done
     wait
     ;;
-# Takes everything out and lets go of the machine.
+# Reverts all changes and releases the machine.
 release)
     as_owner
-    undo || fail 5 "rules of ours are still there; see $here/journal"
+    undo || fail 5 "some rules could not be removed. See $here/journal"
     ;;
-# The same for whoever holds it, or for a chain of which the folder is gone.
+# The same for any owner, or for a chain whose directory is gone.
 heal)
     if [ ! -d "$here" ]; then
         ours_left || exit 0
-        mkdir -p "$here" && write_journal || fail 5 "$here cannot be written"
+        mkdir -p "$here" && write_journal || fail 5 "cannot write to $here"
         for family in iptables ip6tables; do
             rules_of "$family" | grep -v SPLITBRAIN >"$here/before.$family"
         done
     fi
     lock
-    echo "held by $(first_line "$here/owner" || echo "a run that nobody knows of")"
-    undo || fail 5 "rules of ours are still there; see $here/journal"
+    echo "held by $(first_line "$here/owner" || echo "an unknown run")"
+    undo || fail 5 "some rules could not be removed. See $here/journal"
     ;;
-# Prints every network on this host that a run holds or held, with a process in it, if there is one.
+# Prints each network namespace that a run holds or held, and one of its processes if it has any.
 places)
     for folder in "$root"/*/; do
         [ -d "$folder" ] || continue
@@ -329,17 +329,17 @@ places)
             head -n 1 | grep . || echo "$place"
     done
     ;;
-# PLACE: takes out what is left of a network that is gone, with its rules.
+# NAMESPACE: removes the state of a deleted network namespace.
 forget)
     here=$root/$1
     echo "held by $(first_line "$here/owner")"
     unshare --net sh "$here/journal"
-    rm -rf "$here" || fail 5 "$here cannot be removed"
-    # Others may have something there.
+    rm -rf "$here" || fail 5 "cannot remove $here"
+    # Other runs may still use it.
     rmdir "$root" 2>/dev/null || true
     ;;
-# Prints who holds the machine, since when it was not heard, whether a guard is there and how many
-# rules cut links; and what is missing there.
+# Prints the owner, the seconds since its heartbeat, whether the watchdog runs, the number of DROP
+# rules, and missing programs.
 look)
     if first_line "$here/owner"; then
         silent_for

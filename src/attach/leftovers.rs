@@ -31,7 +31,7 @@ async fn places() -> Result<Vec<Place>, KeeperError> {
     let found = keeper::places(&host).await?.into_iter().filter(|(place, _)| *place != own);
     places.extend(found.map(|(place, process)| match process {
         Some(process) => {
-            let name = format!("the network of process {process}");
+            let name = format!("the network namespace of process {process}");
             Place::There(Arc::new(NamespaceMachine::new(name, process)))
         }
         None => Place::Gone(place),
@@ -58,14 +58,18 @@ async fn mend(place: &Place) -> Result<(String, Vec<String>), KeeperError> {
         Place::There(machine) => machine,
         Place::Gone(place) => {
             let lines = keeper::forget(&LocalMachine::new(), *place).await?;
-            return Ok(("a network that is gone".to_string(), lines));
+            return Ok(("a deleted network namespace".to_string(), lines));
         }
     };
     let name = machine.name().to_string();
     match keeper::look(&**machine).await?.0 {
         Some(held) if lives(&held) => {
-            let told = format!("held by {}, which runs; it is left alone", held.owner);
-            Ok((name, vec![told, "to end it: splitbrain heal --target FILE".to_string()]))
+            let told =
+                format!("held by {}, which is still running. Nothing was changed", held.owner);
+            Ok((
+                name,
+                vec![told, "to remove its rules anyway: splitbrain heal --target FILE".to_string()],
+            ))
         }
         _ => Ok((name, keeper::heal(&**machine).await?)),
     }
@@ -80,8 +84,8 @@ pub async fn held_here() -> Vec<Check> {
     }
     let mend = "splitbrain heal";
     let failed = |error: KeeperError| {
-        let found = format!("a run holds this host, or has left something: {error}");
-        Check::not(Status::Warn, NAME, found, format!("to take it out: {mend}"))
+        let found = format!("a run holds this host or left state on it: {error}");
+        Check::not(Status::Warn, NAME, found, format!("to clean up: {mend}"))
     };
     let places = match places().await {
         Ok(places) => places,
@@ -99,7 +103,8 @@ pub async fn held_here() -> Vec<Check> {
                 Err(error) => Some(failed(error)),
             },
             Place::Gone(_) => {
-                let found = "a run has left something of a network that is gone; nothing is cut";
+                let found =
+                    "a run left state for a deleted network namespace. No partition is active";
                 Some(Check::not(Status::Warn, NAME, found, mend))
             }
         };
@@ -113,22 +118,23 @@ pub fn held_by(name: &str, held: &Held, heal: &str) -> Check {
     let Held { owner, silent, guarded, cuts } = held;
     let left = HOLDS.saturating_sub(*silent);
     let cut = match (cuts, left) {
-        (0, _) => "no link is cut".to_string(),
-        (_, 0) => "no link is cut any more, but its rules are still there".to_string(),
-        _ => "links are CUT".to_string(),
+        (0, _) => "no partition is active".to_string(),
+        (_, 0) => "the partition has expired, but its rules remain".to_string(),
+        _ => "a partition is ACTIVE".to_string(),
     };
     if lives(held) {
-        let mend = format!("wait for its end, or: {heal}");
-        return Check::not(Status::Fail, name, format!("held by {owner}; {cut}"), mend);
+        let mend = format!("wait for that run to finish, or run: {heal}");
+        return Check::not(Status::Fail, name, format!("held by {owner}: {cut}"), mend);
     }
     let (guard, mend) = match guarded {
-        true => ("", format!("its guard takes out what it left within 30 s; at once: {heal}")),
-        false => (", its guard too", heal.to_string()),
+        true => ("", format!("the watchdog cleans up within 30 s. To do it now: {heal}")),
+        false => (" along with its watchdog", heal.to_string()),
     };
     let until =
         if *cuts > 0 && left > 0 { format!(" for up to {left} s more") } else { String::new() };
-    let found =
-        format!("held by {owner}, which is gone{guard} (last heard {silent} s ago); {cut}{until}");
+    let found = format!(
+        "held by {owner}, which is gone{guard} (last heartbeat {silent} s ago): {cut}{until}"
+    );
     Check::not(Status::Fail, name, found, mend)
 }
 
@@ -166,20 +172,23 @@ mod tests {
     #[test]
     fn a_run_that_lives_is_waited_for() {
         let (found, mend) = said(&held(std::process::id(), 3, true, 4));
-        assert!(found.ends_with("since now (1); links are CUT"), "{found}");
-        assert!(mend.starts_with("wait for its end"), "{mend}");
+        assert!(found.ends_with("since now (1): a partition is ACTIVE"), "{found}");
+        assert!(mend.starts_with("wait for that run"), "{mend}");
     }
 
     #[test]
     fn a_dead_run_is_said_to_be_dead_and_whether_links_are_cut() {
         // No process has that number.
         let (found, mend) = said(&held(u32::MAX, 3, true, 4));
-        assert!(found.contains("which is gone (last heard 3 s ago); links are CUT for up to 26 s"));
-        assert!(mend.contains("its guard takes out what it left"), "{mend}");
+        assert!(found.contains(
+            "which is gone (last heartbeat 3 s ago): a partition is ACTIVE for up to 26 s"
+        ));
+        assert!(mend.contains("the watchdog cleans up"), "{mend}");
         // Nothing was heard for too long, whatever has the number of its process now.
         let (found, mend) = said(&held(std::process::id(), 60, false, 4));
         assert!(
-            found.contains("gone, its guard too (last heard 60 s ago); no link is cut any more")
+            found
+                .contains("with its watchdog (last heartbeat 60 s ago): the partition has expired")
         );
         assert_eq!(mend, "splitbrain heal");
     }

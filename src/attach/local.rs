@@ -135,7 +135,7 @@ impl LocalFilter {
     /// What can be said without looking: groups by the nodes' names, and the ports of clients.
     pub fn sketch(nodes: &[NodePlan]) -> LocalFilter {
         let member = |plan: &NodePlan| {
-            let path = format!("<the group of its process>/splitbrain-<namespace>-{}", plan.name);
+            let path = format!("<cgroup of the process>/splitbrain-<namespace>-{}", plan.name);
             let ports = BTreeMap::from([(Protocol::Tcp, plan.port.into_iter().collect())]);
             let server = Server { name: plan.name.clone(), processes: Vec::new(), ports };
             Member { server, group: Group { folder: path.clone(), path }, plan: plan.clone() }
@@ -251,7 +251,7 @@ impl Filter for LocalFilter {
 async fn find(nodes: &[NodePlan], keeper: &Keeper) -> Result<Vec<Server>, KeeperError> {
     let sockets = keeper.sockets().await?;
     processes::find(nodes, &sockets, &processes::parents())
-        .map_err(|complaint| keeper.refused("looking for the nodes", complaint))
+        .map_err(|complaint| keeper.refused("locating the nodes", complaint))
 }
 
 #[cfg(test)]

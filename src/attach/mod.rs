@@ -1,15 +1,14 @@
-//! A cluster that runs already: nothing of it is started or set, and when we leave it is as it was.
+//! Attached clusters: existing clusters that splitbrain neither starts nor configures, and leaves as it
+//! found them.
 //!
-//! - `keeper`: takes a machine for this run, puts rules in and takes them out; a guard there does
-//!   that if we fall silent
-//! - `filter` (`local`, `addresses`): how links are told apart; `processes`, `sockets` find who
-//!   listens where, `detours` whether nodes meet at other addresses than their own; `marks` leaves no
-//!   connection marked
-//! - `firewall`: what is cut at the moment, also for servers that are started again
-//! - `rounds`, `probers`, `verify`: who can reach whom, and whether a cut was real by that
-//! - `nemesis`: cuts and heals; `server`: lets a node's processes stand still, or end if a `supervisor`
-//!   starts them again
-//! - `leftovers`: what runs have left on this host; `examine`: whether a cluster can be cut
+//! - `keeper`: claims a machine for one run, and adds and removes firewall rules. A watchdog there removes
+//!   them if the heartbeat stops.
+//! - `filter` (`local`, `addresses`): rules that identify links. `processes` and `sockets` find the
+//!   listeners, `detours` detects NAT between nodes, and `marks` clears connection marks.
+//! - `firewall`: the current partition, reapplied to restarted servers
+//! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
+//! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
+//! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
 
 mod addresses;
 mod detours;
@@ -63,6 +62,7 @@ use nemesis::AttachedNemesis;
 use rounds::Rounds;
 use server::AttachedServer;
 pub use show::{commands, example_rules};
+use supervisor::Supervisor;
 
 /// Nodes with what can be done to each.
 pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
@@ -73,6 +73,8 @@ const BEAT: Duration = Duration::from_secs(5);
 /// A cluster whose machines are ours for the time of a run.
 pub struct AttachedCluster {
     nodes: Vec<NodePlan>,
+    /// One entry per node; `None` if no fault kills or stops it.
+    supervisors: Vec<Option<Supervisor>>,
     keepers: Arc<Vec<Keeper>>,
     firewall: Arc<Firewall>,
     faults: mpsc::UnboundedSender<HarnessFault>,
@@ -101,6 +103,7 @@ impl AttachedCluster {
     ) -> Result<AttachedCluster, KeeperError> {
         let machines = machines(&plan.target).await;
         let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let supervisors = supervisors(plan, &machines).await?;
         let owner = owner(plan);
         let claims = join_all(machines.into_iter().map(|machine| Keeper::claim(machine, &owner)));
         let (mut keepers, mut refusal) = (Vec::new(), None);
@@ -118,6 +121,7 @@ impl AttachedCluster {
         match made {
             Ok(firewall) => Ok(AttachedCluster {
                 nodes: plan.target.nodes.clone(),
+                supervisors,
                 beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
                 keepers,
                 firewall: Arc::new(firewall),
@@ -144,12 +148,8 @@ impl AttachedCluster {
     ) -> Result<Arc<dyn Nemesis>, HarnessFault> {
         let failed = |error: io::Error| HarnessFault::History(error.to_string());
         let links = LinkLog::create(links).map_err(failed)?;
-        // They would stay in the network that a node had before it was ended.
-        let stays = |node: &NodePlan| {
-            let mut faults = plan.workload.phases.iter().flat_map(Phase::node_faults);
-            !faults.any(|fault| ends(fault, &node.name).is_some())
-        };
-        let prober = match self.nodes.iter().all(stays) {
+        // Probers would stay in a restarted node's old network namespace.
+        let prober = match self.nodes.iter().all(|node| signals(plan, node).is_empty()) {
             true => probers::start(&self.nodes, clock, links.share().map_err(failed)?).await,
             false => None,
         };
@@ -167,7 +167,7 @@ impl AttachedCluster {
     /// The nodes, in their order, for whoever does something to them.
     ///
     /// # Errors
-    /// If some fault of the plan cannot be done, or would not be undone if this program died.
+    /// If the plan has a pause and a machine cannot pause processes.
     pub async fn servers(&self, plan: &Plan) -> Result<Servers, KeeperError> {
         let faults = || plan.workload.phases.iter().flat_map(Phase::node_faults);
         let is_pause = |fault: &NodeFault| mended_by(fault) == Some(MendedBy::Kernel);
@@ -175,21 +175,14 @@ impl AttachedCluster {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
-        let (mut servers, mut refusals) = (Vec::new(), Vec::new());
-        for (number, node) in self.nodes.iter().enumerate() {
-            let number = number.min(self.keepers.len() - 1);
-            let mut server = AttachedServer::new(node, &self.keepers, number, &self.firewall);
-            for signal in faults().filter_map(|fault| ends(fault, &node.name)) {
-                let found = server.find_supervisor(signal, plan.target.clients).await;
-                refusals.extend(found.err().map(|why| format!("{}: {why}", node.name)));
-            }
-            servers.push((node.name.clone(), Arc::new(server) as Arc<dyn Server>));
-        }
-        refusals.dedup();
-        match refusals.is_empty() {
-            true => Ok(servers.into()),
-            false => Err(KeeperError::Unattended(refusals.join("\n"))),
-        }
+        let server = |(number, node): (usize, &NodePlan)| {
+            let supervisor = self.supervisors[number].clone();
+            let keeper = number.min(self.keepers.len() - 1);
+            let server =
+                AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.firewall);
+            (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
+        };
+        Ok(self.nodes.iter().enumerate().map(server).collect())
     }
 
     /// Takes everything out on every machine.
@@ -208,13 +201,40 @@ impl AttachedCluster {
                     tracing::info!(machine = keeper.machine().name(), ?lines, "released");
                 }
                 Err(error) => {
-                    let message = format!("{error}; the guard there tries again within 30 s");
+                    let message = format!("{error}. The watchdog there retries within 30 s");
                     result = result.and(Err(HarnessFault::Sandbox(message)));
                 }
             }
         }
         result
     }
+}
+
+async fn supervisors(
+    plan: &Plan,
+    machines: &[Arc<dyn Machine>],
+) -> Result<Vec<Option<Supervisor>>, KeeperError> {
+    let found = supervisor::find_all(&plan.target, machines, |node| signals(plan, node));
+    found.await.map_err(KeeperError::Unattended)
+}
+
+/// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Changes
+/// nothing. Empty if the run will be rejected before its first fault.
+pub(crate) async fn signalled(plan: &Plan) -> Vec<String> {
+    let nodes = &plan.target.nodes;
+    if nodes.iter().all(|node| signals(plan, node).is_empty()) {
+        return Vec::new();
+    }
+    let machines: Result<Vec<_>, _> = machines(&plan.target).await.into_iter().collect();
+    let Ok(machines) = machines else { return Vec::new() };
+    let found = supervisors(plan, &machines).await.unwrap_or_default().into_iter().zip(nodes);
+    found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect()
+}
+
+/// The signals that the plan's faults may send to a node through its supervisor.
+fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
+    let faults = plan.workload.phases.iter().flat_map(Phase::node_faults);
+    faults.filter_map(|fault| ends(fault, &node.name)).collect()
 }
 
 fn mended_by(fault: &NodeFault) -> Option<MendedBy> {

@@ -27,7 +27,9 @@ pub async fn start(nodes: &[NodePlan], clock: Clock, links: LinkLog) -> Option<P
             Some(prober)
         }
         Err(error) => {
-            tracing::warn!("no probers, so cuts are proven by connections: {error}");
+            tracing::warn!(
+                "no UDP probes, so partitions are verified by TCP connections only: {error}"
+            );
             None
         }
     }
@@ -44,8 +46,9 @@ fn watch(stations: &[Station], clock: Clock, mut links: LinkLog) -> Result<Probe
 fn stations(nodes: &[NodePlan]) -> Option<Vec<Station>> {
     let station = |node: &NodePlan| {
         let process = node.site.namespace_process()?;
-        let opened = access::namespace::open(process)
-            .inspect_err(|error| tracing::info!("the network of process {process}: {error}"));
+        let opened = access::namespace::open(process).inspect_err(|error| {
+            tracing::info!("the network namespace of process {process}: {error}")
+        });
         Some(Station {
             node: node.name.clone(),
             namespace: Arc::new(opened.ok()?),

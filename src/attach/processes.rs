@@ -36,7 +36,7 @@ pub fn find(
         let shared = |other: &&Server| other.processes.iter().any(|id| processes.contains(id));
         if let Some(other) = servers.iter().find(shared) {
             return Err(format!(
-                "{} and {} are the same process; a node is a process of its own",
+                "{} and {} are the same process. Each node must be a separate process",
                 other.name, node.name
             ));
         }
@@ -89,8 +89,8 @@ pub fn strangers(nodes: &[&Server], sockets: &[Socket]) -> Vec<String> {
     }
     let sentence = |(address, names): (String, BTreeSet<&Name>)| {
         let names: Vec<&str> = names.into_iter().map(|name| &**name).collect();
-        let verb = if names.len() == 1 { "talks" } else { "talk" };
-        format!("{} {verb} to {address}, {NOT_IN_FILE}", names.join(" and "))
+        let verb = if names.len() == 1 { "communicates" } else { "communicate" };
+        format!("{} {verb} with {address}, {NOT_IN_FILE}", names.join(" and "))
     };
     found.into_values().map(sentence).collect()
 }
@@ -112,14 +112,15 @@ pub fn roots(node: &NodePlan, sockets: &[Socket]) -> Result<Vec<u32>, String> {
     if let Some((program, _)) = holders.iter().find(|(program, _)| STAND_INS.contains(&&**program))
     {
         return Err(format!(
-            "{name}: at {ip}:{port} listens `{program}`, for a server that is elsewhere; reach \
-             that by `access: docker`, `namespace` or `ssh`"
+            "{name}: {ip}:{port} belongs to `{program}`, which only forwards connections. \
+             Reach the server with `access: docker`, `namespace` or `ssh`"
         ));
     }
     match holders.is_empty() {
-        true => {
-            Err(format!("{name}: nobody listens at {ip}:{port}; start it, or correct its address"))
-        }
+        true => Err(format!(
+            "{name}: nothing is listening on {ip}:{port}. Start the server or correct its \
+                 address"
+        )),
         false => Ok(holders.into_iter().map(|(_, id)| *id).collect()),
     }
 }
@@ -186,7 +187,9 @@ mod tests {
         let refused = |nodes: &[NodePlan]| find(nodes, &sockets, &none).unwrap_err();
         let same = refused(&[node("n1", 7001, None), node("n2", 7002, None)]);
         assert!(same.contains("n1 and n2 are the same process"), "{same}");
-        assert!(refused(&[node("n1", 7003, None)]).contains("nobody listens at 127.0.0.1:7003"));
+        assert!(
+            refused(&[node("n1", 7003, None)]).contains("nothing is listening on 127.0.0.1:7003")
+        );
         assert!(refused(&[node("n1", 7004, None)]).contains("`docker-proxy`"));
         assert!(find(&[node("n1", 7003, Some(4))], &sockets, &none).is_ok());
     }
@@ -211,8 +214,16 @@ mod tests {
         let nodes = find(&[node("n1", 7001, None)], &sockets, &BTreeMap::new()).unwrap();
         let told = strangers(&[&nodes[0]], &sockets);
         assert_eq!(told.len(), 2, "{told:?}");
-        assert!(told[0].starts_with("n1 talks to 127.0.0.1:7003 (store, process 6), which is not"));
-        assert!(told[1].starts_with("n1 talks to 127.0.0.1:7004 (store, process 7), which is not"));
+        assert!(
+            told[0].starts_with(
+                "n1 communicates with 127.0.0.1:7003 (store, process 6), which is not"
+            )
+        );
+        assert!(
+            told[1].starts_with(
+                "n1 communicates with 127.0.0.1:7004 (store, process 7), which is not"
+            )
+        );
     }
 
     #[test]

@@ -1,5 +1,4 @@
-//! What can be done to the server of a node that somebody else has started: it stands still, with all that
-//! it has started. It is ended where a [`Supervisor`] starts it again.
+//! Faults on an attached node's server: pause, and kill or stop if a [`Supervisor`] restarts it.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,12 +12,12 @@ use tokio::time::{Instant, sleep};
 
 use super::firewall::Firewall;
 use super::keeper::{Keeper, KeeperError};
-use super::processes;
+use super::sockets::Socket;
 use super::supervisor::Supervisor;
-use crate::access::local::LocalMachine;
+use super::{addresses, processes};
 use crate::access::namespace::NamespaceMachine;
 use crate::faults::{Membership, Server};
-use crate::plan::{Clients, NodePlan, Site};
+use crate::plan::{NodePlan, Site};
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
 /// How long processes may take to end when they are killed, and when they are asked to.
@@ -31,9 +30,17 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// A node and the keeper of its machine.
 pub struct AttachedServer {
     place: Arc<Place>,
-    supervisor: Option<Arc<Supervisor>>,
-    /// Waits until it has been started again; since when it was.
-    returning: Mutex<Option<JoinHandle<Result<Instant, String>>>>,
+    supervisor: Option<Supervisor>,
+    /// Waits for the restart and returns its time.
+    returning: Mutex<Option<JoinHandle<io::Result<Instant>>>>,
+}
+
+/// A server after a kill or stop.
+enum State {
+    Up,
+    Down(String),
+    /// Restarted with a different address.
+    Moved(String),
 }
 
 /// Where a node is.
@@ -55,96 +62,111 @@ impl Place {
         self.node.site.namespace_process().is_some()
     }
 
-    /// Whoever listens now: it may have been started again.
-    async fn processes(&self) -> Result<Vec<u32>, KeeperError> {
-        let (keeper, mut node) = (self.keeper(), self.node.clone());
+    /// The processes that listen now. The server may have been restarted.
+    fn listeners(&self, sockets: &[Socket]) -> Result<Vec<u32>, String> {
+        let mut node = self.node.clone();
         if let Site::Local { process: Some(named) } = node.site
             && !processes::parents().contains_key(&named)
         {
             node.site = Site::Local { process: None };
         }
-        let roots = processes::roots(&node, &keeper.sockets().await?);
-        roots.map_err(|complaint| keeper.refused("looking for the node", complaint))
+        processes::roots(&node, sockets)
     }
 
-    /// Returns when somebody listens there again, with our rules around.
-    async fn back(self: Arc<Place>, supervisor: Arc<Supervisor>) -> Result<Instant, String> {
-        let ended = Instant::now();
+    /// Waits until the server listens again and its rules are in place. `had_address` is whether its
+    /// network namespace had the node's address before.
+    ///
+    /// The error is [`TimedOut`](io::ErrorKind::TimedOut) only if the server stayed down.
+    async fn back(
+        self: Arc<Place>,
+        supervisor: Supervisor,
+        had_address: bool,
+    ) -> io::Result<Instant> {
+        let (ended, name) = (Instant::now(), &self.node.name);
         loop {
-            let back = async {
-                let process = supervisor.process().await?;
-                if self.has_network() {
-                    let name = self.keeper().machine().name().to_string();
-                    let machine = Arc::new(NamespaceMachine::new(name, process));
-                    let followed = self.firewall.follow_node(self.keeper, machine).await;
-                    followed.map_err(|error| error.to_string())?;
+            let (kind, why) = match self.state(&supervisor, had_address).await {
+                Ok(State::Up) => return Ok(Instant::now()),
+                Ok(State::Moved(how)) => {
+                    return Err(io::Error::other(format!(
+                        "{name} restarted with a different address ({how}), so clients and rules \
+                         may refer to the wrong node. Give each node a fixed address"
+                    )));
                 }
-                self.processes().await.map_err(|error| error.to_string())
+                Ok(State::Down(why)) => (io::ErrorKind::TimedOut, why),
+                Err(why) => (io::ErrorKind::Other, why),
             };
-            match back.await {
-                Ok(_) => return Ok(Instant::now()),
-                Err(why) if ended.elapsed() >= BACK_WITHIN => {
-                    let name = &self.node.name;
-                    return Err(format!(
-                        "{name} IS STILL DOWN {BACK_WITHIN:?} after it was ended, though it should have \
-                         been started again; start it yourself: {why}"
-                    ));
-                }
-                Err(_) => sleep(PAUSE).await,
+            if ended.elapsed() >= BACK_WITHIN {
+                let message = format!(
+                    "{name} IS STILL DOWN after {} s ({why}). Start it manually",
+                    BACK_WITHIN.as_secs()
+                );
+                return Err(io::Error::new(kind, message));
             }
+            sleep(PAUSE).await;
         }
+    }
+
+    /// Also moves the rules to the node's new network namespace, if it has one.
+    async fn state(&self, supervisor: &Supervisor, had_address: bool) -> Result<State, String> {
+        let Some(process) = supervisor.process().await? else {
+            return Ok(State::Down(format!("{supervisor} is not running")));
+        };
+        if let Some((old, new)) = supervisor.moved().await? {
+            return Ok(State::Moved(format!("{new} instead of {old}")));
+        }
+        if self.has_network() {
+            let name = self.keeper().machine().name().to_string();
+            let machine = Arc::new(NamespaceMachine::new(name, process));
+            let followed = self.firewall.follow_node(self.keeper, machine).await;
+            followed.map_err(|error| error.to_string())?;
+        }
+        let sockets = self.keeper().sockets().await.map_err(|error| error.to_string())?;
+        if let Err(why) = self.listeners(&sockets) {
+            return Ok(State::Down(why));
+        }
+        // A server that listens on all addresses is found whichever address it has now.
+        if had_address && !self.has_address().await.map_err(|error| error.to_string())? {
+            return Ok(State::Moved(format!("no longer {}", self.node.ip)));
+        }
+        Ok(State::Up)
+    }
+
+    /// Whether the node has its own network namespace and its address is assigned there.
+    async fn has_address(&self) -> Result<bool, KeeperError> {
+        let ip = self.node.ip.into();
+        Ok(self.has_network() && addresses::of(self.keeper()).await?.contains(&ip))
     }
 }
 
 impl AttachedServer {
-    /// `keeper` is a place among the `keepers`.
+    /// `keeper` is an index into `keepers`. Without a `supervisor` the server cannot be killed or stopped.
     pub fn new(
         node: &NodePlan,
+        supervisor: Option<Supervisor>,
         keepers: &Arc<Vec<Keeper>>,
         keeper: usize,
         firewall: &Arc<Firewall>,
     ) -> AttachedServer {
         let (node, keepers, firewall) = (node.clone(), Arc::clone(keepers), Arc::clone(firewall));
         let place = Arc::new(Place { node, keepers, keeper, firewall });
-        AttachedServer { place, supervisor: None, returning: Mutex::default() }
-    }
-
-    /// Lets it be ended by this signal, which takes somebody who starts it again.
-    ///
-    /// # Errors
-    /// Why nobody does, and what to do about it.
-    pub async fn find_supervisor(
-        &mut self,
-        signal: Signal,
-        clients: Clients,
-    ) -> Result<(), String> {
-        let place = &self.place;
-        if place.has_network() && clients == Clients::Beside {
-            return Err(
-                "its clients would stay in the network that it had: `clients: outside`".into()
-            );
-        }
-        let processes = place.processes().await.map_err(|error| error.to_string())?;
-        // What starts servers of this host is outside of their networks.
-        let machine = match place.has_network() {
-            true => Arc::new(LocalMachine::new()),
-            false => place.keeper().machine(),
-        };
-        let found = Supervisor::find(&place.node, signal, processes[0], machine).await?;
-        self.supervisor = Some(Arc::new(found));
-        Ok(())
+        AttachedServer { place, supervisor, returning: Mutex::default() }
     }
 
     async fn pause(&self) -> Result<(), KeeperError> {
-        let processes = self.place.processes().await?;
-        self.place.keeper().pause(&self.place.node.name, &processes).await
+        let keeper = self.place.keeper();
+        let processes = self.place.listeners(&keeper.sockets().await?);
+        let processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
+        keeper.pause(&self.place.node.name, &processes).await
     }
 
-    /// Ends all its processes by this signal, and without a warning those that take too long. Returns
-    /// whether the signal was enough.
+    /// Sends the signal, then SIGKILL if the server takes too long to exit. Returns whether the first
+    /// signal was enough.
     async fn end(&self, signal: Signal) -> io::Result<bool> {
         let Some(supervisor) = &self.supervisor else { return refused() };
         let process = supervisor.process().await.map_err(io::Error::other)?;
+        let down = || io::Error::other(format!("{supervisor} is not running"));
+        let process = process.ok_or_else(down)?;
+        let had_address = self.place.has_address().await.map_err(io::Error::other)?;
         if self.place.has_network() {
             self.place.keeper().outlive_node().await.map_err(io::Error::other)?;
         }
@@ -156,23 +178,23 @@ impl AttachedServer {
         for (signal, within) in ways {
             supervisor.signal(signal).await.map_err(io::Error::other)?;
             if has_ended(supervisor, process, within).await {
-                let back = Arc::clone(&self.place).back(Arc::clone(supervisor));
+                let back = Arc::clone(&self.place).back(supervisor.clone(), had_address);
                 *self.returning() = Some(tokio::spawn(back));
                 return Ok(tidy);
             }
             tidy = false;
         }
-        Err(io::Error::other(format!("process {process} does not end")))
+        Err(io::Error::other(format!("process {process} did not exit after SIGKILL")))
     }
 
-    fn returning(&self) -> MutexGuard<'_, Option<JoinHandle<Result<Instant, String>>>> {
+    fn returning(&self) -> MutexGuard<'_, Option<JoinHandle<io::Result<Instant>>>> {
         self.returning.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 async fn has_ended(supervisor: &Supervisor, process: u32, within: Duration) -> bool {
     let deadline = Instant::now() + within;
-    while supervisor.process().await == Ok(process) {
+    while supervisor.process().await == Ok(Some(process)) {
         if Instant::now() >= deadline {
             return false;
         }
@@ -211,7 +233,7 @@ impl Server for AttachedServer {
     async fn start(&self) -> io::Result<Option<Instant>> {
         let returning = self.returning().take();
         let Some(returning) = returning else { return Ok(None) };
-        returning.await?.map(Some).map_err(io::Error::other)
+        returning.await?.map(Some)
     }
 
     fn membership(&self) -> io::Result<Membership> {
@@ -249,5 +271,5 @@ impl Server for AttachedServer {
 
 /// Plans that ask for more are refused before a run.
 fn refused<T>() -> io::Result<T> {
-    Err(io::Error::other("nothing would undo that if this program died"))
+    Err(io::Error::other("this fault is not supported on an existing cluster"))
 }

@@ -41,26 +41,32 @@ pub fn commands(target: &Target) -> String {
     let (filter, local) = sketch(target);
     let found = match local {
         true => {
-            "Found when the run begins: the control group of each node's processes, every port on\n\
-             which they listen, and the connections between them that are there already, each of\n\
-             which has a rule of its own. `ss -H -tuanp` says so.\n"
+            "Determined at the start of the run with `ss -H -tuanp`: each node's cgroup, \
+             its\n\
+             listening ports, and the existing connections between nodes. Each of those\n\
+             connections gets its own rule.\n"
         }
         false => {
-            "Found when the run begins: every other address of a node, which has rules of its own\n\
-             (`ip -o addr show scope global` says so), and where ssh logs in, which is let through.\n"
+            "Determined at the start of the run with `ip -o addr show scope global`: each \
+             node's\n\
+             other addresses, which get their own rules. The ssh connection is never \
+             blocked.\n"
         }
     };
-    let mut text =
-        found.to_string() + "The same is done by ip6tables-restore. The way to our chain:\n";
+    let mut text = found.to_string()
+        + "ip6tables-restore applies the same rules for IPv6. The jump to splitbrain's chain:\n";
     let way_in = filter.way_in().into_iter().next().unwrap_or_default().ipv4;
     way_in.lines().for_each(|line| text += &format!("  {line}\n"));
-    text += "\nAs root on every machine, for each step of the run (VERB: claim, group, unmark, apply,\n\
-             beat, connect, counters, pause, go-on, guarded, release; heal, places, forget by `splitbrain\n\
-             heal`, look by `splitbrain doctor`):\n";
+    text += "\n\
+         Each step runs this command as root on every machine. VERB is claim, group, \
+         unmark,\n\
+         apply, beat, connect, counters, pause, go-on, guarded or release. `splitbrain \
+         heal`\n\
+         uses heal, places and forget, and `splitbrain doctor` uses look.\n";
     let lines: BTreeSet<String> =
         target.nodes.iter().map(|node| access::command_line(&node.site, &WORDS)).collect();
     lines.iter().for_each(|line| text += &format!("  {line}\n"));
-    for (what, program) in [("KEEPER is", PROGRAM), ("What holds processes for `pause` is", HOLD)] {
+    for (what, program) in [("KEEPER, the node agent, is", PROGRAM), ("`pause` uses", HOLD)] {
         text += &format!("{what} this program:\n");
         program.lines().for_each(|line| text += &format!("  {line}\n"));
     }

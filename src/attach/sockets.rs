@@ -7,8 +7,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 pub const COMMAND: [&str; 3] = ["ss", "-H", "-tuanp"];
 
 /// What is said of a server that nodes talk to.
-pub const NOT_IN_FILE: &str = "which is not in the target file; if it belongs to the cluster, add it: \
-                               data can go round a cut through it";
+pub const NOT_IN_FILE: &str = "which is not in the target file. If it belongs to the cluster, add it, or data can \
+     bypass a partition through it";
 
 /// A line of `ss`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -43,7 +43,7 @@ pub fn judge(seen: &Observation) -> Partition {
     let mut doubts = seen.doubts.to_vec();
     doubts.extend(rules.chain(doubts_of_before(seen)));
     if during.is_empty() {
-        doubts.push("the cut was too short for every node to try to connect to every other".into());
+        doubts.push("the partition was too short to test a connection on every link".into());
     }
     for link in during.first().into_iter().flat_map(|round| round.reached.keys()) {
         doubts.extend(link_doubt(cut, link, &during));
@@ -54,15 +54,15 @@ pub fn judge(seen: &Observation) -> Partition {
     seen.course.partition(healed(seen), dropped, doubts)
 }
 
-/// Who could not connect before the cut either.
+/// Who could not connect before the partition either.
 fn doubts_of_before(seen: &Observation) -> Vec<String> {
     let before = |round: &&Round| round.ended <= seen.course.commanded;
     let Some(before) = seen.rounds.iter().rev().find(before) else {
-        return vec!["nobody tried to connect before the cut".to_string()];
+        return vec!["no connection was tested before the partition".to_string()];
     };
     let in_vain = before.reached.iter().filter(|(_, reached)| !**reached);
     let doubt = |(Link { from, to }, _): (&Link, &bool)| {
-        format!("{from} could not connect to {to} before the cut either")
+        format!("{from} could not connect to {to} before the partition either")
     };
     in_vain.map(doubt).collect()
 }
@@ -78,7 +78,10 @@ fn link_doubt(cut: &Cut, link: &Link, during: &[&Round]) -> Option<String> {
     let (from, to) = (&link.from, &link.to);
     if is_cut(cut, link) {
         let leak = during.iter().find(|round| reached(round))?;
-        return Some(format!("{from} could connect to {to} at {} in spite of the cut", leak.ended));
+        return Some(format!(
+            "{from} could connect to {to} at {} despite the partition",
+            leak.ended
+        ));
     }
     // Once in vain may be a busy machine.
     let in_vain = |pair: &&[&Round]| !pair.iter().any(reached);
@@ -88,7 +91,7 @@ fn link_doubt(cut: &Cut, link: &Link, during: &[&Round]) -> Option<String> {
     };
     lost.map(|rounds| {
         let at = rounds[0].began;
-        format!("{from} could not connect to {to} from {at} on, though that was not to be cut")
+        format!("{from} could not connect to {to} from {at} on, outside the partition")
     })
 }
 
@@ -192,7 +195,7 @@ mod tests {
     fn a_connection_in_spite_of_the_cut_is_no_proof() {
         let mut scene = Scene::new();
         scene.set(2, "n2", "n1", true);
-        assert_eq!(scene.reason(), "n2 could connect to n1 at 4.000 s in spite of the cut");
+        assert_eq!(scene.reason(), "n2 could connect to n1 at 4.000 s despite the partition");
     }
 
     #[test]
@@ -215,9 +218,9 @@ mod tests {
     fn what_was_never_connected_was_not_cut() {
         let mut scene = Scene::new();
         scene.set(0, "n3", "n1", false);
-        assert_eq!(scene.reason(), "n3 could not connect to n1 before the cut either");
+        assert_eq!(scene.reason(), "n3 could not connect to n1 before the partition either");
         scene.rounds.remove(0);
-        assert_eq!(scene.reason(), "nobody tried to connect before the cut");
+        assert_eq!(scene.reason(), "no connection was tested before the partition");
     }
 
     #[test]
@@ -233,7 +236,7 @@ mod tests {
     fn a_cut_without_a_whole_round_is_no_proof() {
         let mut scene = Scene::new();
         scene.rounds.retain(|round| round.began < Time(1_000 * MS));
-        assert!(scene.reason().starts_with("the cut was too short"), "{}", scene.reason());
+        assert!(scene.reason().starts_with("the partition was too short"), "{}", scene.reason());
         assert_eq!(scene.judge().healed, None);
     }
 

@@ -5,7 +5,8 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
-use super::{outlook, refuse};
+use super::{outlook, refuse, runtime};
+use crate::attach;
 use crate::drivers;
 use crate::duration;
 use crate::exit::Exit;
@@ -19,7 +20,7 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
         return Ok(());
     }
     drivers::check(&plan.target).map_err(refuse)?;
-    say(announcement(plan));
+    say(announcement(plan, &runtime()?.block_on(attach::signalled(plan))));
     let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
@@ -47,7 +48,8 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
     Ok(())
 }
 
-fn announcement(plan: &Plan) -> String {
+/// `signalled` lists the units and containers that faults may kill or stop.
+fn announcement(plan: &Plan, signalled: &[String]) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
     let nodes: Vec<String> =
         target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
@@ -62,6 +64,8 @@ fn announcement(plan: &Plan) -> String {
     });
     let processes =
         per_phase(plan, |phase| phase.node_faults().iter().map(ToString::to_string).collect());
+    let signalled =
+        (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
     let rate = match workload.rate {
         Some(rate) => {
             format!("{:.0} per second in total", rate * (workload.clients * nodes.len()) as f64)
@@ -85,6 +89,7 @@ fn announcement(plan: &Plan) -> String {
         ("nodes", Some(nodes.join(", "))),
         ("partitions", partitions.or(Some("none".to_string()))),
         ("processes", processes),
+        ("signals to", signalled),
         ("operations", Some(rate)),
         ("connections", connections),
         ("keys", Some(format!("new keys with the prefix `splitbrain-`, {keys}"))),

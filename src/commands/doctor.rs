@@ -1,5 +1,5 @@
-//! `splitbrain doctor`: what this machine, or a cluster that runs already, allows, and how to mend
-//! what it does not.
+//! `splitbrain doctor`: checks prerequisites on this host or an existing cluster and
+//! suggests fixes.
 
 use super::loading::attached_target;
 use super::{fault, runtime};

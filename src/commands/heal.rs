@@ -1,5 +1,5 @@
-//! `splitbrain heal`: takes out what a run has put into a cluster that runs already, or what runs have
-//! left on this host.
+//! `splitbrain heal`: removes the firewall rules and other state that a run left on an existing cluster or
+//! on this host.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -23,7 +23,7 @@ pub fn heal(arguments: &HealArguments) -> Exit {
         Err(exit) => return exit,
     };
     for group in heal_memory_groups() {
-        println!("removed the control group {}", group.display());
+        println!("removed cgroup {}", group.display());
     }
     let healed = runtime.block_on(async {
         match &target {
@@ -77,12 +77,12 @@ pub fn unmark(ports: &[u16]) -> Exit {
     match clear_marks(ports) {
         Ok(0) => Exit::Valid,
         Ok(count) => {
-            println!("marks of {count} connections taken away");
+            println!("cleared the marks of {count} connections");
             Exit::Valid
         }
         Err(error) => fault(format!(
-            "the marks of connections cannot be changed: {error}; it takes the kernel's part \
-             nf_conntrack_netlink: modprobe nf_conntrack_netlink"
+            "cannot change connection marks: {error}. This requires a kernel module: \
+             modprobe nf_conntrack_netlink"
         )),
     }
 }

@@ -1,4 +1,4 @@
-//! `splitbrain take-memory`: takes memory, says so, and keeps it until somebody ends it.
+//! `splitbrain take-memory`: allocates memory, prints the size, and holds it until killed.
 
 use std::hint::black_box;
 use std::io::{Write, stdout};

@@ -11,7 +11,7 @@ use crate::store::PLAN;
 pub fn shell(arguments: &ShellArguments) -> Exit {
     let run = arguments.run.clone().or_else(|| newest(Path::new("results"), &arguments.node));
     let Some(run) = run else {
-        return refuse("no run is up under results; name its folder with --run DIR");
+        return refuse("no active run under results. Specify its directory with --run DIR");
     };
     match enter(&run, &arguments.node, arguments.command.clone()) {
         // The command's own exit code is the one that the user wants to see.

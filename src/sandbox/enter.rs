@@ -127,8 +127,8 @@ pub fn enter() -> Result<Side, Refusal> {
     let default = SigAction::new(SigHandler::SigDfl, SaFlags::empty(), SigSet::empty());
     // SAFETY: the default action runs none of our code.
     unsafe { sigaction(Signal::SIGCHLD, &default) }
-        .map_err(|errno| Refusal::new("a signal handler", errno))?;
-    let refused = |errno| Refusal::new("a signal mask", errno);
+        .map_err(|errno| Refusal::new("setting a signal handler", errno))?;
+    let refused = |errno| Refusal::new("setting the signal mask", errno);
     let previous = SigSet::thread_get_mask().map_err(refused)?;
     awaited.thread_block().map_err(refused)?;
     match split() {
@@ -145,7 +145,7 @@ pub fn enter() -> Result<Side, Refusal> {
                 Ok(Side::Inside(Inside::new(outer_pid)))
             }
             Err(errno) => {
-                eprintln!("splitbrain: {}", Refusal::new("a process in the sandbox", errno));
+                eprintln!("splitbrain: {}", Refusal::new("starting the controller", errno));
                 exit(255)
             }
         },
@@ -169,7 +169,7 @@ pub fn throwaway<T: Serialize + DeserializeOwned>(
 ) -> Result<T, Refusal> {
     let _ = std::io::stdout().flush();
     let (result, answer) =
-        pipe2(OFlag::O_CLOEXEC).map_err(|errno| Refusal::new("a pipe", errno))?;
+        pipe2(OFlag::O_CLOEXEC).map_err(|errno| Refusal::new("creating a pipe", errno))?;
     match split()? {
         Copy::Outside(child) => {
             drop(answer);
@@ -177,7 +177,7 @@ pub fn throwaway<T: Serialize + DeserializeOwned>(
             let _ = File::from(result).read_to_end(&mut text);
             let _ = waitpid(child.pid, None);
             serde_json::from_slice(&text)
-                .map_err(|_| Refusal::new("an answer from the sandbox", Errno::EPIPE))
+                .map_err(|_| Refusal::new("reading the sandbox's result", Errno::EPIPE))
         }
         Copy::Inside { outer_pid } => {
             let value = catch_unwind(AssertUnwindSafe(|| body(&Inside::new(outer_pid))));

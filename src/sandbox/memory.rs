@@ -71,7 +71,7 @@ impl MemoryGroups {
         let free = available(&read(Path::new("/proc/meminfo"))?);
         if free < needed {
             let (needed, free) = (needed >> 20, free >> 20);
-            return Err(format!("it takes {needed} MiB, and {free} MiB are free"));
+            return Err(format!("{needed} MiB are required, but only {free} MiB are free"));
         }
         let (parent, version) = here()?;
         remove_left(&parent);
@@ -153,7 +153,10 @@ impl MemoryGroup {
         let line = timeout(TAKEN_WITHIN, BufReader::new(said).lines().next_line()).await;
         match line {
             Ok(Ok(Some(_))) => Ok(Neighbour { process, ended_before }),
-            _ => Err(io::Error::other(format!("the neighbour could not take {} MiB", bytes >> 20))),
+            _ => Err(io::Error::other(format!(
+                "the memory load could not allocate {} MiB",
+                bytes >> 20
+            ))),
         }
     }
 
@@ -164,7 +167,7 @@ impl MemoryGroup {
     /// If it had been ended itself.
     pub async fn give_back(&self, mut neighbour: Neighbour) -> io::Result<u64> {
         if let Some(status) = neighbour.process.try_wait()? {
-            return Err(io::Error::other(format!("the neighbour had ended: {status}")));
+            return Err(io::Error::other(format!("the memory load exited early: {status}")));
         }
         neighbour.process.kill().await?;
         Ok(self.ended()?.saturating_sub(neighbour.ended_before))
@@ -239,19 +242,19 @@ fn parent(groups: &str, mounts: &str) -> Result<(PathBuf, Version), String> {
     let of_memory = |names: &str| names.split(',').any(|name| name == "memory");
     if let Some(own) = group(of_memory) {
         let folder = folder(own, mounts, |kind, options| kind == "cgroup" && of_memory(options));
-        let folder = folder.ok_or("the control groups of memory are not mounted")?;
+        let folder = folder.ok_or("the memory cgroup controller is not mounted")?;
         return Ok((folder.0, Version::One));
     }
-    let own = group(str::is_empty).ok_or("this kernel has no control groups")?;
+    let own = group(str::is_empty).ok_or("this kernel does not support cgroups")?;
     let (own, top) = folder(own, mounts, |kind, _| kind == "cgroup2")
-        .ok_or("the control groups of this process are not mounted")?;
+        .ok_or("the cgroup of this process is not mounted")?;
     let hands_on = |folder: &&Path| {
         let control = fs::read_to_string(folder.join("cgroup.subtree_control"));
         control.is_ok_and(|names| names.split_whitespace().any(|name| name == "memory"))
     };
     let mut above = own.ancestors().take_while(|folder| folder.starts_with(&top));
     let found = above.find(hands_on).ok_or_else(|| {
-        format!("no group above {} hands on the control of memory", own.display())
+        format!("no cgroup above {} delegates the memory controller", own.display())
     })?;
     Ok((found.to_path_buf(), Version::Two))
 }
@@ -308,7 +311,7 @@ mod tests {
         let (top, mounts) = hierarchy("cgroup2", "rw");
         let groups = "0::/user.slice/session\n";
         let why = parent(groups, &mounts).unwrap_err();
-        assert!(why.starts_with("no group above ") && why.contains("user.slice/session"), "{why}");
+        assert!(why.starts_with("no cgroup above ") && why.contains("user.slice/session"), "{why}");
         fs::write(top.path().join("cgroup.subtree_control"), "cpu memory\n").unwrap();
         assert_eq!(parent(groups, &mounts).unwrap(), (top.path().to_path_buf(), Version::Two));
         fs::write(top.path().join("user.slice/cgroup.subtree_control"), "memory\n").unwrap();

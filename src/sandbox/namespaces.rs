@@ -52,7 +52,7 @@ pub(super) fn split() -> Result<Copy, Refusal> {
 }
 
 fn split_with(user_namespace: bool) -> Result<Copy, Refusal> {
-    let failed = |errno| Refusal::new("a pipe", errno);
+    let failed = |errno| Refusal::new("creating a pipe", errno);
     let (alive, liveness) = pipe2(OFlag::O_CLOEXEC).map_err(failed)?;
     let (complaint, complain) = pipe2(OFlag::O_CLOEXEC).map_err(failed)?;
     match clone_self(user_namespace)? {
@@ -95,9 +95,9 @@ fn clone_self(user_namespace: bool) -> Result<Option<Pid>, Refusal> {
     #[cfg(target_arch = "s390x")]
     let result = unsafe { libc::syscall(libc::SYS_clone, 0, flags, 0, 0, 0) };
     let step = if user_namespace {
-        "a user, mount, network, pid, IPC and UTS namespace"
+        "creating user, mount, network, pid, IPC and UTS namespaces"
     } else {
-        "a mount, network, pid, IPC and UTS namespace"
+        "creating mount, network, pid, IPC and UTS namespaces"
     };
     match Errno::result(result).map_err(|errno| Refusal::new(step, errno))? {
         0 => Ok(None),
@@ -109,7 +109,7 @@ fn clone_self(user_namespace: bool) -> Result<Option<Pid>, Refusal> {
 fn release(mut child: Child, complaint: OwnedFd, user_namespace: bool) -> Result<Child, Refusal> {
     let mapped = if user_namespace { map_ids(child.pid) } else { Ok(()) };
     if let Err(error) = mapped {
-        let refusal = Refusal::new("a map of user ids", errno_of(&error));
+        let refusal = Refusal::new("mapping user IDs", errno_of(&error));
         let pid = child.pid;
         drop(child);
         let _ = waitpid(pid, None);
@@ -124,7 +124,7 @@ fn release(mut child: Child, complaint: OwnedFd, user_namespace: bool) -> Result
     }
     let _ = waitpid(child.pid, None);
     Err(serde_json::from_slice(&text)
-        .unwrap_or_else(|_| Refusal::new("pid 1 of a pid namespace", Errno::ECHILD)))
+        .unwrap_or_else(|_| Refusal::new("starting pid 1", Errno::ECHILD)))
 }
 
 /// Root keeps every id (so that it can read what others own and servers can change to their own
@@ -157,7 +157,7 @@ fn settle_in(alive: OwnedFd) -> Result<Pid, Refusal> {
     // The order matters. From the first line on, the death of the original kills us; if it died
     // before that, the pipe has hung up, which the last check sees whenever it happened.
     set_pdeathsig(Signal::SIGKILL)
-        .map_err(|errno| Refusal::new("the parent-death signal", errno))?;
+        .map_err(|errno| Refusal::new("setting the parent-death signal", errno))?;
     let mut alive = File::from(alive);
     let mut pid = [0; 4];
     if alive.read_exact(&mut pid).is_err() || hung_up(&alive) {
@@ -177,10 +177,9 @@ fn make_mounts() -> Result<(), Refusal> {
     const NONE: Option<&str> = None;
     let refused = |step| move |errno| Refusal::new(step, errno);
     mount(NONE, "/", NONE, MsFlags::MS_REC | MsFlags::MS_PRIVATE, NONE)
-        .map_err(refused("a private view of mounts"))?;
+        .map_err(refused("making mounts private"))?;
     let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
-    mount(Some("proc"), "/proc", Some("proc"), flags, NONE)
-        .map_err(refused("a fresh mount of /proc"))?;
+    mount(Some("proc"), "/proc", Some("proc"), flags, NONE).map_err(refused("mounting /proc"))?;
     // NixOS reaches its programs through a symbolic link in /run.
     let links: Vec<(PathBuf, PathBuf)> = fs::read_dir("/run")
         .map(|entries| {
@@ -192,15 +191,15 @@ fn make_mounts() -> Result<(), Refusal> {
         .unwrap_or_default();
     let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV;
     mount(Some("splitbrain"), "/run", Some("tmpfs"), flags, Some("mode=0755"))
-        .map_err(refused("a tmpfs on /run"))?;
+        .map_err(refused("mounting a tmpfs on /run"))?;
     // PostgreSQL for one leaves files there when it is killed.
     if fs::exists("/dev/shm").unwrap_or(false) {
         mount(Some("splitbrain"), "/dev/shm", Some("tmpfs"), flags, Some("mode=1777"))
-            .map_err(refused("a tmpfs on /dev/shm"))?;
+            .map_err(refused("mounting a tmpfs on /dev/shm"))?;
     }
     for (target, link) in links {
         symlink(target, link)
-            .map_err(|error| Refusal::new("a symbolic link in /run", errno_of(&error)))?;
+            .map_err(|error| Refusal::new("creating a symbolic link in /run", errno_of(&error)))?;
     }
     Ok(())
 }

@@ -38,27 +38,23 @@ pub(super) fn hosts_of(node: &str) -> String {
 /// Why the nodes' network could not be made.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
-    #[error("node name {0:?}: expected 1 to 63 of a-z, 0-9 and -, beginning with a letter")]
+    #[error("node name {0:?}: expected 1 to 63 of a-z, 0-9 and -, starting with a letter")]
     Name(Name),
-    #[error("node {0}: address {1} is not one of 10.77.0.1 to 10.77.0.253")]
+    #[error("node {0}: address {1} is outside the range 10.77.0.1 to 10.77.0.253")]
     Address(Name, Ipv4Addr),
-    #[error("two nodes have the name {0} or the address {1}")]
+    #[error("duplicate node name {0} or address {1}")]
     Twice(Name, Ipv4Addr),
     #[error(
-        "sysctl {0}: only settings that begin with net. exist per node; \
-         set others for the whole machine, before the run"
+        "sysctl {0}: only net.* settings can be set per node. Set others on the host before the run"
     )]
     NotPerNode(String),
     #[error("sysctl {name} = {value} on node {node}: {error}{hint}")]
     Sysctl { name: String, value: String, node: Name, error: io::Error, hint: &'static str },
-    #[error(
-        "the program `ip` cannot be run: {0}; it is in the package iproute2 \
-         (apt-get install iproute2)"
-    )]
+    #[error("cannot run `ip`: {0}. Install it: apt-get install iproute2")]
     NoIp(io::Error),
     #[error("`ip -batch` failed: {0}")]
     Ip(String),
-    #[error("/etc/hosts does not exist here, so nodes cannot be given one of their own; create it")]
+    #[error("/etc/hosts does not exist. Create it so that each node's copy can be mounted over it")]
     NoHosts,
     #[error("{0}: {1}")]
     Io(String, io::Error),
@@ -371,7 +367,7 @@ mod tests {
         assert!(refused("", "10.77.0.1").is_err());
         assert!(refused("n1", "10.77.0.254").unwrap_err().contains("10.77.0.253"));
         assert!(refused("n1", "192.168.0.1").is_err());
-        assert!(refused("n9", "10.77.0.1").unwrap_err().contains("two nodes"));
+        assert!(refused("n9", "10.77.0.1").unwrap_err().contains("duplicate node"));
         assert!(refused("n1", "10.77.0.9").is_err());
         for key in ["vm.swappiness", "net./../kernel.panic"] {
             let sysctl = BTreeMap::from([(key.to_string(), "1".to_string())]);

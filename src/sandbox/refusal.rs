@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// A step on the way into the sandbox that the kernel refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
-    /// What was tried, as a noun: `a mount of /proc`.
+    /// What was tried, as a noun: `mounting /proc`.
     pub step: String,
     /// The kernel's error number.
     pub errno: i32,
@@ -78,13 +78,13 @@ impl Refusal {
             commands.clear();
         }
         let settings = if !commands.is_empty() {
-            format!("A kernel setting forbids it; to allow it: {}", commands.join(" && "))
+            format!("A kernel setting forbids it. To allow it: {}", commands.join(" && "))
         } else if self.errno == Errno::ENOSPC as i32 {
-            "The limit on namespaces is reached; to raise it: sudo sysctl -w \
+            "The limit on namespaces is reached. To raise it: sudo sysctl -w \
              user.max_user_namespaces=15000 user.max_net_namespaces=15000"
                 .to_string()
         } else if self.step.contains("/proc") {
-            "In a container /proc is often masked; start it with --security-opt \
+            "Containers often mask /proc. Start the container with --security-opt \
              systempaths=unconfined, or --privileged"
                 .to_string()
         } else {
@@ -101,7 +101,7 @@ impl fmt::Display for Refusal {
         let errno = Errno::from_raw(self.errno);
         write!(
             f,
-            "this machine does not let us make a sandbox: {} was refused: {} ({errno:?}). {}",
+            "cannot create the sandbox: {} failed: {} ({errno:?}). {}",
             self.step,
             errno.desc(),
             self.mend()
@@ -126,8 +126,8 @@ mod tests {
             max_user_namespaces: Some("0".into()),
             ..Facts::default()
         };
-        let text = refusal(Errno::EACCES, "a private view of mounts", false, facts).to_string();
-        assert!(text.contains("a private view of mounts was refused"), "{text}");
+        let text = refusal(Errno::EACCES, "making mounts private", false, facts).to_string();
+        assert!(text.contains("making mounts private failed"), "{text}");
         assert!(text.contains("EACCES"), "{text}");
         assert!(text.contains("kernel.apparmor_restrict_unprivileged_userns=0"), "{text}");
         assert!(text.contains("user.max_user_namespaces=15000"), "{text}");

@@ -34,15 +34,15 @@ pub struct Running {
 /// Why no command could be started inside a node.
 #[derive(Debug, thiserror::Error)]
 pub enum ShellError {
-    #[error("no run is up in {0}: there is no running.json; a shell is for while a run goes on")]
+    #[error("no active run in {0}: running.json is missing. `shell` works only during a run")]
     NotRunning(PathBuf),
-    #[error("the run in {0} has ended; a shell is for while a run goes on")]
+    #[error("the run in {0} has ended. `shell` works only during a run")]
     Ended(PathBuf),
-    #[error("there is no node {node:?}; this run has {}", .nodes.join(", "))]
+    #[error("there is no node {node:?}. This run has {}", .nodes.join(", "))]
     NoSuchNode { node: String, nodes: Vec<Name> },
-    #[error("{0} is not a note of a run: {1}")]
+    #[error("cannot parse {0}: {1}")]
     Malformed(PathBuf, serde_json::Error),
-    #[error("cannot enter the run's {0}: {1}; it was started by another user, or is ending")]
+    #[error("cannot enter the run's {0}: {1}. The run belongs to another user or is shutting down")]
     Enter(&'static str, io::Error),
     #[error("cannot run {0}: {1}")]
     Exec(String, io::Error),
@@ -58,7 +58,7 @@ impl Running {
     pub fn of(inside: &Inside, nodes: Vec<Name>) -> io::Result<Running> {
         // Pid 1 of the sandbox, from inside; its start is the same number everywhere.
         let started_ticks =
-            started_ticks(1).ok_or_else(|| io::Error::other("/proc/1/stat cannot be read"))?;
+            started_ticks(1).ok_or_else(|| io::Error::other("cannot read /proc/1/stat"))?;
         Ok(Running { pid: inside.outer_pid(), started_ticks, nodes })
     }
 
@@ -250,7 +250,7 @@ mod tests {
     fn without_a_run_it_says_so() {
         let dir = tempfile::tempdir().unwrap();
         let error = Running::read(dir.path()).unwrap_err().to_string();
-        assert!(error.contains("no run is up"), "{error}");
+        assert!(error.contains("no active run"), "{error}");
     }
 
     #[test]
@@ -272,6 +272,6 @@ mod tests {
         let note = Running::of_this_process(vec!["n1".into(), "n2".into()]);
         note.write(dir.path()).unwrap();
         let error = shell(dir.path(), "n7", vec![]).unwrap_err().to_string();
-        assert_eq!(error, "there is no node \"n7\"; this run has n1, n2");
+        assert_eq!(error, "there is no node \"n7\". This run has n1, n2");
     }
 }

@@ -23,8 +23,8 @@ pub(super) fn write(node: &Name, name: &str, value: &str) -> Result<(), NetworkE
         value: value.to_string(),
         node: node.clone(),
         hint: match error.kind() {
-            io::ErrorKind::NotFound => "; this kernel does not have it per network namespace",
-            io::ErrorKind::InvalidInput => "; the kernel does not accept that value",
+            io::ErrorKind::NotFound => ". This kernel does not have it per network namespace",
+            io::ErrorKind::InvalidInput => ". The kernel rejects that value",
             _ => "",
         },
         error,

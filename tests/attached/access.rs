@@ -59,6 +59,11 @@ pub fn process_file(folder: &Path, container: &str) -> PathBuf {
     folder.join(format!("{container}.process"))
 }
 
+/// Where a test writes the address that the engine reports for a container instead of the first one.
+pub fn address_file(folder: &Path, container: &str) -> PathBuf {
+    folder.join(format!("{container}.address"))
+}
+
 /// Answers `GET /containers/NAME/json` as an engine does, on a thread that ends with the test.
 fn fake_engine(socket: &Path, containers: Vec<(String, u32, String)>) {
     let listener = UnixListener::bind(socket).unwrap();
@@ -77,6 +82,7 @@ fn fake_engine(socket: &Path, containers: Vec<(String, u32, String)>) {
             let now = fs::read_to_string(process_file(&folder, name));
             let process = now.map_or(*process, |text| text.parse().expect("a process"));
             let runs = process != 0;
+            let ip = fs::read_to_string(address_file(&folder, name)).unwrap_or_else(|_| ip.clone());
             let body = format!(
                 "{{\"State\":{{\"Running\":{runs},\"Pid\":{process}}},\
                  \"HostConfig\":{{\"RestartPolicy\":{{\"Name\":\"always\"}}}},\

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::access::{in_containers, process_file};
+use crate::access::{address_file, in_containers, process_file};
 use crate::foreign::{Access, Foreign};
 use crate::groups::{self, Groups};
 use crate::namespace::{Namespace, Network};
@@ -99,9 +99,9 @@ fn listens(process: u32, address: &str) -> bool {
 }
 
 /// That n2 was down twice, for as long as it took to start it again, and was cut off afterwards. `down`
-/// says how long that was.
+/// says how long that was. The consent text must name `signalled`.
 #[track_caller]
-fn check(scene: &Scene<'_>, down: &Receiver<Duration>) {
+fn check(scene: &Scene<'_>, down: &Receiver<Duration>, signalled: &str) {
     let run_and_look = || {
         let run = scene.run(&[]);
         assert_eq!(run.exit, 0, "{}", run.story());
@@ -117,6 +117,8 @@ fn check(scene: &Scene<'_>, down: &Receiver<Duration>) {
         Some(format!("n2 was down for {down:?}, and the run says {seen:?}"))
     });
     run.assert_cuts(1);
+    let words: Vec<&str> = run.stderr.split_whitespace().collect();
+    assert!(words.join(" ").contains(signalled), "{}", run.stderr);
 }
 
 fn between(fault: &Value, from: &str, to: &str) -> Duration {
@@ -162,7 +164,7 @@ fn a_service_that_systemd_starts_again_is_ended_and_no_other() {
                 refused.stderr
             );
             policy("always");
-            check(&scene, down);
+            check(&scene, down, "systemd unit etcd-2.service (n2)");
         },
     );
     drop(server);
@@ -188,12 +190,39 @@ fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
     };
     let tell = |id: u32| fs::write(&file, id.to_string()).unwrap();
     let scene = Scene::new(network.controller(), &target, &light(&PHASES));
-    let server = watched(server, &cluster.addresses[1], again, tell, |down| check(&scene, down));
+    let server = watched(server, &cluster.addresses[1], again, tell, |down| {
+        check(&scene, down, "container etcd-2 (n2)")
+    });
     let later = later.into_inner().unwrap();
     let is_free = || {
         let all = network.nodes().iter().chain(&later);
         all.into_iter().all(|namespace| !Footprint::of(namespace, &[]).is_held())
     };
+    assert!(holds_within(Duration::from_secs(2), is_free), "something is left");
+    drop(server);
+}
+
+#[test]
+fn a_container_that_restarts_with_another_address_ends_the_run_without_a_verdict() {
+    let _groups = Groups::new();
+    let network = Network::of(3);
+    let mut cluster = etcd_in_namespaces(&network);
+    let target = in_containers("etcd", &network, &cluster);
+    let server = cluster.servers.remove(1);
+    let start = server.how_to_start();
+    let folder = network.controller().folder();
+    let again = || {
+        fs::write(address_file(folder, "etcd-2"), network.ip(2)).unwrap();
+        start(&network.nodes()[1])
+    };
+    let tell = |id: u32| fs::write(process_file(folder, "etcd-2"), id.to_string()).unwrap();
+    let scene = Scene::new(network.controller(), &target, &light(&PHASES[..3]));
+    let server = watched(server, &cluster.addresses[1], again, tell, |_| {
+        let run = scene.run(&[]);
+        assert_eq!(run.exit, 255, "{}", run.story());
+        assert!(run.stderr.contains("n2 restarted with a different address"), "{}", run.stderr);
+    });
+    let is_free = || network.nodes().iter().all(|node| !Footprint::of(node, &[]).is_held());
     assert!(holds_within(Duration::from_secs(2), is_free), "something is left");
     drop(server);
 }

@@ -70,7 +70,7 @@ fn a_process_goes_on_when_nobody_can_say_that_it_should_not() {
 fn a_process_that_is_ended_before_all_its_threads_stand_still_is_not_waited_for() {
     let (mut process, holder) = half_held();
     process.kill().unwrap();
-    let said = "they were ended, while they were to stand still\n";
+    let said = "its processes have exited\n";
     assert_eq!(end(holder, process), (Some(1), said.into()));
 }
 

@@ -83,7 +83,7 @@ fn the_kernel_ends_a_cut_when_the_guard_is_killed_too() {
     assert_eq!(run.end(), 128 + Signal::SIGKILL as i32);
     let doctor = scene.say("doctor");
     let words: Vec<&str> = doctor.split_whitespace().collect();
-    assert!(words.join(" ").contains("which is gone, its guard too"), "{doctor}");
+    assert!(words.join(" ").contains("which is gone along with its watchdog"), "{doctor}");
     assert!(holds_within(GUARD, || world.connects(2, 0)), "still cut off");
     assert!(world.is_held(), "the rules are there, but cut nothing");
     let healed = succeed(splitbrain_in(world.controller()).arg("heal"));
@@ -122,7 +122,7 @@ fn a_server_that_is_started_again_is_cut_off_too() {
     signal(&run, Signal::SIGINT);
     assert_eq!(run.end(), 2, "{}", run.stderr());
     let cut = fs::read_to_string(scene.newest().join("partitions.jsonl")).unwrap();
-    assert!(cut.contains("was not cut off until then"), "{cut}");
+    assert!(cut.contains("the partition did not apply to it until then"), "{cut}");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_run_that_is_healed_by_somebody_else_ends_without_a_verdict() {
     run.until_cut();
     assert!(scene.say("heal").contains("held by"));
     assert_eq!(run.end(), 255, "{}", run.stderr());
-    assert!(run.stderr().contains("is not ours any more"), "{}", run.stderr());
+    assert!(run.stderr().contains("this run no longer holds"), "{}", run.stderr());
     world.assert_left_within(SOON);
 }
 

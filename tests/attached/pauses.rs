@@ -59,5 +59,6 @@ fn a_server_that_is_started_again_meanwhile_ends_the_run_without_a_verdict() {
     let _again = server.start_again(world.controller());
     assert_eq!(run.end(), 255, "{}", run.stderr());
     let told = run.stderr();
-    assert!(told.contains("were ended, while they were to stand still"), "{told}");
+    let reasons = ["resumed or exited during the pause", "its processes have exited"];
+    assert!(reasons.iter().any(|reason| told.contains(reason)), "{told}");
 }

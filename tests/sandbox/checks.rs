@@ -133,7 +133,7 @@ fn without_user_namespaces(runner: &Runner) {
     let text = stdout_of(&mut command);
     if is_root {
         assert!(
-            text.contains("a user, mount, network, pid, IPC and UTS namespace was refused"),
+            text.contains("creating user, mount, network, pid, IPC and UTS namespaces failed"),
             "{text}"
         );
         assert!(text.contains("sudo sysctl -w user.max_user_namespaces="), "{text}");
@@ -164,7 +164,7 @@ fn shell(runner: &Runner) {
         String::from_utf8(output.stderr).unwrap()
     };
     let _ = fs::remove_file(dir.join("running.json"));
-    assert!(complaint(inside("n1", &["true"])).contains("no run is up"));
+    assert!(complaint(inside("n1", &["true"])).contains("no active run"));
     let (mut child, _lines) = start(runner.scenario("linger").arg(&dir));
     let seen =
         inside("n2", &["sh", "-c", "hostname; pwd; ip -o -4 addr show eth0; cat /etc/hosts"]);
@@ -175,7 +175,7 @@ fn shell(runner: &Runner) {
     assert_eq!(processes.stdout, b"sees the controller\n");
     assert_eq!(inside("n1", &["sh", "-c", "exit 5"]).status.code(), Some(5));
     assert_eq!(inside("n1", &["/no/such/program"]).status.code(), Some(127));
-    assert!(complaint(inside("n9", &["true"])).contains("this run has n1, n2, n3"));
+    assert!(complaint(inside("n9", &["true"])).contains("This run has n1, n2, n3"));
     kill(Pid::from_raw(child.id() as i32), Signal::SIGKILL).unwrap();
     child.wait().unwrap();
     wait_until("the shell says that the run has ended", || {

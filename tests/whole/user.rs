@@ -150,7 +150,7 @@ fn a_shell_opens_inside_a_node_while_a_run_is_up() {
     let wrong = inside("n9", &["hostname"]);
     assert_eq!(wrong.status.code(), Some(254));
     let said = String::from_utf8_lossy(&wrong.stderr).into_owned();
-    assert!(said.contains("there is no node \"n9\"; this run has n1, n2, n3"), "{said}");
+    assert!(said.contains("there is no node \"n9\". This run has n1, n2, n3"), "{said}");
     run.signal(nix::sys::signal::Signal::SIGINT);
     assert_eq!(run.end(), 2, "{}", run.stderr());
     let late = inside("n1", &["hostname"]);

@@ -98,14 +98,14 @@ async fn a_container_that_cannot_be_used_is_refused_with_the_reason() {
         "odd": {"Sate": {}},
     }));
     for (name, expected) in [
-        ("store-3", "no container `store-3`; these run: elsewhere, odd, store-1, store-2"),
+        ("store-3", "no container `store-3` (running: elsewhere, odd, store-1, store-2)"),
         ("store-2", "not running"),
         ("store-1", "access: local"),
-        ("elsewhere", "not of this host"),
+        ("elsewhere", "not on this host"),
         ("odd", "missing field `State`"),
-        ("../info", "cannot be the name"),
-        ("..", "cannot be the name"),
-        ("", "cannot be the name"),
+        ("../info", "not a valid container name"),
+        ("..", "not a valid container name"),
+        ("", "not a valid container name"),
     ] {
         let error = find(&engine.socket(), name).await.unwrap_err();
         assert!(error.contains(expected), "{name}: {error}");
@@ -116,7 +116,7 @@ async fn a_container_that_cannot_be_used_is_refused_with_the_reason() {
 async fn without_containers_it_says_that_none_runs() {
     let engine = FakeEngine::start(json!({}));
     let error = find(&engine.socket(), "store-1").await.unwrap_err();
-    assert_eq!(error, "there is no container `store-1`; none runs");
+    assert_eq!(error, "there is no container `store-1` (none is running)");
 }
 
 #[tokio::test]
@@ -124,11 +124,11 @@ async fn an_engine_that_cannot_be_asked_is_told_apart() {
     let engine = FakeEngine::start(json!({}));
     let socket = engine.folder.path().join("another.sock");
     let error = find(&socket, "store-1").await.unwrap_err();
-    assert!(error.contains("there is no container engine's socket"), "{error}");
+    assert!(error.contains("no container engine socket"), "{error}");
     // Left behind by an engine that has ended.
     drop(std::os::unix::net::UnixListener::bind(&socket).unwrap());
     let error = find(&socket, "store-1").await.unwrap_err();
-    assert!(error.contains("nobody listens"), "{error}");
+    assert!(error.contains("nothing is listening"), "{error}");
     // Root may use any socket.
     if !geteuid().is_root() {
         fs::set_permissions(engine.socket(), fs::Permissions::from_mode(0o000)).unwrap();

@@ -27,11 +27,10 @@ const IDLE_SECONDS: NonZeroUsize = NonZeroUsize::new(20).unwrap();
 /// What ssh said, and what to do about it.
 pub(super) async fn log_in(host: &SshHost) -> Result<Session, String> {
     if !system_program("ssh").is_absolute() {
-        return Err(
-            "the program ssh is missing on this host: apt-get install openssh-client".to_string()
-        );
+        return Err("ssh is not installed on this host: apt-get install openssh-client".to_string());
     }
-    let sockets = sockets::folder().map_err(|error| format!("no folder for sockets: {error}"))?;
+    let sockets = sockets::folder()
+        .map_err(|error| format!("cannot create a directory for control sockets: {error}"))?;
     let session = builder(host, &sockets).connect(&host.host).await;
     session.map_err(|error| explain(host, &error))
 }
@@ -57,7 +56,9 @@ fn builder(host: &SshHost, sockets: &Path) -> SessionBuilder {
         builder.jump_hosts(jump.split(','));
     }
     if let Some(file) = &host.known_hosts {
-        builder.user_known_hosts_file(file);
+        // ssh reads an unquoted value as a list of files.
+        let escaped = file.to_string_lossy().replace('\\', "\\\\").replace('"', "\\\"");
+        builder.user_known_hosts_file(format!("\"{escaped}\""));
     }
     builder
 }
@@ -80,32 +81,33 @@ fn explain(host: &SshHost, error: &Error) -> String {
     if let Some(line) = about_key("Host key for ") {
         let remove = remove_key(host, &line);
         return format!(
-            "{line} Either somebody is in between, or the host is a new one: then remove its old \
-             key, `{remove}`, and connect once by hand to compare and accept the new one: \
-             `{by_hand}`"
+            "{line} This may be a man-in-the-middle attack. If the host was replaced, \
+             remove its old key with `{remove}`, then connect manually to verify and \
+             accept the new one: `{by_hand}`"
         );
     }
     if said.contains("Host key verification failed") {
         let line = about_key("No ").unwrap_or_else(|| said.clone());
         return format!(
-            "{line} Connect once by hand to compare and accept it: `{by_hand}`; or name a file \
-             that has it: `known-hosts: FILE`"
+            "{line} Connect manually to verify and accept the key: `{by_hand}`. Or \
+             specify a file that contains it: `known-hosts: FILE`"
         );
     }
     if said.contains("Permission denied") {
         return format!(
-            "{said} A password cannot be asked for: name a private key by `key: FILE`, or give \
-             it to the agent (ssh-add); this has to work by itself: `{by_hand}`"
+            "{said} Password authentication is not supported. Set `key: FILE` or add the \
+             key to the agent (ssh-add). This must work without a prompt: `{by_hand}`"
         );
     }
     if let Some(jump) = host.jump.as_ref().filter(|_| said.contains("by UNKNOWN port")) {
         // What ssh said to that host is lost.
         return format!(
-            "the way through {jump} is closed; `key` and `known-hosts` do not count there, only \
-             the ssh configuration; this has to work by itself: `{by_hand}`"
+            "cannot connect through the jump host {jump}. It uses only the ssh \
+             configuration, not `key` or `known-hosts`. This must work without a prompt: \
+             `{by_hand}`"
         );
     }
-    format!("{said}; this has to work by itself: `{by_hand}`")
+    format!("{said}. This must work without a prompt: `{by_hand}`")
 }
 
 /// The command that removes the key that ssh complains of in a line `Host key for HOST has ...`.
@@ -122,9 +124,9 @@ pub(super) fn cause(error: &Error) -> String {
     let said = match error {
         Error::Connect(cause) if cause.kind() == ErrorKind::NotFound => {
             // Without a log it did not come to the point of connecting.
-            return "ssh refuses its options or its configuration".to_string();
+            return "ssh rejected its options or configuration".to_string();
         }
-        Error::Disconnected => return "the connection has ended".to_string(),
+        Error::Disconnected => return "the connection was closed".to_string(),
         _ => error.source().map_or_else(|| error.to_string(), ToString::to_string),
     };
     let lines = said.lines().map(str::trim).filter(|line| !line.is_empty());

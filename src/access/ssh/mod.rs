@@ -85,7 +85,7 @@ impl SshMachine {
             .map_err(|error| AccessError::Failed {
                 machine: self.name.clone(),
                 command: "ssh".to_string(),
-                complaint: format!("it cannot be started: {error}"),
+                complaint: format!("cannot start it: {error}"),
             })?;
         if output.status == SSH_FAILED
             && let Err(error) = session.check().await
@@ -116,7 +116,7 @@ impl SshMachine {
         let stderr = String::from_utf8_lossy(&output.stderr);
         let is_missing = output.status == 127
             && stderr.lines().any(|line| line.contains("sudo: ") && line.ends_with("not found"));
-        let missing = is_missing.then(|| "the program sudo is missing there".to_string());
+        let missing = is_missing.then(|| "sudo is not installed there".to_string());
         let user = self.host.user.as_deref().unwrap_or("the user");
         Some(AccessError::NoRights {
             machine: self.name.clone(),
@@ -150,7 +150,7 @@ impl Machine for SshMachine {
 }
 
 fn late() -> String {
-    format!("no answer within {} s", PATIENCE.as_secs())
+    format!("no response within {} s", PATIENCE.as_secs())
 }
 
 /// An `ssh` that has a line run by the shell of the session's host.

@@ -244,7 +244,7 @@ async fn a_host_on_the_way_that_does_not_let_us_through_is_named() {
     let jump = format!("localhost:{}", sshd.port);
     let host = SshHost { jump: Some(jump.clone()), ..sshd.host() };
     let error = SshMachine::open("n2", &host).await.unwrap_err().to_string();
-    assert!(error.contains(&format!("the way through {jump} is closed")), "{error}");
+    assert!(error.contains(&format!("through the jump host {jump}")), "{error}");
 }
 
 #[tokio::test]
@@ -272,7 +272,10 @@ async fn a_host_without_an_sshd_is_unreached() {
         assert!(matches!(error, AccessError::Unreached { .. }), "{error}");
     }
     let error = sshd.open().await.unwrap_err().to_string();
-    assert!(error.starts_with("n2 (") && error.contains("Connection refused"), "{error}");
+    assert!(
+        error.starts_with("cannot reach n2 (") && error.contains("Connection refused"),
+        "{error}"
+    );
 }
 
 #[test]

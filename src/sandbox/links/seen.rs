@@ -63,7 +63,7 @@ pub fn judge(
     }
     let least = asked.delay.saturating_sub(LACK.max(asked.delay / LACK_ONE_IN));
     if let Some(median) = median.filter(|median| *median < least) {
-        return Err(format!("probes took {median:.1?} on {link}, not {:?}", asked.delay));
+        return Err(format!("probes took {median:.1?} on {link}, expected {:?}", asked.delay));
     }
     let is_down =
         |probe: &&Probe| asked.flaky.is_some_and(|flaky| flaky.is_down(probe.sent.since(began)));
@@ -74,7 +74,7 @@ pub fn judge(
     let chance = DEVIATIONS * (by_chance * (1.0 - share)).sqrt() + 1.0;
     if (lost as f64) < expected - chance - down * AT_THE_EDGES {
         return Err(format!(
-            "{lost} of {} probes were lost on {link}, not {expected:.0}",
+            "{lost} of {} probes were lost on {link}, expected {expected:.0}",
             probes.len()
         ));
     }
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!((link.one_way, link.probes_lost), (Some(50 * MS + MS / 8), 0));
         assert!(seen(&far, 70 * MS, 2_000).is_ok(), "another fault may delay it too");
         let reason = seen(&far, 44 * MS, 2_000).unwrap_err();
-        assert_eq!(reason, "probes took 44.0ms on n1 -> n2, not 50ms");
+        assert_eq!(reason, "probes took 44.0ms on n1 -> n2, expected 50ms");
     }
 
     #[test]
@@ -118,7 +118,7 @@ mod tests {
         assert_eq!(seen(&lossy, MS, 10).unwrap().probes_lost, 100);
         assert!(seen(&lossy, MS, 15).is_ok(), "that may be chance");
         let reason = seen(&lossy, MS, 50).unwrap_err();
-        assert_eq!(reason, "20 of 1000 probes were lost on n1 -> n2, not 98");
+        assert_eq!(reason, "20 of 1000 probes were lost on n1 -> n2, expected 98");
         let flaky = Some(Flaky { up: 900 * MS, down: 100 * MS });
         let flaky = Quality { flaky, ..Quality::default() };
         assert!(seen(&flaky, MS, 10).is_ok() && seen(&flaky, MS, 20).is_err());

@@ -46,9 +46,9 @@ const NEVER: Time = Time::MAX;
 /// Why the links cannot be watched.
 #[derive(Debug, thiserror::Error)]
 pub enum ProbeError {
-    #[error("the prober's socket on {0}: {1}")]
+    #[error("probe socket on {0}: {1}")]
     Socket(Name, io::Error),
-    #[error("no probe got through on {} within {limit:?} of the nodes' network being up", .links.join(", "))]
+    #[error("no probe arrived on {} within {limit:?} after the network came up", .links.join(", "))]
     NotUp { links: Vec<String>, limit: Duration },
 }
 

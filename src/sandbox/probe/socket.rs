@@ -73,7 +73,7 @@ impl ProbeSocket {
                 _ => None,
             });
             let wall = stamp.ok_or_else(|| {
-                io::Error::other("the kernel does not say when a datagram arrived (SO_TIMESTAMPNS)")
+                io::Error::other("the kernel did not timestamp a datagram (SO_TIMESTAMPNS)")
             })?;
             // Anything else that is sent to this port is not ours.
             if let (Some(from), Some(number)) = (from, number(&datagram[..length])) {
