@@ -12,9 +12,10 @@ fn processes_beside_a_server_are_started_again_and_nodes_in_turn() {
     let target = scene.target(&[
         (
             "nodes: 3\n",
-            "nodes: 3\nrestart: true\nin-turn: true\nerrors: [n2 began]\n\
+            "nodes: 3\nrestart: true\nin-turn: true\n\
              beside: { agent: \"echo {node} began; sleep 0.5\" }\n",
         ),
+        ("errors: [\"panicked at\"]", "errors: [n2 began]"),
         // No node of this cluster is ready before a majority has started.
         (
             "http: \"http://{ip}:8000/status\", contains: '\"ready\":true'",
