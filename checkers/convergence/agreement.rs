@@ -145,7 +145,10 @@ fn state<'a>(returned: &'a Value, settings: &Settings) -> Option<Seen<'a>> {
 fn odd(operation: &Operation, settings: &Settings) -> String {
     let wanted = if settings.deliveries { "state with its deliveries" } else { "state" };
     let Operation { index, output, .. } = operation;
-    format!("replica read {index} returned {output}, no {wanted} of a {}", settings.data.name())
+    format!(
+        "replica read {index} returned {output:#}, which is not the {wanted} of a {}",
+        settings.data.name()
+    )
 }
 
 /// The keys that were updated (or may have been) or read after `start`, in their order.
@@ -236,7 +239,7 @@ impl<'a> Phase<'a> {
             Some(reason) => KeyStatus::Unsettled { reason },
             None if cells.len() < nodes.len().min(2) => KeyStatus::Unsettled {
                 reason: format!(
-                    "key {key} is held by {} of {} nodes, so there is nobody to agree with",
+                    "key {key} is held by {} of {} nodes, so there are no replicas to compare",
                     cells.len(),
                     nodes.len()
                 ),
@@ -266,9 +269,9 @@ impl<'a> Phase<'a> {
             let node = &cell.node;
             return Some(match self.silent.get(node) {
                 Some(tried) => {
-                    format!("none of {tried} reads at {node} was answered after the heal")
+                    format!("none of {tried} final reads at {node} succeeded")
                 }
-                None => format!("no read of key {key} at {node} was answered after the heal"),
+                None => format!("no final read of key {key} at {node} succeeded"),
             });
         }
         let first_last = cells.iter().flat_map(|cell| &cell.last).map(|last| last.invoke).min()?;
@@ -309,7 +312,7 @@ impl<'a> Phase<'a> {
         }
         if let Some(((a, first), (b, second))) = changing {
             let reason = format!(
-                "key {key} was still changing at the end: {a} returned {} at {}, {b} returned {} \
+                "key {key} was still changing at the end: {a} returned {:#} at {}, {b} returned {:#} \
                  at {}",
                 first.value, first.complete, second.value, second.complete
             );
@@ -322,16 +325,13 @@ impl<'a> Phase<'a> {
     fn lasting(&self, key: &Name, runs: &[(&Name, &LastRead)]) -> KeyStatus {
         let polls = self.settings.polls.max(1);
         if let Some((node, last)) = runs.iter().find(|(_, last)| last.failed_after > 0) {
-            let reason = format!(
-                "the last {} reads of key {key} at {node} were not answered",
-                last.failed_after
-            );
+            let reason =
+                format!("the last {} reads of key {key} at {node} failed", last.failed_after);
             return KeyStatus::Unsettled { reason };
         }
         if let Some((node, last)) = runs.iter().find(|(_, last)| last.polls < polls) {
             let reason = format!(
-                "key {key} was the same everywhere, but at {node} in the last {} polls only; {} \
-                 are needed",
+                "the nodes agree on key {key}, but {node} confirmed it in only {} of {} polls",
                 last.polls, polls
             );
             return KeyStatus::Unsettled { reason };
@@ -373,7 +373,7 @@ pub(super) fn overall(states: &[KeyState], healed: Time) -> Agreement {
     if let Some(first) = reasons.next() {
         let reason = match reasons.count() {
             0 => first.clone(),
-            more => format!("{first} (and {more} more keys could not be judged)"),
+            more => format!("{first} (and {more} more keys are unsettled)"),
         };
         return Agreement::Unknown { reason };
     }

@@ -83,11 +83,10 @@ pub(super) fn bounds_witness(state: &KeyState, key: &KeyOperations) -> Witness {
     let acknowledged = key.acknowledged().count();
     let unanswered = key.writes.iter().filter(|update| update.outcome == Outcome::Info).count();
     let sentence = format!(
-        "{} of key {} acknowledged and {} not answered leave a sum of {least} at least and {most} \
-         at most; after the heal {}",
-        count(acknowledged, "update"),
+        "key {} must be between {least} and {most} after {} and {unanswered} indeterminate, but \
+         after the heal {}",
         state.key,
-        unanswered,
+        count(acknowledged, "acknowledged update"),
         returned(state),
     );
     draft.witness(sentence, Some(format!("a sum from {least} to {most} at every node")))

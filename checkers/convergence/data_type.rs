@@ -60,14 +60,17 @@ impl DataType {
             return None;
         }
         if !self.is_update(operation) {
-            return Some(format!("operation {index} is `{f}`, which a {} has not", self.name()));
+            return Some(format!(
+                "operation {index} is `{f}`, which a {} does not support",
+                self.name()
+            ));
         }
         let wanted = match self {
             DataType::Counter if amount(operation).is_none() => "an integer",
             DataType::Siblings if context_and_value(input).is_none() => "[context value]",
             _ => return None,
         };
-        Some(format!("operation {index} is `{f}` of {input}; a {} takes {wanted}", self.name()))
+        Some(format!("operation {index} is `{f}` of {input:#}; a {} takes {wanted}", self.name()))
     }
 
     /// What a node returned, in a form in which equal states are equal values. `None` if it is

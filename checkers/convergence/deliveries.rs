@@ -66,8 +66,8 @@ pub(super) fn witness(state: &KeyState, key: &KeyOperations, reads: [u64; 2]) ->
     let (delivered, first) = parts(&one.output)?;
     let (_, second) = parts(&other.output)?;
     let sentence = format!(
-        "{} returned {first} for key {} at {}, {} returned {second} at {}, and both said that they \
-         had delivered {delivered}",
+        "{} returned {first:#} for key {} at {}, {} returned {second:#} at {}, and both had \
+         delivered the updates {delivered:#}",
         node(one),
         state.key,
         one.complete.unwrap_or(one.invoke),

@@ -52,7 +52,7 @@ pub(super) fn finding(convergence: &Convergence, keys: &Keys, data: DataType) ->
     Finding {
         check: CHECK.into(),
         validity,
-        summary: summary(convergence, data),
+        summary: summary(convergence),
         operations: keys.values().map(operations_of).sum(),
         violations: convergence.lost.len()
             + convergence.phantoms.len()
@@ -66,49 +66,39 @@ fn operations_of(key: &KeyOperations) -> usize {
     key.writes.len() + key.reads.values().map(Vec::len).sum::<usize>()
 }
 
-fn summary(convergence: &Convergence, data: DataType) -> String {
+/// What is violated, or else how soon the nodes agreed.
+fn summary(convergence: &Convergence) -> String {
     let keys = count(convergence.keys.len(), "key");
-    let agreement = match &convergence.agreement {
-        Agreement::Agreed { after } => {
-            format!("all nodes agreed on {keys} within {:.3} s", after.as_secs_f64())
-        }
-        Agreement::Refuted { keys: refuted } => {
-            format!("nodes did not agree on {} of {keys}", thousands(refuted.len()))
-        }
-        Agreement::Unknown { reason } => format!("agreement is not known ({reason})"),
-    };
-    let mut parts = vec![agreement];
-    if data != DataType::Counter {
-        parts.push(format!(
-            "{} of {} lost, {} that nobody wrote",
-            thousands(convergence.lost.len()),
-            count(convergence.acknowledged, "acknowledged write"),
-            count(convergence.phantoms.len(), "value")
-        ));
-    }
     let breaches = |which: fn(&Breach) -> bool| {
         convergence.breaches.iter().filter(|breach| which(breach)).count()
     };
-    match data {
-        DataType::Register => {}
-        DataType::Set | DataType::Siblings => {
-            let back = breaches(|breach| matches!(breach, Breach::Resurrected { .. }));
-            parts.push(format!("{} for nothing", count(back, "removal")));
-        }
-        DataType::Counter => {
-            let off = breaches(|breach| matches!(breach, Breach::OutOfBounds { .. }));
-            parts.push(format!("{} out of bounds", count(off, "counter")));
-        }
-    }
+    let mut parts = Vec::new();
+    let mut add = |number: usize, part: &dyn Fn(usize) -> String| {
+        parts.extend((number > 0).then(|| part(number)));
+    };
+    let writes = count(convergence.acknowledged, "write");
+    add(convergence.lost.len(), &|n| format!("{} of {writes} lost", thousands(n)));
+    add(convergence.phantoms.len(), &|n| format!("{} never written", count(n, "value")));
+    let resurrected = breaches(|breach| matches!(breach, Breach::Resurrected { .. }));
+    add(resurrected, &|n| format!("{} reappeared", count(n, "removed value")));
+    let out_of_bounds = breaches(|breach| matches!(breach, Breach::OutOfBounds { .. }));
+    add(out_of_bounds, &|n| format!("{} out of bounds", count(n, "counter")));
     let differ = breaches(|breach| matches!(breach, Breach::Differs { .. }));
-    if differ > 0 {
-        let keys = count(differ, "key");
-        parts.push(format!("same deliveries, different states on {keys}"));
+    add(differ, &|n| format!("same updates, different states on {}", count(n, "key")));
+    match &convergence.agreement {
+        Agreement::Refuted { keys: differing } => {
+            parts.push(format!("nodes disagree on {} of {keys}", thousands(differing.len())));
+        }
+        _ if !parts.is_empty() => {}
+        Agreement::Agreed { after } => {
+            return format!("all nodes agreed on {keys} within {:.3} s", after.as_secs_f64());
+        }
+        Agreement::Unknown { reason } => return reason.clone(),
     }
-    parts.join("; ")
+    parts.join(", ")
 }
 
-/// Refuted keys: most violations first.
+/// Keys with violations, the worst first.
 fn refuted_keys(convergence: &Convergence) -> Vec<Name> {
     let mut counts: BTreeMap<&Name, usize> = BTreeMap::new();
     for lost in &convergence.lost {

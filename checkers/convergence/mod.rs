@@ -1,23 +1,22 @@
-//! Convergence: do the replicas agree after the heal, and on what?
+//! Convergence: do the replicas agree after the heal, and on the right values?
 //!
-//! After the last heal clients stop writing, and every key is read at every node again and
-//! again ([`Function::ReplicaRead`]). From these reads:
+//! After the last heal clients stop writing, and every key is read repeatedly at every node
+//! ([`Function::ReplicaRead`]). These reads are checked for:
 //!
-//! - E1 agreement: for every key all nodes return one value, and go on doing so.
-//! - E2 loss: every acknowledged write is still there, or was overwritten by one that is not
-//!   before it in real-time or causal order.
-//! - E3 phantom: no node holds what no operation wrote.
-//! - E4 resurrection: what was removed stays removed, unless added later or concurrently.
-//! - E5 bounds: a counter is at least the sum of what was acknowledged and of what may have been
-//!   subtracted, and at most that with what may have been added.
-//! - E6 determinism: replicas that delivered the same updates show the same state, at any time.
+//! - E1 agreement: all nodes return the same value for each key, and keep returning it.
+//! - E2 loss: every acknowledged write is still there, or was overwritten by a write that does not
+//!   precede it in real-time or causal order.
+//! - E3 phantoms: no node holds a value that was never written.
+//! - E4 resurrection: a removed element stays removed, unless it was added concurrently or later.
+//! - E5 bounds: a counter is within the bounds that the acknowledged and the indeterminate updates allow.
+//! - E6 determinism: replicas that delivered the same updates have the same state.
 //!
-//! E1 alone is empty: a store that drops everything agrees at once, on nothing. So there is one
-//! finding, `convergent`, and it is valid only if all that apply hold for every key. (E1 with E6 is
-//! what Shapiro, Preguica, Baquero and Zawirski, "Conflict-free replicated data types", SSS 2011,
-//! call strong eventual consistency; E2 to E5 say what such agreement must not cost.)
+//! Agreement alone is too weak, as a store that drops everything agrees at once. The finding
+//! `convergent` therefore holds only if every applicable property holds for every key. E1 and E6
+//! together are the strong eventual consistency of Shapiro, Preguica, Baquero and Zawirski
+//! ("Conflict-free replicated data types", SSS 2011).
 //!
-//! What a key holds is the caller's to say ([`DataType`]):
+//! The caller states the [`DataType`] of the keys:
 //!
 //! | | E1 | E2 | E3 | E4 | E5 | E6 |
 //! | --- | --- | --- | --- | --- | --- | --- |
@@ -31,12 +30,12 @@
 //! [counter]: mod@counter
 //! [siblings]: mod@siblings
 //!
-//! Operations without a key are passed over; a history of one object gives it a name.
+//! Operations without a key are ignored, so a history of one object must name it.
 //!
-//! What makes an answer unknown: no read after the heal, a node or a key that was never read,
-//! writes that went on, values that were still changing at the end, operations that the type does
-//! not have. Read [`agreement`] and [`loss`] for the exact rules. All is O(n log n) in the
-//! operations of a key, but for siblings, where it is that times the length of a context.
+//! The result is unknown if a node or a key was never read after the heal, writes continued, values
+//! were still changing at the end, or an operation does not belong to the type. [`agreement`] and
+//! [`loss`] have the exact rules. The cost is O(n log n) per key, times the length of a context for
+//! siblings.
 //!
 //! ```
 //! # use splitbrain_checkers::convergence::{self, DataType, Settings};

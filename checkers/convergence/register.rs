@@ -167,7 +167,7 @@ pub(super) fn loss_witness(
             draft.arrow(writer_at, read_at, Relation::ReadsFrom);
         }
     }
-    let instead = format!("{}, or what was written while it was in flight or later", lost.value);
+    let instead = format!("{:#}, or the value of a concurrent or later write", lost.value);
     draft.witness(loss_sentence(lost, write, state), Some(instead))
 }
 
@@ -177,23 +177,22 @@ fn loss_sentence(lost: &Lost, write: &Operation, state: &KeyState) -> String {
         values.entry(&last.value).or_default().push(node);
     }
     let returned: Vec<String> = match values.len() {
-        1 => values.keys().map(|value| format!("every node returns {value}")).collect(),
+        1 => values.keys().map(|value| format!("every node returns {value:#}")).collect(),
         _ => values
             .iter()
             .map(|(value, nodes)| {
                 let verb = if nodes.len() == 1 { "returns" } else { "return" };
-                format!("{} {verb} {value}", nodes.join(" and "))
+                format!("{} {verb} {value:#}", nodes.join(" and "))
             })
             .collect(),
     };
     let why = match (values.len(), values.contains_key(&Value::Nil)) {
         (1, true) => "as if the key had never been written",
-        (1, false) => "which had been written before that",
-        (_, true) => "all older than that",
-        (_, false) => "all written before that",
+        (1, false) => "an older value",
+        _ => "all older values",
     };
     format!(
-        "{write} of key {} was acknowledged{} at {}; after the heal {}, {why}",
+        "{write} of key {} was acknowledged{} at {}, but after the heal {}, {why}",
         lost.key,
         place(write),
         lost.acknowledged,

@@ -90,16 +90,15 @@ pub(super) fn loss_witness(
     key: &KeyOperations,
 ) -> Witness {
     let sentence = format!(
-        "{add} to key {}{} was acknowledged at {}, and no remove of {} was in flight from then \
-         on or while it was added; after the heal no node has {}",
+        "{add} to key {}{} was acknowledged at {}, but after the heal no node has {:#}, and no \
+         concurrent or later remove explains that",
         lost.key,
         place(add),
         lost.acknowledged,
         lost.value,
-        lost.value,
     );
     undone(add, removed, &lost.value, state, key)
-        .witness(sentence, Some(format!("{} in what every node returns", lost.value)))
+        .witness(sentence, Some(format!("a set with {:#} at every node", lost.value)))
 }
 
 /// A remove for nothing, what was added before it, and the last reads.
@@ -110,15 +109,14 @@ pub(super) fn resurrection_witness(
     key: &KeyOperations,
 ) -> Witness {
     let sentence = format!(
-        "{} was acknowledged at {}, and every add of {value} to key {} was over when it began, \
-         at {}; after the heal every node has {value} all the same",
+        "{} was acknowledged at {}, but after the heal every node has {value:#} in key {}, and no \
+         concurrent or later add explains that",
         who(remove),
         finish(remove),
         state.key,
-        remove.invoke,
     );
     undone(remove, added, value, state, key)
-        .witness(sentence, Some(format!("no {value} in what any node returns")))
+        .witness(sentence, Some(format!("a set without {value:#} at every node")))
 }
 
 /// An update, all of the other kind on the same element, and the last reads.

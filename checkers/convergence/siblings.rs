@@ -166,8 +166,8 @@ pub(super) fn loss_witness(
         }
     }
     let sentence = format!(
-        "{write} of key {} was acknowledged{} at {}; after the heal {}, and none of that was \
-         written with {} in its context or in that of what it replaced",
+        "{write} of key {} was acknowledged{} at {}, but after the heal {}, and none of those \
+         writes had {:#} in its causal context",
         lost.key,
         place(write),
         lost.acknowledged,
@@ -200,12 +200,12 @@ pub(super) fn resurrection_witness(
         draft.arrow(last.index, read, Relation::RealTime);
     }
     let had = match chain.len() {
-        1 => format!("{value} in its context"),
-        _ => format!("in its context what had, through others, replaced {value},"),
+        1 => format!("{value:#}"),
+        _ => format!("{value:#} through intermediate writes"),
     };
     let sentence = format!(
-        "{} of key {} had {had} and was acknowledged at {}; after the heal every node has {value} \
-         all the same",
+        "{} of key {} replaced {had} and was acknowledged at {}, but after the heal every node still \
+         has {value:#}",
         who(last),
         state.key,
         finish(last),

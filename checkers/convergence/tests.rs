@@ -81,7 +81,7 @@ fn agreement_has_to_last() {
     history.polls("k1", &[("n1", int(1)), ("n2", int(1)), ("n3", Value::Nil)], 1200, 1);
     history.polls("k1", &everywhere(int(1)), 1300, 2);
     let (_, finding) = run(history);
-    assert!(reason(&finding).contains("at n3 in the last 2 polls only; 3"), "{finding:?}");
+    assert!(reason(&finding).contains("n3 confirmed it in only 2 of 3 polls"), "{finding:?}");
 }
 
 #[test]
@@ -98,8 +98,8 @@ fn nodes_that_differ_to_the_end_refute_agreement() {
     assert_eq!(witness.operations.len(), 2);
     assert_eq!(
         witness.sentence,
-        "the last read of key k1 at n1 returned 1 (only that since 1.205 s), the last one at n2 \
-         returned 2 (only that since 1.206 s): 0.506 s after the heal they still did not agree"
+        "the nodes still disagree on key k1 0.506 s after the heal: n1 has returned 1 since 1.205 s, \
+         and n2 has returned 2 since 1.206 s"
     );
     assert_eq!((finding.violations, finding.keys), (1, names(&["k1"])));
 }
@@ -138,7 +138,7 @@ fn a_silent_node_leaves_it_unknown() {
     history.replica_read("n3", "k1", Value::Nil, (1300, 1310), Ends::Fail);
     history.replica_read("n3", "k1", Value::Nil, (1400, 1410), Ends::Info);
     let (convergence, finding) = run(history);
-    assert_eq!(reason(&finding), "none of 2 reads at n3 was answered after the heal");
+    assert_eq!(reason(&finding), "none of 2 final reads at n3 succeeded");
     assert_eq!(convergence.keys[0].cells[2].last, None);
 }
 
@@ -158,7 +158,7 @@ fn a_node_that_falls_silent_leaves_it_unknown_but_an_unfinished_read_does_not() 
 fn what_was_not_read_or_not_healed_is_unknown() {
     let write = |h: &mut Synthetic| h.write("n1", "k1", 1, (10, 20), Ends::Ok);
     let (convergence, finding) = run(settled(write));
-    assert!(reason(&finding).contains("no read of key k1 at n1"), "{finding:?}");
+    assert!(reason(&finding).contains("no final read of key k1 at n1"), "{finding:?}");
     assert_eq!(convergence.keys.len(), 1);
 
     let mut unhealed = Synthetic::new();
@@ -170,7 +170,10 @@ fn what_was_not_read_or_not_healed_is_unknown() {
 
     let mut early = settled(write);
     early.polls("k1", &everywhere(int(1)), 100, 3);
-    assert!(reason(&run(early).1).contains("no read of key k1"), "reads before the heal count");
+    assert!(
+        reason(&run(early).1).contains("no final read of key k1"),
+        "reads before the heal count"
+    );
 }
 
 #[test]
@@ -200,8 +203,8 @@ fn an_older_final_value_means_loss() {
     let witness = finding.validity.witness().expect("a witness");
     assert_eq!(
         witness.sentence,
-        "w(31) of key k5 was acknowledged at n1 at 0.060 s; after the heal every node returns \
-         12, which had been written before that"
+        "w(31) of key k5 was acknowledged at n1 at 0.060 s, but after the heal every node \
+         returns 12, an older value"
     );
     assert_eq!(witness.operations.len(), 5);
     let arrows = |relation| witness.arrows.iter().filter(|a| a.relation == relation).count();
@@ -265,10 +268,7 @@ fn where_nodes_disagree_any_final_value_explains() {
     assert_eq!(lost(3).0, 0);
     let (count, sentence) = lost(2);
     assert_eq!(count, 1);
-    assert!(
-        sentence.contains("n1 and n2 return 1, n3 returns 2, all written before that"),
-        "{sentence}"
-    );
+    assert!(sentence.contains("n1 and n2 return 1, n3 returns 2, all older values"), "{sentence}");
 }
 
 #[test]
@@ -286,12 +286,12 @@ fn phantoms_are_values_of_nobody_and_of_failed_writes() {
     let (convergence, finding) = with(None);
     assert_eq!((convergence.phantoms.len(), convergence.lost.len()), (3, 0));
     let sentence = &finding.validity.witness().expect("a witness").sentence;
-    assert!(sentence.contains("n1 returns 9 for key k1, which no operation ever"), "{sentence}");
+    assert!(sentence.contains("n1 returns 9 for key k1, which was never written"), "{sentence}");
 
     let (convergence, finding) = with(Some(Ends::Fail));
     assert!(convergence.phantoms.iter().all(|phantom| phantom.failed_write.is_some()));
     let witness = finding.validity.witness().expect("a witness");
-    assert!(witness.sentence.contains("reported as failed is there"), "{}", witness.sentence);
+    assert!(witness.sentence.contains(" failed with "), "{}", witness.sentence);
     assert_eq!(witness.operations.len(), 2);
 
     assert!(with(Some(Ends::Info)).0.phantoms.is_empty());

@@ -56,11 +56,13 @@ pub(super) fn returned(state: &KeyState) -> String {
     let reads: Vec<_> = state.last_reads().collect();
     match &reads[..] {
         [(_, first), rest @ ..] if rest.iter().all(|(_, read)| read.value == first.value) => {
-            format!("every node returns {}", first.value)
+            format!("every node returns {:#}", first.value)
         }
         _ => {
-            let each: Vec<String> =
-                reads.iter().map(|(node, read)| format!("{node} returns {}", read.value)).collect();
+            let each: Vec<String> = reads
+                .iter()
+                .map(|(node, read)| format!("{node} returns {:#}", read.value))
+                .collect();
             each.join(", ")
         }
     }
@@ -83,15 +85,14 @@ fn phantom_sentence(phantom: &Phantom, failed: Option<&Operation>) -> String {
     let Phantom { key, node, value, .. } = phantom;
     match failed {
         Some(write) => format!(
-            "{write} of key {key}{} was answered \"{}\" at {}, so it surely did not happen; \
-             after the heal {node} returns {value}: a write that was reported as failed is there",
+            "{write} of key {key}{} failed with \"{}\" at {}, but after the heal {node} returns \
+             {value:#}",
             place(write),
             write.error.as_deref().unwrap_or("failed"),
             write.complete.unwrap_or(write.invoke),
         ),
         None => format!(
-            "after the heal {node} returns {value} for key {key}, which no operation ever tried \
-             to write"
+            "after the heal {node} returns {value:#} for key {key}, which was never written"
         ),
     }
 }
@@ -112,16 +113,16 @@ pub(super) fn disagreement(
     draft.add(find(key, second.read)?);
     let waited = first.complete.max(second.complete);
     let sentence = format!(
-        "the last read of key {} at {} returned {} (only that since {}), the last one at {} \
-         returned {} (only that since {}): {:.3} s after the heal they still did not agree",
+        "the nodes still disagree on key {} {:.3} s after the heal: {} has returned {:#} since {}, \
+         and {} has returned {:#} since {}",
         state.key,
+        waited.since(convergence.healed?).as_secs_f64(),
         nodes[0],
         first.value,
         first.since,
         nodes[1],
         second.value,
         second.since,
-        waited.since(convergence.healed?).as_secs_f64()
     );
-    Some(draft.witness(sentence, Some("one value at every node".into())))
+    Some(draft.witness(sentence, Some("the same value at every node".into())))
 }

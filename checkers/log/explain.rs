@@ -1,4 +1,4 @@
-//! The sentence of a violation of a log, and the operations that prove it.
+//! The counterexample of a violation: a sentence and the operations that prove it.
 
 use super::Violation;
 use super::messages::Messages;
@@ -15,33 +15,43 @@ pub(super) fn explain<'h>(
 ) -> Witness {
     let at = |position: u32| &history.operations[position as usize];
     let key = |key: u32| &messages.keys[key as usize];
-    let value = |message: u32| messages.all[message as usize].value;
+    let value = |message: u32| format!("{:#}", messages.all[message as usize].value);
     let key_of = |message: u32| key(messages.all[message as usize].key);
     let send = |message: u32| messages.all[message as usize].send.map(at);
+    let was_sent = |message: u32| {
+        let offset = messages.all[message as usize].offset;
+        let offset = offset.map_or(String::new(), |offset| format!(" at offset {offset}"));
+        let by = |sent: &Operation| format!(" ({}, {})", doer(sent), answer(sent, clock));
+        let by = send(message).map(by).unwrap_or_default();
+        format!("{} was sent to {}{offset}{by}", value(message), key_of(message))
+    };
     let (sentence, operations) = match *violation {
         Violation::Lost { message, poller, offset } => {
-            let sent = send(message);
-            let place = messages.all[message as usize].offset;
-            let place = place.map_or(String::new(), |offset| format!(" at offset {offset}"));
             let sentence = format!(
-                "{} was sent to {}{place} ({}) and never polled, but the {} polled offset {offset}, \
-                 which is behind it",
-                value(message),
-                key_of(message),
-                sent.map_or(String::new(), |sent| format!(
-                    "{}, {}",
-                    doer(sent),
-                    answer(sent, clock)
-                )),
+                "{} and never polled, but the {} returned the later offset {offset}",
+                was_sent(message),
                 doer(at(poller)),
             );
-            (sentence, vec![sent, Some(at(poller))])
+            (sentence, vec![send(message), Some(at(poller))])
+        }
+        Violation::Missing { message, poller } => {
+            let mut places = messages.places.iter();
+            let polled = places.find(|place| place.message == message && !place.is_sent);
+            let sentence = format!(
+                "{}{}, but the final polls did not return it: the {} found nothing from offset {} on",
+                was_sent(message),
+                if polled.is_some() { " and polled" } else { "" },
+                doer(at(poller)),
+                at(poller).input,
+            );
+            let polled = polled.map(|place| at(place.source));
+            (sentence, vec![send(message), polled, Some(at(poller))])
         }
         Violation::Invented { message, poller } => {
             let sent = send(message).filter(|sent| sent.outcome == Outcome::Fail);
             let why = match sent {
-                Some(sent) => format!("the {} of it was answered as failed", doer(sent)),
-                None => "nobody sent that".to_owned(),
+                Some(sent) => format!("its {} failed", doer(sent)),
+                None => "it was never sent".to_owned(),
             };
             let (value, key) = (value(message), key_of(message));
             let sentence = format!("the {} found {value} in {key}, but {why}", doer(at(poller)));
@@ -75,13 +85,13 @@ pub(super) fn explain<'h>(
             let [before, after] = offsets;
             let sentence = match is_start {
                 true => format!(
-                    "process {process} polled {key} from offset {} on and was given offset {after} \
-                     first, but {value} lies before it",
+                    "process {process} polled {key} from offset {}, but the response began at offset \
+                     {after} and skipped {value}",
                     before + 1
                 ),
                 false => format!(
-                    "process {process} polled offset {before} of {key} and next offset {after}, but \
-                     {value} lies between them"
+                    "process {process} polled offset {before} of {key} and then offset {after}, \
+                     skipping {value}"
                 ),
             };
             // Who says that it is there: whoever sent it or polled it.
@@ -92,7 +102,7 @@ pub(super) fn explain<'h>(
         }
         Violation::Backwards { key: of, pollers, offsets } => {
             let sentence = format!(
-                "process {} polled offset {} of {} and after that offset {}",
+                "process {} polled offset {} of {} and then offset {}",
                 at(pollers[0]).process,
                 offsets[0],
                 key(of),
@@ -102,7 +112,7 @@ pub(super) fn explain<'h>(
         }
         Violation::SentBackwards { messages: [one, other], offsets } => {
             let sentence = format!(
-                "process {} sent {} to {} before {}, but they are at the offsets {} and {}",
+                "process {} sent {} to {} before {}, but they have the offsets {} and {}",
                 send(one).map_or(0, |sent| sent.process),
                 value(one),
                 key_of(one),

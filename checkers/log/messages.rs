@@ -41,6 +41,17 @@ pub(super) struct Polled {
     pub is_start: bool,
 }
 
+/// A successful poll with an explicit offset.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Range {
+    pub key: u32,
+    /// Position of the operation.
+    pub source: u32,
+    pub from: i64,
+    /// The highest offset in the response; `None` if it was empty.
+    pub last: Option<i64>,
+}
+
 /// What happened to the position of a client.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Step {
@@ -57,6 +68,8 @@ pub(super) struct Messages<'h> {
     pub all: Vec<Message<'h>>,
     /// In the order of the operations' beginnings.
     pub places: Vec<Place>,
+    /// In the order of their invocations.
+    pub ranges: Vec<Range>,
     /// By process, in its order.
     pub steps: Vec<(u64, Step)>,
     /// Whether somebody may have polled what no answer shows, or have left it to others: only what an
@@ -117,14 +130,16 @@ impl<'h> Messages<'h> {
             ("poll", Some(key)) if !wants_sends => {
                 self.has_gaps = true;
                 let polled = !is_ok || self.poll_from(source, operation, key).is_some();
-                let what = || refuse(format!("polled `{said}`, which is no [[offset value] ...]"));
+                let what = || refuse(format!("polled `{said:#}`, expected [[offset value] ...]"));
                 return polled.then_some(()).ok_or_else(what);
             }
             ("send" | "poll", Some(_)) => return Ok(()),
             _ => {}
         }
         let Value::List(forms) = said else {
-            return Err(refuse(format!("has `{said}`, which is no list of sends and polls")));
+            return Err(refuse(format!(
+                "has the value `{said:#}`, expected a list of sends and polls"
+            )));
         };
         for (position, form) in forms.iter().enumerate() {
             let parts = match form {
@@ -149,12 +164,12 @@ impl<'h> Messages<'h> {
                     }
                     let found = rest.first().unwrap_or(&Value::Nil);
                     self.poll(source, operation, found).ok_or_else(|| {
-                        refuse(format!("polled `{found}`, which is no {{key [[offset value]]}}"))
+                        refuse(format!("polled `{found:#}`, expected {{key [[offset value]]}}"))
                     })?;
                 }
                 _ => {
                     return Err(refuse(format!(
-                        "has `{form}`, which is no `[send key value]` and no `[poll]`"
+                        "contains `{form:#}`, expected `[send key value]` or `[poll]`"
                     )));
                 }
             }
@@ -202,7 +217,7 @@ impl<'h> Messages<'h> {
         let message = &mut self.all[number as usize];
         if message.send.is_some() {
             return Err(format!(
-                "operation {} sends {value} to {} again, so that the two cannot be told apart",
+                "operation {} sends {value:#} to {} again; messages must be unique per key",
                 operation.index, self.keys[key as usize]
             ));
         }
@@ -235,7 +250,13 @@ impl<'h> Messages<'h> {
             let start = Polled { key, offset, source, poll, is_start: true };
             self.steps.push((operation.process, Step::Polled(start)));
         }
-        self.polled(source, operation, key, &operation.output)
+        let known = self.places.len();
+        self.polled(source, operation, key, &operation.output)?;
+        if let Value::Int(from) = operation.input {
+            let last = self.places[known..].iter().map(|place| place.offset).max();
+            self.ranges.push(Range { key, source, from, last });
+        }
+        Some(())
     }
 
     /// `[[offset value] ...]` of one key.

@@ -1,43 +1,44 @@
-//! Logs with offsets (Kafka, Redpanda, Maelstrom): nothing is lost, there twice, out of order or
-//! skipped.
+//! Logs with offsets (Kafka, Redpanda, Maelstrom): no message is lost, duplicated, reordered or skipped.
 //!
-//! # What is given
+//! # Input
 //!
 //! The operations of Jepsen's `kafka` workload. `send`, `poll` and `txn` carry a list of
-//! `[send key value]`, answered as `[send key [offset value]]`, and `[poll]`, answered as
-//! `[poll {key [[offset value] ...]}]`. `assign` and `subscribe` choose what a client polls, `crash`
-//! ends it; `debug-topic-partitions` is passed over. Each value is sent to a key once.
+//! `[send key value]`, which returns `[send key [offset value]]`, and `[poll]`, which returns
+//! `[poll {key [[offset value] ...]}]`. `assign` and `subscribe` select what a client polls, `crash`
+//! ends the client, and `debug-topic-partitions` is ignored. Each value is sent to a key once.
 //!
-//! Operations that have a key say the same in fewer words: `send` of a value, answered with
-//! `[offset value]`, and `poll` from an offset on, answered with `[[offset value] ...]`. What such a
-//! poll finds begins there, whatever its client polled before.
+//! Operations with a key have a shorter form: `send` takes a value and returns `[offset value]`, and
+//! `poll` takes an offset and returns `[[offset value] ...]` from there on, regardless of what the
+//! client polled before.
 //!
-//! # What is decided
+//! # Violations
 //!
-//! | violation | of one key |
+//! | violation | within one key |
 //! | --- | --- |
-//! | lost | a send was acknowledged, nobody polled it, and somebody polled something behind it |
-//! | invented | a value was polled that nobody sent, or that was answered as failed |
+//! | lost | an acknowledged message was never polled, but a later offset was; or the final polls reached the end of the log without a message that was acknowledged or polled |
+//! | invented | a polled value was never sent, or its send failed |
 //! | conflicting | one offset has two values |
 //! | duplicated | one value has two offsets |
-//! | skipped | a client polled on, past an offset that is known to have a value |
-//! | reordered | a client polled an offset that is not behind the one before; or what it sent later has the lower offset |
+//! | skipped | a client polled past an offset that is known to have a value |
+//! | reordered | a client polled an offset that is not above the previous one, or its later send has the lower offset |
 //!
-//! What Kafka does not promise is no violation:
+//! Final polls have the short form and begin in the `settle` phase or, without one, after the last
+//! send. They reach the end if they start at offset 0, leave no gap and get an empty response. If they
+//! stop earlier and a message is still missing, the result is unknown.
 //!
-//! - Offsets without a value: marks of transactions have them, too.
-//! - What has not been polled at the end of the log: it is unseen, not lost.
-//! - After `assign` a client begins anywhere, and also after an operation with a poll that failed or
-//!   was not answered, since that may have moved it. If there was such a poll, only what a client
-//!   passed over is called lost: the answer may have had the rest.
-//! - One that has used `subscribe` can be given other keys at any time, so its polls are not
-//!   compared with each other, only what is in one poll.
-//! - Messages of several clients lie among each other, also those of transactions. How transactions
-//!   are isolated is not judged.
+//! Kafka allows the following, so none of it is a violation:
+//!
+//! - Offsets without a value. Transaction markers use them.
+//! - Unpolled messages at the end of a log that has no final polls. They are counted as unseen.
+//! - A client may start anywhere after `assign`, and after a poll that failed or got no response. If the
+//!   history has such a poll, only messages that a client skipped count as lost.
+//! - A client that used `subscribe` can be reassigned at any time, so its polls are not compared with
+//!   each other.
+//! - Messages of different clients and transactions may interleave. Isolation is not checked.
 //!
 //! # Cost
 //!
-//! Tables by value and by offset, and the known offsets of each key sorted: O(n log n).
+//! O(n log n): tables by value and by offset, and the sorted offsets of each key.
 //!
 //! ```
 //! # use splitbrain_checkers::{log::LOG, notation};
@@ -55,6 +56,7 @@
 //! assert!(LOG.run(&notation::history(taken_again), &Default::default()).validity.is_invalid());
 //! ```
 
+mod ending;
 mod explain;
 mod messages;
 #[cfg(test)]
@@ -67,26 +69,27 @@ use crate::checker::{Checker, Options, Scope};
 use crate::evidence::Tally;
 use crate::finding::{Finding, Validity};
 use crate::history::{History, Outcome};
-use crate::words::count;
+use crate::words::{count, thousands};
+use ending::Fate;
 use messages::{Messages, Polled, Step};
 
 /// Nothing sent is lost, duplicated, reordered or skipped.
 pub const LOG: Checker = Checker {
     name: "log",
     check: "log",
-    about: "nothing sent to a log is lost, there twice, out of order or skipped; O(n log n)",
+    about: "no message in a log is lost, duplicated, reordered or skipped; O(n log n)",
     functions: &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"],
     scope: Scope::Whole(check),
 };
 
-/// What was found, in numbers.
+/// Message counts.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize)]
 pub struct Details {
     pub sent: usize,
     pub acknowledged: usize,
     /// Messages in the answers of all polls.
     pub polled: usize,
-    /// Acknowledged and never polled, though nothing says that they are lost.
+    /// Acknowledged and never polled, but not known to be lost.
     pub unseen: usize,
     pub lost: usize,
     pub invented: usize,
@@ -104,6 +107,11 @@ enum Violation {
         message: u32,
         poller: u32,
         offset: i64,
+    },
+    /// The message, and the empty poll that ended a scan without it.
+    Missing {
+        message: u32,
+        poller: u32,
     },
     Invented {
         message: u32,
@@ -146,16 +154,17 @@ enum Violation {
 /// # Errors
 /// A sentence that names the first operation that a log does not have.
 pub fn inspect(history: &History) -> Result<Details, String> {
-    Ok(survey(&Messages::of(history)?).0)
+    Ok(survey(&Messages::of(history)?, history).details)
 }
 
-fn survey(messages: &Messages<'_>) -> (Details, Tally<Violation>) {
-    let mut survey = Survey { messages, details: Details::default(), tally: Tally::default() };
+fn survey<'m, 'h>(messages: &'m Messages<'h>, history: &History) -> Survey<'m, 'h> {
+    let (details, tally) = (Details::default(), Tally::default());
+    let mut survey = Survey { messages, details, tally, unread: 0 };
     let known = survey.offsets();
     let passed = survey.order(&known);
     survey.sends();
-    survey.fates(&passed);
-    (survey.details, survey.tally)
+    survey.fates(&passed, &ending::fates(messages, history));
+    survey
 }
 
 /// Of each key the offsets that have a value, sorted, with the message.
@@ -165,6 +174,8 @@ struct Survey<'m, 'h> {
     messages: &'m Messages<'h>,
     details: Details,
     tally: Tally<Violation>,
+    /// Messages that the final polls neither returned nor proved to be lost.
+    unread: usize,
 }
 
 impl Survey<'_, '_> {
@@ -270,7 +281,7 @@ impl Survey<'_, '_> {
     }
 
     /// What became of each message.
-    fn fates(&mut self, passed: &FxHashMap<u32, (u32, i64)>) {
+    fn fates(&mut self, passed: &FxHashMap<u32, (u32, i64)>, ending: &[Fate]) {
         // By key: the greatest offset that was polled, and who did.
         let mut end: Vec<Option<(i64, u32)>> = vec![None; self.messages.keys.len()];
         let mut polled_by: Vec<Option<u32>> = vec![None; self.messages.all.len()];
@@ -284,81 +295,82 @@ impl Survey<'_, '_> {
             self.details.sent += usize::from(message.send.is_some());
             let is_acknowledged = message.outcome == Some(Outcome::Ok);
             self.details.acknowledged += usize::from(is_acknowledged);
-            if let Some(poller) = polled_by[number as usize] {
-                if matches!(message.outcome, None | Some(Outcome::Fail)) {
+            let poller = polled_by[number as usize];
+            if matches!(message.outcome, None | Some(Outcome::Fail)) {
+                if let Some(poller) = poller {
                     self.details.invented += 1;
                     self.tally.add(4, 0, Violation::Invented { message: number, poller });
                 }
                 continue;
             }
-            if !is_acknowledged {
+            if !is_acknowledged && poller.is_none() {
                 continue;
             }
             let behind = end[message.key as usize]
                 .filter(|(end, _)| message.offset.is_some_and(|offset| offset < *end))
                 .filter(|_| !self.messages.has_gaps)
                 .map(|(offset, poller)| (poller, offset));
-            match passed.get(&number).copied().or(behind) {
-                Some((poller, offset)) => {
-                    self.details.lost += 1;
-                    self.tally.add(5, 0, Violation::Lost { message: number, poller, offset });
+            let passed = passed.get(&number).copied().or(behind).filter(|_| poller.is_none());
+            let lost = match (passed, ending[number as usize]) {
+                (Some((poller, offset)), _) => Violation::Lost { message: number, poller, offset },
+                (None, Fate::Missing { poller }) => Violation::Missing { message: number, poller },
+                (None, fate) => {
+                    self.unread += usize::from(fate == Fate::Unread);
+                    self.details.unseen += usize::from(poller.is_none());
+                    continue;
                 }
-                None => self.details.unseen += 1,
-            }
+            };
+            self.details.lost += 1;
+            self.tally.add(5, 0, lost);
         }
     }
 }
 
 fn check(history: &History, options: &Options<'_>) -> Finding {
-    let operations = history.operations.len();
-    let mut finding = Finding {
+    let finding = |validity, summary, violations| Finding {
         check: LOG.check.to_owned(),
-        validity: Validity::Valid,
-        summary: String::new(),
-        operations,
-        violations: 0,
+        validity,
+        summary,
+        operations: history.operations.len(),
+        violations,
         keys: Vec::new(),
     };
-    let unknown = |mut finding: Finding, reason: String| {
-        finding.summary = format!("{}: {reason}", count(operations, "operation"));
-        finding.validity = Validity::Unknown { reason };
-        finding
-    };
+    let unknown = |reason: String| finding(Validity::Unknown { reason: reason.clone() }, reason, 0);
     let messages = match Messages::of(history) {
         Ok(messages) => messages,
-        Err(reason) => return unknown(finding, reason),
+        Err(reason) => return unknown(reason),
     };
-    let (details, tally) = survey(&messages);
-    if details.polled == 0 {
-        return unknown(finding, "not exercised: no poll returned a message".to_owned());
+    let Survey { details, tally, unread, .. } = survey(&messages, history);
+    if let Some(violation) = tally.worst() {
+        let witness = Box::new(explain::explain(violation, &messages, history, options.clock));
+        return finding(Validity::Invalid { witness }, details.summary(), tally.violations);
     }
-    finding.violations = tally.violations;
-    let checked = format!(
-        "{} on {}, {} polled",
-        count(details.sent, "message"),
-        count(messages.keys.len(), "key"),
-        details.polled
-    );
-    let said = match tally.worst() {
-        None if details.unseen > 0 => format!("log; {} not polled by the end", details.unseen),
-        None => "log".to_owned(),
-        Some(violation) => {
-            let witness = explain::explain(violation, &messages, history, options.clock);
-            finding.validity = Validity::Invalid { witness: Box::new(witness) };
-            let Details { lost, invented, conflicting, duplicated, skipped, reordered, .. } =
-                details;
-            let found = [
-                (lost, "lost"),
-                (invented, "invented"),
-                (conflicting, "conflicting"),
-                (duplicated, "duplicated"),
-                (skipped, "skipped"),
-                (reordered, "reordered"),
-            ];
-            let found = found.iter().filter(|(count, _)| *count > 0);
-            found.map(|(count, what)| format!("{count} {what}")).collect::<Vec<_>>().join(", ")
-        }
-    };
-    finding.summary = format!("{checked}: {said}");
-    finding
+    if unread > 0 {
+        let unread = count(unread, "message");
+        return unknown(format!(
+            "the final polls did not reach the end of the log: {unread} unread"
+        ));
+    }
+    if details.polled == 0 {
+        return unknown("not exercised: no poll returned a message".to_owned());
+    }
+    finding(Validity::Valid, details.summary(), 0)
+}
+
+impl Details {
+    /// `1,166 messages, 236 lost`.
+    fn summary(&self) -> String {
+        let counts = [
+            (self.lost, "lost"),
+            (self.invented, "invented"),
+            (self.conflicting, "conflicting"),
+            (self.duplicated, "duplicated"),
+            (self.skipped, "skipped"),
+            (self.reordered, "reordered"),
+            (self.unseen, "never polled"),
+        ];
+        let found = counts.iter().filter(|(number, _)| *number > 0);
+        let found = found.map(|(number, what)| format!(", {} {what}", thousands(*number)));
+        count(self.acknowledged, "message") + &found.collect::<String>()
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::{LOG, inspect};
 use crate::finding::Finding;
+use crate::history::{Event, Function, Kind, Process, Time, Value};
 use crate::notation;
 
 fn run(lines: &str) -> Finding {
@@ -21,22 +22,21 @@ fn every_rule_has_its_sentence() {
         (
             "1 poll [[poll]] -> [[poll {x [[0 a] [2 c]]}]] 40..50",
             "b was sent to x at offset 1 (send by process 0, acknowledged at 10 ns) and never \
-             polled, but the poll by process 1 polled offset 2, which is behind it",
+             polled, but the poll by process 1 returned the later offset 2",
         ),
         (
             "1 poll [[poll]] -> [[poll {x [[0 a] [2 c]]}]] 40..50
              2 poll [[poll]] -> [[poll {x [[0 a] [1 b]]}]] 40..50",
-            "process 1 polled offset 0 of x and next offset 2, but b lies between them",
+            "process 1 polled offset 0 of x and then offset 2, skipping b",
         ),
         (
             "1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c] [3 d]]}]] 40..50",
-            "the poll by process 1 found d in x, but nobody sent that",
+            "the poll by process 1 found d in x, but it was never sent",
         ),
         (
             "2 send [[send x d]] 0..10 fail
              1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c] [3 d]]}]] 40..50",
-            "the poll by process 1 found d in x, but the send by process 2 of it was answered as \
-             failed",
+            "the poll by process 1 found d in x, but its send by process 2 failed",
         ),
         (
             "1 poll [[poll]] -> [[poll {x [[0 a] [1 c]]}]] 40..50
@@ -51,14 +51,14 @@ fn every_rule_has_its_sentence() {
         (
             "1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c]]}]] 40..50
              1 poll [[poll]] -> [[poll {x [[1 b]]}]] 60..70",
-            "process 1 polled offset 2 of x and after that offset 1",
+            "process 1 polled offset 2 of x and then offset 1",
         ),
     ] {
         assert_eq!(sentence(&format!("{SENT} \n {lines}")), expected);
     }
     let backwards = SENT.replace("[2 c]", "[-1 c]");
     let all = "1 poll [[poll]] -> [[poll {x [[-1 c] [0 a] [1 b]]}]] 40..50";
-    assert!(sentence(&format!("{backwards} \n {all}")).ends_with("at the offsets 1 and -1"));
+    assert!(sentence(&format!("{backwards} \n {all}")).ends_with("have the offsets 1 and -1"));
 }
 
 const SENT_SHORT: &str = "0 send@x a -> [3 a] 0..10
@@ -72,12 +72,12 @@ fn a_poll_that_says_where_it_begins_leaves_nothing_out_from_there() {
         (
             "1 poll@x 4 -> [[6 c]] 40..50
              2 poll@x 5 -> [[5 b]] 51..52",
-            "process 1 polled x from offset 4 on and was given offset 6 first, but b lies before it",
+            "process 1 polled x from offset 4, but the response began at offset 6 and skipped b",
         ),
         (
             "1 poll@x 0 -> [[3 a] [6 c]] 40..50",
             "b was sent to x at offset 5 (send by process 0, acknowledged at 30 ns) and never \
-             polled, but the poll by process 1 polled offset 6, which is behind it",
+             polled, but the poll by process 1 returned the later offset 6",
         ),
         (
             "1 poll@x 5 -> [[5 c]] 40..50",
@@ -123,21 +123,78 @@ fn what_kafka_does_not_promise_is_valid() {
     let unseen = format!("{SENT} \n 1 poll [[poll]] -> [[poll {{x [[0 a]]}}]] 40..50");
     let details = inspect(&notation::history(&unseen)).unwrap();
     assert_eq!((details.sent, details.polled, details.unseen), (3, 1, 2));
-    assert!(run(&unseen).summary.ends_with("log; 2 not polled by the end"));
+    assert_eq!(run(&unseen).summary, "3 messages, 2 never polled");
 }
 
 #[test]
 fn what_is_no_log_or_says_nothing_is_unknown() {
     for (lines, reason) in [
         ("", "not exercised"),
-        ("0 txn [[w x 1]] 40..50", "has `[w x 1]`, which is no `[send key value]`"),
-        ("0 send 5 40..50", "no list of sends and polls"),
+        ("0 txn [[w x 1]] 40..50", "contains `[w x 1]`, expected `[send key value]`"),
+        ("0 send 5 40..50", "expected a list of sends and polls"),
         ("0 send [[send x a]] 40..50", "sends a to x again"),
-        ("0 poll [[poll]] -> [[poll {x 5}]] 40..50", "which is no {key [[offset value]]}"),
-        ("0 poll@x 0 -> 5 40..50", "polled `5`, which is no [[offset value] ...]"),
+        ("0 poll [[poll]] -> [[poll {x 5}]] 40..50", "expected {key [[offset value]]}"),
+        ("0 poll@x 0 -> 5 40..50", "polled `5`, expected [[offset value] ...]"),
     ] {
         let finding = run(&format!("{SENT} \n {lines}"));
         assert_eq!(finding.validity.rank(), 1, "{finding:?}");
         assert!(finding.summary.contains(reason), "{}", finding.summary);
     }
+}
+
+const TWO: &str = "0 send@x a -> [0 a] 0..10 \n 0 send@x b -> [1 b] 20..30";
+
+#[test]
+fn final_polls_that_reach_the_end_show_a_lost_tail() {
+    // The polls, then the rank of the result and the number of violations.
+    for (polls, expected) in [
+        ("1 poll@x 0 -> [] 40..50", (2, 2)),
+        ("1 poll@x 0 -> [[0 a] [1 b]] 40..50 \n 1 poll@x 0 -> [] 60..70", (2, 2)),
+        ("1 poll@x 0 -> [[0 a]] 40..50 \n 1 poll@x 1 -> [] 60..70", (2, 1)),
+        ("1 poll@x 0 -> [[0 a]] 40..50", (1, 0)),
+        ("1 poll@x 0 -> [[0 a]] 40..50 \n 1 poll@x 2 -> [] 60..70", (1, 0)),
+        ("1 poll@x 0 -> [] 40..50 \n 1 poll@x 0 -> [[0 a] [1 b]] 60..70", (0, 0)),
+        (
+            "1 poll@x 0 -> [[0 a]] 40..41 \n 1 poll@x 1 -> [[1 b]] 42..43 \n 1 poll@x 2 -> [] 44..45",
+            (0, 0),
+        ),
+        // While sends go on, a replica may be behind.
+        ("1 poll@x 0 -> [[0 a]] 11..12 \n 1 poll@x 0 -> [] 13..14", (0, 0)),
+    ] {
+        let finding = run(&format!("{TWO} \n {polls}"));
+        assert_eq!((finding.validity.rank(), finding.violations), expected, "{polls}");
+    }
+    let unacknowledged = "0 send@x a 0.. \n 1 poll@x 0 -> [[0 a]] 5..6 \n 1 poll@x 0 -> [] 7..8";
+    assert!(
+        sentence(unacknowledged).ends_with(
+            "and polled, but the final polls did not return it: the poll by process 1 found nothing \
+             from offset 0 on"
+        ),
+        "{}",
+        sentence(unacknowledged)
+    );
+}
+
+#[test]
+fn a_settle_phase_has_to_find_every_message_at_some_node() {
+    let settled = |polls: &str| {
+        let mut history =
+            notation::history(&format!("{TWO} \n 1 poll@x 0 -> [[0 a] [1 b]] 40..50 \n {polls}"));
+        history.nemesis.push(Event {
+            index: 99,
+            time: Time(100),
+            process: Process::Nemesis,
+            node: None,
+            kind: Kind::Info,
+            f: Function::from_name("settle"),
+            key: None,
+            value: Value::Nil,
+            intended: None,
+            error: None,
+        });
+        LOG.run(&history, &Default::default()).validity.rank()
+    };
+    assert_eq!(settled("1 poll@x 0 110..120 fail"), 1);
+    assert_eq!(settled("1 poll@x 0 -> [] 110..120"), 2);
+    assert_eq!(settled("1 poll@x 0 -> [[0 a] [1 b]] 110..120 \n 2 poll@x 0 -> [] 130..140"), 0);
 }

@@ -143,7 +143,7 @@ impl Items {
         let value = &operation.input;
         if *value == Value::Nil || (words.ordered && !matches!(value, Value::Int(_))) {
             return Err(format!(
-                "operation {} is {} of {value}; a {} takes {}",
+                "operation {} is {} of {value:#}; a {} takes {}",
                 operation.index,
                 operation.f,
                 words.object,

@@ -46,10 +46,9 @@ pub(crate) fn judge(
             teller.operations,
             items.observations,
             format!(
-                "which of the {} that nobody returned were taken by the {} without an answer \
-                 ({}) was not decided within the limit of the search",
+                "search limit reached while matching {} that no response returned with {} ({})",
                 crate::words::count(items.staying().len(), "value"),
-                crate::words::count(items.unanswered.len(), "removal"),
+                crate::words::count(items.unanswered.len(), "indeterminate removal"),
                 teller.words.remove[0],
             ),
         ),

@@ -1,4 +1,4 @@
-//! Witnesses: from the operations that prove a violation to a sentence for a person.
+//! Counterexamples: the operations that prove a violation, with a sentence that explains it.
 
 use rustc_hash::FxHashMap;
 
@@ -20,7 +20,7 @@ pub(crate) struct Teller<'t> {
 fn shown(operation: &Operation) -> String {
     match operation.input {
         Value::Nil if operation.outcome == Outcome::Ok => {
-            format!("{} -> {}", operation.f, operation.output)
+            format!("{} -> {:#}", operation.f, operation.output)
         }
         Value::Nil => operation.f.to_string(),
         _ => operation.to_string(),
@@ -56,7 +56,8 @@ impl<'t> Teller<'t> {
 
     /// `1`, `1 and 2`, `1, 2 and 3`.
     fn values(&self, items: &[Item]) -> String {
-        let values: Vec<String> = items.iter().map(|item| self.value(item).to_string()).collect();
+        let values: Vec<String> =
+            items.iter().map(|item| format!("{:#}", self.value(item))).collect();
         few(&values, "and")
     }
 
@@ -71,7 +72,7 @@ impl<'t> Teller<'t> {
                 });
                 let nobody = match failed {
                     Some(failed) => format!("{} failed", self.who(failed as u32)),
-                    None => format!("{value} was never {}", words.added),
+                    None => format!("{value:#} was never {}", words.added),
                 };
                 let at = self.instant(self.finish(remove));
                 let sentence = format!("{} ended at {at}, but {nobody}", self.who(remove));
@@ -80,8 +81,7 @@ impl<'t> Teller<'t> {
             Fault::RemovedTwice { first, second } => {
                 let value = &self.operation(first).output;
                 let sentence = format!(
-                    "{value} was {} once at most, but {} twice: by {} (ended at {}) and by {} \
-                     (ended at {})",
+                    "{value:#} was {} at most once but {} twice: {} ended at {}, and {} ended at {}",
                     words.added,
                     words.removed,
                     self.who(first),
@@ -159,8 +159,7 @@ impl<'t> Teller<'t> {
         self.witness(sentence, &sources, &arrows)
     }
 
-    /// `; only 1 dequeue without an answer had begun by 0.004 s, and can have removed one value`,
-    /// if there is any that could excuse the absence of values that nobody returned.
+    /// A clause on why indeterminate removals do not explain the missing values; empty if there are none.
     pub fn excuse(&self, items: &Items, staying: usize, instant: u64) -> String {
         if staying == 0 || items.unanswered_by(instant) == 0 {
             return String::new();
@@ -168,14 +167,13 @@ impl<'t> Teller<'t> {
         let begun = items.unanswered_by(instant).min(staying.saturating_sub(1));
         if begun == 0 {
             return format!(
-                "; each {} without an answer that had begun by {} had begun too late to be an \
-                 excuse",
+                "; every indeterminate {} that began by {} began too late to explain this",
                 self.words.remove[0],
                 self.instant(instant),
             );
         }
         format!(
-            "; a {} without an answer takes one value at most, and only {begun} had begun in time",
+            "; an indeterminate {} removes at most one value, and only {begun} began in time",
             self.words.remove[0],
         )
     }
@@ -211,9 +209,9 @@ impl<'t> Teller<'t> {
                 self.gap(behind.remove_finish, one.remove_start),
                 self.who(one.remove),
             ),
-            [one] => format!("{out}, and {} was never {}", self.value(one), self.words.removed),
+            [one] => format!("{out}, and {:#} was never {}", self.value(one), self.words.removed),
             more => format!(
-                "{out}, and no answer ever returned any of those {}{}",
+                "{out}, and no response ever returned any of those {}{}",
                 count(more.len(), "value"),
                 self.excuse(items, more.len(), behind.remove_finish),
             ),
@@ -236,9 +234,9 @@ impl<'t> Teller<'t> {
         sources.extend(part.empties.iter().map(|empty| empty.source));
         sources.sort_by_key(|source| self.operation(*source).invoke);
         let names: Vec<String> = sources.iter().map(|source| self.who(*source)).collect();
-        let removals = format!("{} without an answer", self.words.remove[0]);
+        let removals = format!("indeterminate {}", self.words.remove[0]);
         let sentence = format!(
-            "no order of {} is possible, whatever each {removals} took: there were {} in all",
+            "no order of {} is possible, whatever each {removals} removed ({} in total)",
             few(&names, "and"),
             part.unanswered.len(),
         );

@@ -40,8 +40,8 @@ fn what_came_from_nowhere_or_twice() {
     assert_eq!(
         refuted("1 enqueue 7 0..1\n 0 dequeue -> 7 1..2\n 2 dequeue -> 7 3..4"),
         (
-            "7 was enqueued once at most, but dequeued twice: by dequeue -> 7 by process 0 \
-             (ended at event 2) and by dequeue -> 7 by process 2 (ended at event 4)"
+            "7 was enqueued at most once but dequeued twice: dequeue -> 7 by process 0 ended at event \
+             2, and dequeue -> 7 by process 2 ended at event 4"
                 .to_owned(),
             2
         )
@@ -91,8 +91,8 @@ fn a_dequeue_without_an_answer_excuses_one_value_at_most() {
     let (sentence, operations) = refuted(&format!("{two} 2 dequeue 0.."));
     assert!(
         sentence.ends_with(
-            "no answer ever returned any of those 2 values; a dequeue without an answer takes one \
-             value at most, and only 1 had begun in time"
+            "no response ever returned any of those 2 values; an indeterminate dequeue removes at most \
+             one value, and only 1 began in time"
         ),
         "{sentence}"
     );

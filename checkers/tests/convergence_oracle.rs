@@ -248,13 +248,16 @@ fn what_a_type_does_not_have_is_unknown() {
     };
     let ok = |f: &str, input: Value| operation(f, input, (1, Some(2)), Outcome::Ok);
     let reason = status(DataType::Set, ok("write", int(1)), list([]), false);
-    assert_eq!(reason, "operation 0 is `write`, which a set has not");
+    assert_eq!(reason, "operation 0 is `write`, which a set does not support");
     let reason = status(DataType::Set, ok("add", int(1)), int(1), false);
-    assert_eq!(reason, "replica read 1 returned 1, no state of a set");
+    assert_eq!(reason, "replica read 1 returned 1, which is not the state of a set");
     let reason = status(DataType::Counter, ok("add", "x".into()), int(1), false);
     assert_eq!(reason, "operation 0 is `add` of x; a counter takes an integer");
     let reason = status(DataType::Siblings, ok("write", int(1)), list([]), false);
     assert!(reason.ends_with("a key with siblings takes [context value]"), "{reason}");
     let reason = status(DataType::Set, ok("add", int(1)), list([int(1)]), true);
-    assert_eq!(reason, "replica read 1 returned [1], no state with its deliveries of a set");
+    assert_eq!(
+        reason,
+        "replica read 1 returned [1], which is not the state with its deliveries of a set"
+    );
 }

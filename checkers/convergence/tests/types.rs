@@ -48,9 +48,7 @@ fn a_set_in_any_order_with_all_that_was_added_is_valid() {
     let (convergence, finding) = run(DataType::Set, updates, ["[2 1]", "[1 2]"]);
     assert_eq!(finding.validity, Validity::Valid, "{finding:?}");
     assert_eq!(convergence.acknowledged, 4);
-    let expected = "all nodes agreed on 1 key within 0.000 s; 0 of 4 acknowledged writes lost, \
-                    0 values that nobody wrote; 0 removals for nothing";
-    assert_eq!(finding.summary, expected);
+    assert_eq!(finding.summary, "all nodes agreed on 1 key within 0.000 s");
 }
 
 #[test]
@@ -63,10 +61,11 @@ fn a_lost_element_is_named_with_the_removes_that_do_not_explain_it() {
     ";
     let (convergence, finding) = run(DataType::Set, updates, ["[2]", "[2]"]);
     assert_eq!(convergence.lost.len(), 1);
+    assert_eq!(finding.summary, "1 of 4 writes lost");
     assert_eq!(
         sentence(&finding),
-        "add(1) to key k was acknowledged at 0.000 s, and no remove of 1 was in flight from then \
-         on or while it was added; after the heal no node has 1"
+        "add(1) to key k was acknowledged at 0.000 s, but after the heal no node has 1, and no \
+         concurrent or later remove explains that"
     );
     let witness = finding.validity.witness().expect("a witness");
     assert_eq!(witness.operations.len(), 4, "the remove, the add and two reads");
@@ -90,14 +89,14 @@ fn what_was_removed_and_is_there_is_resurrected() {
     assert_eq!((finding.violations, finding.keys.len()), (1, 1));
     assert_eq!(
         sentence(&finding),
-        "remove(1) by process 0 was acknowledged at 0.000 s, and every add of 1 to key k was over \
-         when it began, at 0.000 s; after the heal every node has 1 all the same"
+        "remove(1) by process 0 was acknowledged at 0.000 s, but after the heal every node has 1 in \
+         key k, and no concurrent or later add explains that"
     );
-    assert!(finding.summary.ends_with("1 removal for nothing"), "{}", finding.summary);
+    assert_eq!(finding.summary, "1 removed value reappeared");
     // Where nodes differ to the end, that is what is wrong.
     let (convergence, finding) = run(DataType::Set, updates, ["[1]", "[]"]);
     assert!(convergence.breaches.is_empty());
-    assert!(sentence(&finding).contains("did not agree"));
+    assert!(sentence(&finding).contains("still disagree"));
 }
 
 #[test]
@@ -119,10 +118,10 @@ fn a_counter_is_held_to_its_bounds() {
     assert_eq!(convergence.breaches, [expected]);
     assert_eq!(
         sentence(&finding),
-        "3 updates of key k acknowledged and 2 not answered leave a sum of 3 at least and 14 at \
-         most; after the heal every node returns 15"
+        "key k must be between 3 and 14 after 3 acknowledged updates and 2 indeterminate, but after \
+         the heal every node returns 15"
     );
-    assert!(finding.summary.ends_with("; 1 counter out of bounds"), "{}", finding.summary);
+    assert_eq!(finding.summary, "1 counter out of bounds");
     let (_, finding) = run(DataType::Counter, "0 add@k 1 0..1", ["nil", "nil"]);
     assert!(finding.validity.is_invalid(), "nil is zero");
 }
@@ -150,8 +149,8 @@ fn a_sibling_is_lost_unless_a_context_says_that_it_was_read() {
     assert_eq!(convergence.lost.len(), 1);
     assert_eq!(
         sentence(&finding),
-        "w([[] 2]) of key k was acknowledged at 0.000 s; after the heal every node returns [3], \
-         and none of that was written with 2 in its context or in that of what it replaced"
+        "w([[] 2]) of key k was acknowledged at 0.000 s, but after the heal every node returns [3], \
+         and none of those writes had 2 in its causal context"
     );
     let witness = finding.validity.witness().expect("a witness");
     assert_eq!(witness.operations.len(), 4, "the loss, the write of 3 and two reads");
@@ -170,8 +169,8 @@ fn a_sibling_replaced_through_others_is_resurrected_too() {
     let (_, finding) = run(DataType::Siblings, updates, ["[1 3]", "[1 3]"]);
     assert_eq!(
         sentence(&finding),
-        "w([[2] 3]) by process 2 of key k had in its context what had, through others, replaced \
-         1, and was acknowledged at 0.000 s; after the heal every node has 1 all the same"
+        "w([[2] 3]) by process 2 of key k replaced 1 through intermediate writes and was acknowledged \
+         at 0.000 s, but after the heal every node still has 1"
     );
     assert_eq!(finding.validity.witness().map(|witness| witness.operations.len()), Some(4));
 }
@@ -194,7 +193,10 @@ fn deliveries_are_looked_at_only_if_asked_for() {
     );
     assert!(run_with(settings, updates, [other, other]).1.validity.is_valid());
     let (_, finding) = run(DataType::Set, updates, ["5", "5"]);
-    assert!(reason(&finding).contains("returned 5, no state of a set"), "{finding:?}");
+    assert!(
+        reason(&finding).contains("returned 5, which is not the state of a set"),
+        "{finding:?}"
+    );
 }
 
 #[test]
