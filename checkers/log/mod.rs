@@ -371,6 +371,6 @@ impl Details {
         ];
         let found = counts.iter().filter(|(number, _)| *number > 0);
         let found = found.map(|(number, what)| format!(", {} {what}", thousands(*number)));
-        count(self.acknowledged, "message") + &found.collect::<String>()
+        count(self.sent, "message") + &found.collect::<String>()
     }
 }

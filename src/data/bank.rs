@@ -1,26 +1,27 @@
-//! A bank: money is moved between accounts, and all of them are read together.
+//! A bank: clients transfer money between accounts and read all balances at once.
 
 use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 use splitbrain_targets::transaction::{ACCOUNTS, OPENING, account};
 
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, FINAL_READ, Keys, PLAIN};
 
-/// No transfer moves more.
-const MOST: i64 = 10;
+/// The largest amount of a transfer.
+pub const MOST: i64 = 10;
 
 pub static BANK: DataType = DataType {
     name: "bank",
-    about: "money that is moved between accounts: is any lost or made, is an account overdrawn?",
+    about: "transfers between accounts; checks the total and overdrafts",
     workload: include_str!("../../workloads/bank.yaml"),
     operations: &[("transfer", 1), ("read", 1)],
     needed: &["transfer", "read"],
-    promise: "no money is lost or made, and no account overdrawn",
+    promise: "the total balance is constant and no account is overdrawn",
     model: "bank",
     beginning: opened,
     // One register would hold the total whatever a database does to it.
     on_cas: None,
+    last: Some(FINAL_READ),
     parts: accounts,
     request,
     ..PLAIN
@@ -40,6 +41,7 @@ fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Requ
     let value = match asked.f {
         Function::Read => Value::Nil,
         _ => {
+            keys.update(asked.slot);
             let from = random.random_range(0..ACCOUNTS);
             let to = (from + random.random_range(1..ACCOUNTS)) % ACCOUNTS;
             let parts = [("from", from), ("to", to), ("amount", random.random_range(1..=MOST))];

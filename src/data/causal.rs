@@ -7,20 +7,21 @@ use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, FINAL_READ, Keys, PLAIN};
 
 /// What the key of an answer has behind that of its question.
 const ANSWER: &str = "-answer";
 
 pub static CAUSAL: DataType = DataType {
     name: "causal",
-    about: "questions and their answers: does anybody see an answer without its question?",
+    about: "questions and replies; checks that writes follow reads",
     workload: include_str!("../../workloads/causal.yaml"),
     operations: &[("write", 1), ("read", 3)],
     needed: &["write", "read"],
-    promise: "whoever sees an answer sees its question, too",
+    promise: "a client that sees a reply also sees its question",
     model: "writes-follow-reads",
     weaker: &["causal", "monotonic-writes", "monotonic-reads", "read-your-writes"],
+    last: Some(FINAL_READ),
     parts: |question| vec![answer_to(question)],
     request,
     answered: Some(answered),

@@ -1,4 +1,4 @@
-//! A counter: one is added, and the sum is read.
+//! A counter that clients increment and read.
 
 use rand::RngCore;
 use splitbrain_checkers::convergence;
@@ -10,11 +10,11 @@ use super::{Asked, DataType, Keys, PLAIN};
 
 pub static COUNTER: DataType = DataType {
     name: "counter",
-    about: "one is added, and the sum is read: does every one count, and once?",
+    about: "increment and read; finds lost and duplicated increments",
     workload: include_str!("../../workloads/counter.yaml"),
     operations: &[("add", 1), ("read", 1)],
     needed: &["add", "read"],
-    promise: "a read returns how often one was added",
+    promise: "a read returns the number of increments",
     model: "counter",
     is_one_copy: true,
     weaker: &["eventual-counter"],

@@ -45,11 +45,13 @@ impl Create<'_> {
             }
             let request = Request { f: Function::Write, key, value: value.clone() };
             let why = loop {
-                let Some(node) = nodes.next() else { return Err("there is no node".to_string()) };
+                let Some(node) = nodes.next() else {
+                    return Err("the cluster has no nodes".to_string());
+                };
                 match write(registers, cluster, node, &mut client, &request).await {
                     Reply::Ok(_) => break None,
                     Reply::Fail(_) if Instant::now() < deadline => sleep(PAUSE).await,
-                    Reply::Mismatch => break Some("a write was answered with a mismatch".into()),
+                    Reply::Mismatch => break Some("a write returned a mismatch".into()),
                     Reply::Fail(why) | Reply::Info(why) | Reply::Broken(why) => break Some(why),
                 }
             };

@@ -10,11 +10,11 @@ use super::{DataType, PLAIN};
 
 pub static IDS: DataType = DataType {
     name: "ids",
-    about: "numbers that are given out: does anybody get the same one twice?",
+    about: "an ID generator; finds duplicate IDs",
     workload: include_str!("../../workloads/ids.yaml"),
     operations: &[("generate", 1)],
     needed: &["generate"],
-    promise: "nobody gets an id that another has",
+    promise: "every ID is unique",
     model: "unique-ids",
     on_cas: Some(OnCas { empty: || Value::Int(0), apply, or_write: false }),
     ..PLAIN

@@ -7,17 +7,17 @@ use splitbrain_checkers::history::{Name, Value};
 
 /// The `writes-per-key` that stands for `auto`: keys retire when a fault begins or ends.
 pub const AUTO_WRITES_PER_KEY: u32 = u32::MAX;
-/// One key in so many lives as long as the run.
+/// One key in this many never retires.
 const ONE_LASTING_IN: usize = 5;
 
-/// Hears of each key before it is used.
+/// Called with each key before its first use.
 pub type Heard = Box<dyn Fn(&Name) + Send + Sync>;
 
 /// The keys that are in use at a time.
 ///
-/// Most retire after some updates, so that the last one of some of them falls inside a partition, where
-/// it may get lost. No read can be older than its key, so a fifth of the keys (at least one of several)
-/// stays to the end: they show how stale reads become in a long partition.
+/// A retired key is never written again, so the final reads show whether its last write survived. A
+/// fifth of the keys (at least one of several) never retire: a read cannot be staler than its key is
+/// old, so these keys show how stale reads get in a long partition.
 pub struct Keys {
     /// What names begin with.
     prefix: String,
@@ -29,6 +29,10 @@ pub struct Keys {
     updates: u32,
     /// The keys of so many slots, the first ones, never retire.
     lasting: usize,
+    /// Whether keys also retire when a fault begins or ends.
+    is_auto: bool,
+    /// Values count up from here.
+    base: u32,
     heard: Option<Heard>,
 }
 
@@ -49,7 +53,7 @@ impl Key {
 
 impl Keys {
     /// `active` keys at a time, named by `prefix` and a number; those that do not last retire after
-    /// `updates` updates.
+    /// `updates` updates, or around faults if that is [`AUTO_WRITES_PER_KEY`].
     pub fn new(prefix: &str, active: usize, updates: Option<u32>, heard: Option<Heard>) -> Keys {
         let mut keys = Keys {
             prefix: prefix.to_string(),
@@ -57,6 +61,8 @@ impl Keys {
             names: Vec::new(),
             updates: updates.unwrap_or(u32::MAX),
             lasting: if active > 1 { active.div_ceil(ONE_LASTING_IN) } else { 0 },
+            is_auto: updates == Some(AUTO_WRITES_PER_KEY),
+            base: 0,
             heard,
         };
         for _ in 0..active {
@@ -74,6 +80,8 @@ impl Keys {
             lasting: names.len(),
             names,
             updates: u32::MAX,
+            is_auto: false,
+            base: 0,
             heard: None,
         }
     }
@@ -100,10 +108,46 @@ impl Keys {
         self.active[slot].updates
     }
 
-    /// Counts an update of it: which one that is, from 1.
+    /// Counts an update of the key in this slot and returns the value to write: 1, 2, 3, ...
     pub fn update(&mut self, slot: usize) -> u32 {
         self.active[slot].updates += 1;
-        self.active[slot].updates
+        self.value(self.active[slot].updates)
+    }
+
+    /// The value of a key's update with this number.
+    pub(super) fn value(&self, update: u32) -> u32 {
+        self.base + update
+    }
+
+    /// Makes values count up from `base + 1`.
+    pub(super) fn count_from(&mut self, base: u32) {
+        self.base = base;
+    }
+
+    /// With `writes-per-key: auto`, also retires keys after this many updates.
+    pub(super) fn limit_auto(&mut self, updates: u32) {
+        if self.is_auto {
+            self.updates = updates;
+        }
+    }
+
+    /// With `writes-per-key: auto`, retires every key that was updated, except the lasting ones. Returns
+    /// the keys that replace them.
+    pub(super) fn seal(&mut self) -> &[Name] {
+        let known = self.names.len();
+        for slot in self.lasting..self.active.len() {
+            if self.is_auto && self.active[slot].updates > 0 {
+                self.active[slot] = Key::new(self.fresh());
+            }
+        }
+        &self.names[known..]
+    }
+
+    /// A key that is never written.
+    pub(super) fn unused(&self) -> Name {
+        let name: Name = format!("{}0", self.prefix).into();
+        self.tell_of(&name);
+        name
     }
 
     /// As [`Keys::update`], of a key that is still in use.
@@ -116,7 +160,8 @@ impl Keys {
     /// about, from 1: half the time the newest, else any. So it shows whether what was had once can be had
     /// again.
     pub fn offer(&mut self, slot: usize, wanted_by: u32, random: &mut dyn RngCore) -> u32 {
-        let newest = self.update(slot).div_ceil(wanted_by);
+        self.update(slot);
+        let newest = self.updates(slot).div_ceil(wanted_by);
         if random.random_bool(0.5) { newest } else { random.random_range(1..=newest) }
     }
 
@@ -168,6 +213,18 @@ mod tests {
     fn a_fifth_of_the_keys_lasts_but_not_the_only_one() {
         let lasting = [1, 2, 5, 10, 11].map(|n| Keys::new("k", n, Some(50), None).lasting);
         assert_eq!(lasting, [0, 1, 1, 2, 3]);
+    }
+
+    #[test]
+    fn only_auto_keys_that_were_written_and_do_not_last_are_sealed() {
+        for (updates, fresh) in [(Some(AUTO_WRITES_PER_KEY), 1), (Some(50), 0), (None, 0)] {
+            let mut keys = Keys::new("k", 3, updates, None);
+            keys.update(0);
+            keys.update(1);
+            assert_eq!(keys.seal().len(), fresh, "{updates:?}");
+            assert_eq!((&*keys.name(0), &*keys.name(2)), ("k1", "k3"));
+            assert_eq!(keys.name(1) == "k4", fresh == 1);
+        }
     }
 
     #[test]

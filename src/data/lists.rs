@@ -8,7 +8,7 @@ use super::{DataType, Last, PLAIN};
 
 pub static LIST_APPEND: DataType = DataType {
     name: "list-append",
-    about: "transactions that read lists and append to them: how isolated are they?",
+    about: "transactions that read and append to lists; checks isolation",
     workload: include_str!("../../workloads/list-append.yaml"),
     operations: &[("txn", 1)],
     needed: &["txn"],

@@ -1,7 +1,8 @@
-//! A lock: one client holds it at a time, for a moment.
+//! A lock that one client holds at a time.
 //!
-//! Whoever holds it may be cut off, so a lock is lent for [`LEASE`] and then free by itself. Clients give
-//! it back long before that. One that gets no answer then is not said to hold it on.
+//! The holder may be partitioned away, so a lock is leased and expires by itself. The lease
+//! ([`Cluster::lock_lease`](splitbrain_targets::driver::Cluster::lock_lease)) outlasts the workload's
+//! `hold`. A release without a response counts as one that may have happened.
 
 use std::time::Duration;
 
@@ -11,18 +12,16 @@ use splitbrain_targets::driver::Request;
 use super::on_cas::{Caller, Effect, OnCas};
 use super::{DataType, Keys, PLAIN};
 
-/// For how long a lock is lent.
-const LEASE: Duration = Duration::from_secs(10);
-/// How long a client holds it if its workload says nothing else.
+/// The default for how long a client holds a lock.
 pub const HOLD: Duration = Duration::from_millis(30);
 
 pub static LOCK: DataType = DataType {
     name: "lock",
-    about: "a lock that one client holds for a moment: do two ever hold it, do its tokens grow?",
+    about: "a leased lock; checks mutual exclusion and fencing tokens",
     workload: include_str!("../../workloads/lock.yaml"),
     operations: &[("acquire", 1)],
     needed: &["acquire"],
-    promise: "one client holds the lock at a time",
+    promise: "at most one client holds the lock",
     model: "lock",
     is_one_copy: true,
     lapses: &["release"],
@@ -50,7 +49,7 @@ fn apply(state: &Value, request: &Request, caller: &Caller) -> Effect {
     let next = |parts: [i64; 3], answer| Effect::Become(Value::list(parts.map(Value::Int)), answer);
     match request.f.as_str() {
         "acquire" if holder == 0 || until <= caller.now => {
-            let until = caller.now + LEASE.as_millis() as i64;
+            let until = caller.now + caller.lease.as_millis() as i64;
             next([caller.number, until, token + 1], Value::Int(token + 1))
         }
         "release" if holder == caller.number => next([0, 0, token], Value::Nil),

@@ -21,11 +21,11 @@ const AGAIN: i64 = 5;
 
 pub static LOG: DataType = DataType {
     name: "log",
-    about: "messages behind each other: is any lost, there twice, passed over, or moved?",
+    about: "an append-only log; finds lost, duplicated and reordered messages",
     workload: include_str!("../../workloads/log.yaml"),
     operations: &[("send", 1), ("poll", 1)],
     needed: &["send", "poll"],
-    promise: "every message keeps its place, and nobody is given a later one before it",
+    promise: "messages keep their offsets, and none is lost or skipped",
     model: "log",
     last: Some(Last { f: "poll", request: from_the_beginning, until_nothing: false }),
     on_cas: Some(OnCas { empty: || Value::list([]), apply, or_write: false }),
@@ -40,6 +40,13 @@ fn poll(key: &Name, from: i64) -> Request {
 
 fn from_the_beginning(key: &Name) -> Request {
     poll(key, 0)
+}
+
+/// The poll that continues after this response, unless the response is empty or made no progress.
+pub fn next_poll(request: &Request, response: &Value) -> Option<Request> {
+    let (Value::Int(from), Value::List(messages)) = (&request.value, response) else { return None };
+    let last = offset(messages.last()?);
+    (last >= *from).then(|| poll(&request.key, last.saturating_add(1)))
 }
 
 /// Messages are 1, 2, 3, ... of each log.

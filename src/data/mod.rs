@@ -1,9 +1,9 @@
-//! What clients store and do: a file for each data type, and its line in [`TYPES`].
+//! The data types of workloads: one file each, listed in [`TYPES`].
 //!
-//! A type says which operations there are, makes them, and names the checkers that judge what came of
-//! them. Databases have some types by their own means; any other is built on compare-and-set
-//! ([`on_cas`]), for which the type says what its operations do to an object.
+//! A type defines its operations, generates them, and names its checkers. A type that a database lacks
+//! is built on compare-and-set ([`on_cas`]). [`audit`] finds lost writes in the final reads.
 
+pub(crate) mod audit;
 mod bank;
 mod causal;
 mod counter;
@@ -44,7 +44,10 @@ pub use keys::{AUTO_WRITES_PER_KEY, Heard, Keys};
 pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
+pub(crate) use objects::WARM_UP_BASE;
 use on_cas::{Built, OnCas};
+#[cfg(test)]
+pub(crate) use on_cas::{Caller, Effect};
 pub use register::REGISTER;
 pub use rehearse::rehearse;
 
@@ -95,53 +98,58 @@ const PLAIN: DataType = DataType {
     answered: None,
 };
 
+/// The final read of types whose `read` returns a whole object.
+const FINAL_READ: Last = Last { f: "read", request: plain_read, until_nothing: false };
+
+fn plain_read(key: &Name) -> Request {
+    Request { f: Function::Read, key: key.clone(), value: Value::Nil }
+}
+
 type Answered = fn(&mut Keys, &Request, &Value) -> Option<Request>;
 
 /// What a workload stores.
 pub struct DataType {
-    /// As `type:` in a workload has it.
+    /// The value of `type:` in a workload.
     pub name: &'static str,
-    /// What it is, and which question it answers, in one line.
+    /// A one-line description.
     pub about: &'static str,
-    /// The built-in workload of its name.
+    /// The YAML of the built-in workload with the same name.
     pub workload: &'static str,
-    /// What clients do, and how often each if a workload does not say.
+    /// The operations with their default weights.
     pub operations: &'static [(&'static str, u32)],
-    /// Of these, the ones without which every promise would hold.
+    /// The operations without which every check would hold trivially.
     pub needed: &'static [&'static str],
-    /// What holds if the model below does. `{check}` stands for the name of what was checked.
+    /// The invariant that `model` checks. `{check}` stands for the name of the check.
     pub promise: &'static str,
-    /// What judges it; a name in the checkers' registry.
+    /// The default checker, by its name in the registry.
     pub model: &'static str,
-    /// Whether that decides if an object behaves as one copy (is linearizable), which is the C of CAP.
+    /// Whether `model` checks linearizability, the C of CAP.
     pub is_one_copy: bool,
-    /// What an object holds before the first operation, as the model is told; nil where that is what it
-    /// takes for granted.
+    /// The initial state that is passed to the checker; nil for the checker's default.
     pub beginning: fn() -> Value,
-    /// Other models that a workload may ask for by name.
+    /// Other checkers that a workload may name.
     pub weaker: &'static [&'static str],
-    /// How the nodes' own copies are compared when all links are healed; `None`: they cannot be read.
+    /// How replicas are compared in the `settle` phase; `None` if the type has no replica reads.
     pub copies: Option<convergence::DataType>,
-    /// What is asked of each object at the end.
+    /// The final read of a type without replica reads.
     pub last: Option<Last>,
-    /// What comes about by itself in the end, so that no answer to it means that it will not happen.
+    /// Operations that take effect by themselves eventually, so a failure is recorded as indeterminate.
     pub lapses: &'static [&'static str],
-    /// How it is built where a database has only registers.
+    /// How to build the type on registers.
     pub on_cas: Option<OnCas>,
-    /// The keys that a database makes for one object, beside its own.
+    /// The other keys that belong to an object.
     pub parts: fn(&Name) -> Vec<Name>,
     pub request: fn(&mut Keys, &Asked<'_>, &mut dyn RngCore) -> Request,
-    /// Hears what was answered. What the same process has to do next, before it does anything else.
+    /// Called with each successful response. Returns the request that the same process sends next.
     pub answered: Option<Answered>,
 }
 
-/// What is asked of each object when clients have stopped and all is healed, where nodes' own copies tell
-/// nothing: without it nobody knew what is still there.
+/// The final read of an object, sent in the `settle` phase.
 pub struct Last {
-    /// What it is: the `f` of each request.
+    /// The `f` of the request.
     pub f: &'static str,
     pub request: fn(&Name) -> Request,
-    /// Again and again, until nothing comes back.
+    /// Whether it removes data and is repeated until it returns nil.
     pub until_nothing: bool,
 }
 
@@ -187,6 +195,24 @@ impl DataType {
         match &self.last {
             Some(last) if f.as_str() == last.f => (last.request)(key),
             _ => Request { f, key: key.clone(), value: Value::Nil },
+        }
+    }
+
+    /// The request that reads an object without changing it, if the type has one.
+    pub(crate) fn read(&self, key: &Name) -> Option<Request> {
+        match &self.last {
+            Some(last) => (!last.until_nothing).then(|| (last.request)(key)),
+            None => self.copies.map(|_| plain_read(key)),
+        }
+    }
+
+    /// The request that continues a final read after this response: queues are drained, and logs are
+    /// polled to their end.
+    pub(crate) fn continuation(&self, request: &Request, response: &Value) -> Option<Request> {
+        match self.last.as_ref()? {
+            last if last.until_nothing => (*response != Value::Nil).then(|| request.clone()),
+            _ if *self == log::LOG => log::next_poll(request, response),
+            _ => None,
         }
     }
 
@@ -256,11 +282,10 @@ impl DataType {
 
     /// By which means a database has it. Nothing has to be said of registers.
     pub fn means(&self, native: &[String], able: &[Function]) -> Option<String> {
-        const COMPARED: &str =
-            "clients read a register and set what had become of it if it was still the same";
-        const WRITTEN: &str = "clients read a register and wrote what had become of it, for there was no \
-                               compare-and-set";
-        let own = || format!("`{}` was driven by the database's own means", self.name);
+        const COMPARED: &str = "the data type was built on read and compare-and-set";
+        const WRITTEN: &str =
+            "the data type was built on read and write, as the target has no compare-and-set";
+        let own = || format!("the database's native {} operations were used", self.name);
         (!self.is_of_registers()).then(|| match able.contains(&Function::Cas) {
             _ if self.is_native(native) => own(),
             true => COMPARED.to_string(),
@@ -306,7 +331,7 @@ impl Serialize for DataType {
 impl<'de> Deserialize<'de> for &'static DataType {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
-        let unknown = || serde::de::Error::custom(format!("there is no data type `{name}`"));
+        let unknown = || serde::de::Error::custom(format!("unknown data type `{name}`"));
         DataType::find(&name).ok_or_else(unknown)
     }
 }

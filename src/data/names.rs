@@ -1,4 +1,4 @@
-//! Names that are free until somebody takes them: users, seats, rooms on a day.
+//! Unique names that clients claim: user names, seats, bookings.
 
 use rand::RngCore;
 use splitbrain_checkers::history::{Name, Value};
@@ -12,11 +12,11 @@ const WANTED_BY: u32 = 3;
 
 pub static NAMES: DataType = DataType {
     name: "names",
-    about: "names that are free until somebody claims them: does anybody get one that is taken?",
+    about: "unique names that clients claim; finds names granted twice",
     workload: include_str!("../../workloads/names.yaml"),
     operations: &[("claim", 1)],
     needed: &["claim"],
-    promise: "nobody gets a name that another has",
+    promise: "no name is granted twice",
     model: "unique-ids",
     on_cas: Some(OnCas { empty: || Value::list([]), apply, or_write: true }),
     request,

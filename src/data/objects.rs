@@ -9,6 +9,13 @@ use splitbrain_targets::driver::Request;
 
 use super::{Asked, DataType, HOLD, Keys, Transaction};
 
+/// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
+/// that the final reads sample the whole run.
+const AUTO_OVERWRITES: u32 = 50;
+/// The warm-up writes values above this, so that they are recognisable wherever they turn up. It is
+/// below the step between two priorities of a priority queue.
+pub const WARM_UP_BASE: u32 = 900_000;
+
 /// Objects of one type under their keys.
 pub struct Objects {
     data_type: &'static DataType,
@@ -18,7 +25,10 @@ pub struct Objects {
 }
 
 impl Objects {
-    pub fn new(data_type: &'static DataType, keys: Keys, transaction: &Transaction) -> Objects {
+    pub fn new(data_type: &'static DataType, mut keys: Keys, transaction: &Transaction) -> Objects {
+        if data_type.overwrites() {
+            keys.limit_auto(AUTO_OVERWRITES);
+        }
         for name in keys.all() {
             (data_type.parts)(name).iter().for_each(|part| keys.tell_of(part));
         }
@@ -29,6 +39,30 @@ impl Objects {
     /// Locks that are kept for so long.
     pub fn held_for(self, hold: Duration) -> Objects {
         Objects { hold, ..self }
+    }
+
+    /// Objects for the warm-up, whose values cannot be mistaken for recorded ones.
+    pub fn for_warm_up(self) -> Objects {
+        self.lock().count_from(WARM_UP_BASE);
+        self
+    }
+
+    /// Call when a fault begins or ends. With `writes-per-key: auto` the keys in use are replaced, so
+    /// that the data written so far stays untouched until the final reads.
+    pub fn seal(&self) {
+        let mut keys = self.lock();
+        let parts: Vec<Name> = keys.seal().iter().flat_map(self.data_type.parts).collect();
+        parts.iter().for_each(|part| keys.tell_of(part));
+    }
+
+    /// How many keys are in use at a time.
+    pub fn slots(&self) -> usize {
+        self.lock().slots()
+    }
+
+    /// A key of these objects that is never written.
+    pub fn unused_key(&self) -> Name {
+        self.lock().unused()
     }
 
     /// An operation of this kind on the object in this slot.

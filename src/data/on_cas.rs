@@ -20,6 +20,10 @@ use tokio::time::sleep;
 /// No client waits longer before it tries again.
 const PAUSE_MOST: Duration = Duration::from_millis(50);
 
+/// The error of an update whose object was created before the run but is not in its register: the
+/// replica is behind, or the data is lost.
+pub const MISSING: &str = "the key does not exist at this node";
+
 /// What operations do to an object, one after the other.
 #[derive(Clone, Copy)]
 pub struct OnCas {
@@ -36,6 +40,8 @@ pub struct Caller {
     pub number: i64,
     /// Milliseconds on a clock that all clients share.
     pub now: i64,
+    /// How long a lock stays taken if it is not released.
+    pub lease: Duration,
 }
 
 pub enum Effect {
@@ -72,6 +78,7 @@ impl Driver for Built {
             has_cas: self.has_cas,
             began: self.began,
             number: self.clients.fetch_add(1, Ordering::Relaxed),
+            lease: cluster.lock_lease(),
             is_changing: false,
         }))
     }
@@ -87,6 +94,7 @@ struct BuiltClient {
     has_cas: bool,
     began: Instant,
     number: i64,
+    lease: Duration,
     /// Whether a change is on its way.
     is_changing: bool,
 }
@@ -116,18 +124,21 @@ impl Client for BuiltClient {
                 Some(Value::Nil) => (self.specification.empty)(),
                 Some(state) => state,
                 None => {
-                    return Reply::Broken(format!("`{held}` was never stored in {}", request.key));
+                    return Reply::Broken(format!(
+                        "key {} holds `{held:#}`, which was never written",
+                        request.key
+                    ));
                 }
             };
             let now = self.began.elapsed().as_millis() as i64;
-            let caller = Caller { number: self.number, now };
+            let caller = Caller { number: self.number, now, lease: self.lease };
             let (next, answer) = match (self.specification.apply)(&state, &wanted, &caller) {
                 Effect::Answer(answer) => return Reply::Ok(answer),
                 Effect::Refuse => return Reply::Mismatch,
                 Effect::Become(next, answer) => (next, answer),
             };
             if held == Value::Nil {
-                return Reply::Fail(format!("{} has not come to this node yet", request.key));
+                return Reply::Fail(MISSING.into());
             }
             let (f, value) = match self.has_cas {
                 true => (Function::Cas, Value::pair(held, encode(&next))),

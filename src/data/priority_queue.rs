@@ -1,4 +1,4 @@
-//! A priority queue: whoever takes a job gets the most urgent one, of equally urgent ones the first.
+//! A priority queue. Jobs of equal priority are dequeued in FIFO order.
 
 use std::collections::BTreeSet;
 
@@ -17,11 +17,11 @@ const JOBS: i64 = 1_000_000;
 
 pub static PRIORITY_QUEUE: DataType = DataType {
     name: "priority-queue",
-    about: "jobs of which the most urgent is taken: is any lost, taken twice, or passed over?",
+    about: "a priority queue; finds lost, duplicated and skipped jobs",
     workload: include_str!("../../workloads/priority-queue.yaml"),
     operations: &[("enqueue", 1), ("dequeue", 1)],
     needed: &["enqueue", "dequeue"],
-    promise: "the most urgent job is taken first, and each once",
+    promise: "jobs are dequeued once, highest priority first",
     model: "priority-queue",
     is_one_copy: true,
     weaker: &["total-queue", "at-least-once"],

@@ -1,4 +1,4 @@
-//! A queue: items are put in at one end and taken out at the other.
+//! A FIFO queue.
 
 use rand::RngCore;
 use splitbrain_checkers::history::{Function, Name, Value};
@@ -9,11 +9,11 @@ use super::{Asked, DataType, Keys, Last, PLAIN};
 
 pub static QUEUE: DataType = DataType {
     name: "queue",
-    about: "items that are put in and taken out: is any lost, taken twice, or out of order?",
+    about: "a FIFO queue; finds lost, duplicated and reordered items",
     workload: include_str!("../../workloads/queue.yaml"),
     operations: &[("enqueue", 1), ("dequeue", 1)],
     needed: &["enqueue", "dequeue"],
-    promise: "items come out in their order, each once",
+    promise: "items are dequeued once, in FIFO order",
     model: "fifo-queue",
     is_one_copy: true,
     weaker: &["total-queue", "at-least-once"],

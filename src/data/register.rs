@@ -1,5 +1,4 @@
-//! A register: one value, written as 1, 2, 3, ... so that each is unique for its key and a person can
-//! follow them.
+//! A register. Each key is written as 1, 2, 3, ..., so that values are unique and easy to follow.
 
 use rand::RngCore;
 use splitbrain_checkers::convergence;
@@ -10,11 +9,11 @@ use super::{Asked, DataType, Keys, PLAIN};
 
 pub static REGISTER: DataType = DataType {
     name: "register",
-    about: "one value that is read, written, and compared and set",
+    about: "a single value with read, write and compare-and-set",
     workload: include_str!("../../workloads/register.yaml"),
     operations: &[("read", 5), ("write", 3), ("cas", 2)],
     needed: &["write"],
-    promise: "a read returns what was written last",
+    promise: "a read returns the last value written",
     model: "cas-register",
     is_one_copy: true,
     weaker: &[

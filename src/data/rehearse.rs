@@ -67,11 +67,11 @@ async fn work(
 ) -> Result<(), String> {
     let functions: Vec<Function> = data_type.functions().collect();
     let mut random = ChaCha8Rng::seed_from_u64(seed * 100 + process);
-    let mut next = None;
+    let (mut next, slots) = (None, objects.slots());
     for _ in 0..OPERATIONS {
         let request = next.take().unwrap_or_else(|| {
             let f = functions.choose(&mut random).expect("a type has operations");
-            objects.request(f, (process % 2) as usize, &mut random)
+            objects.request(f, process as usize % slots, &mut random)
         });
         recorded.lock().unwrap_or_else(PoisonError::into_inner).invoke(process, &request)?;
         let reply = client.request(&request).await;

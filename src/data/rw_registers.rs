@@ -8,7 +8,7 @@ use super::{DataType, Last, PLAIN};
 
 pub static RW_REGISTER: DataType = DataType {
     name: "rw-register",
-    about: "transactions that read registers and write them: how isolated are they?",
+    about: "transactions that read and write registers; checks isolation",
     workload: include_str!("../../workloads/rw-register.yaml"),
     operations: &[("txn", 1)],
     needed: &["txn"],

@@ -10,11 +10,11 @@ use super::{Asked, DataType, Keys, PLAIN};
 
 pub static SET: DataType = DataType {
     name: "set",
-    about: "elements that are added, removed and read: is any lost, or there again?",
+    about: "add, remove and read elements; finds lost and resurrected elements",
     workload: include_str!("../../workloads/set.yaml"),
     operations: &[("add", 4), ("remove", 1), ("read", 5)],
     needed: &["add", "read"],
-    promise: "a read returns what is in the set",
+    promise: "a read returns the current elements",
     model: "linearizable-set",
     is_one_copy: true,
     weaker: &["set-full"],
@@ -30,7 +30,7 @@ fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Requ
     let (slot, key) = (asked.slot, keys.name(asked.slot));
     let (f, element) = match (asked.f.as_str(), keys.updates(slot)) {
         ("read", _) => return Request { f: Function::Read, key, value: Value::Nil },
-        ("remove", added @ 1..) => (asked.f.clone(), random.random_range(1..=added)),
+        ("remove", added @ 1..) => (asked.f.clone(), keys.value(random.random_range(1..=added))),
         _ => (Function::from_name("add"), keys.update(slot)),
     };
     keys.retire(slot);

@@ -6,6 +6,27 @@ use splitbrain_targets::driver::Request;
 
 use super::{Asked, Keys, Transaction};
 
+/// One step of a transaction, as it was requested or answered.
+pub struct Step<'v> {
+    pub is_read: bool,
+    pub key: &'v Name,
+    pub value: &'v Value,
+}
+
+/// The steps in the value of a transaction. Any other value has none.
+pub fn parse(transaction: &Value) -> impl Iterator<Item = Step<'_>> {
+    let steps = if let Value::List(steps) = transaction { &steps[..] } else { &[] };
+    steps.iter().filter_map(|step| match step {
+        Value::List(parts) => match &parts[..] {
+            [Value::Text(f), Value::Text(key), value] => {
+                Some(Step { is_read: &**f == "r", key, value })
+            }
+            _ => None,
+        },
+        _ => None,
+    })
+}
+
 /// A transaction names its keys in its steps and has none itself.
 fn transaction(steps: Vec<Value>) -> Request {
     Request { f: Function::from_name("txn"), key: Name::default(), value: Value::list(steps) }

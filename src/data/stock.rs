@@ -1,4 +1,4 @@
-//! Stock: of each thing there is so much, and clients take of it until nothing is left.
+//! Stock: each item has a fixed quantity, and clients take one at a time until it is sold out.
 
 use rand::RngCore;
 use splitbrain_checkers::history::Value;
@@ -7,18 +7,18 @@ use splitbrain_targets::driver::Request;
 use super::on_cas::{Caller, Effect, OnCas};
 use super::{Asked, DataType, Keys, PLAIN};
 
-/// What there is of each thing at first.
-const HELD: i64 = 5;
+/// The initial stock of each item.
+pub const HELD: i64 = 5;
 /// So many takes after one thing the next is on offer.
 const WANTED_BY: u32 = 10;
 
 pub static STOCK: DataType = DataType {
     name: "stock",
-    about: "things of which there are so many: does anybody get one more?",
+    about: "a limited stock that clients take from; finds overselling",
     workload: include_str!("../../workloads/stock.yaml"),
     operations: &[("take", 1)],
     needed: &["take"],
-    promise: "no more is taken than there is",
+    promise: "no item is oversold",
     model: "stock",
     beginning: || Value::Int(HELD),
     on_cas: Some(OnCas { empty: || Value::list([]), apply, or_write: true }),

@@ -154,3 +154,24 @@ fn drivers_that_are_told_of_types_know_all_their_operations() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_lease_of_a_lock_outlasts_a_long_hold() {
+    let memory = Arc::new(Memory { registers: Arc::default(), is_bad: false });
+    let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+    let mut cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
+    let hold = Duration::from_secs(3600);
+    cluster.hold_locks_for(hold);
+    let specification = lock::LOCK.on_cas.unwrap();
+    let create = Create { specification, prefix: "k", keys: 1, heard: None };
+    let key = create.at(&*memory, &cluster, hold).await.unwrap().name(0);
+    let driver = lock::LOCK.driver(memory.clone(), &[Function::Cas]);
+    let acquire = Request { f: Function::from_name("acquire"), key, value: Value::Nil };
+    let reply = driver.connect(&cluster, &node).await.unwrap().request(&acquire).await;
+    assert_eq!(reply, Reply::Ok(1.into()));
+
+    let held = memory.registers.lock().unwrap()[&acquire.key].to_string();
+    let caller = Caller { number: 2, now: hold.as_millis() as i64 + 2000, lease: hold };
+    let second = (specification.apply)(&serde_json::from_str(&held).unwrap(), &acquire, &caller);
+    assert!(matches!(second, Effect::Refuse));
+}

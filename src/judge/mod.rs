@@ -36,7 +36,7 @@ use std::time::Duration;
 use anyhow::Context;
 use splitbrain_checkers::availability::{self, Availability, Period, bound};
 use splitbrain_checkers::checker::Options;
-use splitbrain_checkers::convergence::{self, Convergence};
+use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::limits::Limits;
@@ -48,7 +48,7 @@ use crate::check::{self, Promises};
 use crate::data::REGISTER;
 use crate::faults::FaultRecord;
 use crate::node_logs::Logs;
-use crate::plan::{Check, Phase, Plan};
+use crate::plan::{Check, Plan};
 use crate::sandbox::LinkEvent;
 use crate::screen::say;
 use crate::store::{Ending, RunFolder, RunRecord};
@@ -222,15 +222,10 @@ fn judge(recorded: &Recorded) -> Judged {
         let finding = checker.map(|it| check::run(it, reading, &options, Duration::MAX));
         findings.extend(finding.map(whole_run));
     }
-    let convergence = (wants(Check::Convergent) || wants(Check::Durable)).then(|| {
-        let settings = convergence::Settings {
-            limit: settle_limit(plan),
-            data: data_type.copies.unwrap_or_default(),
-            ..Default::default()
-        };
-        let (convergence, finding) = convergence::check(history, &nodes, &settings);
-        (convergence, whole_run(finding))
-    });
+    let convergence = (wants(Check::Convergent) || wants(Check::Durable))
+        .then(|| durable::convergence(plan, history))
+        .flatten()
+        .map(|(convergence, finding)| (convergence, whole_run(finding)));
     let stretches = recorded.stretches();
     let settings = availability::Settings {
         latency_bound: Some(bound::of_run(history, &stretches, plan.workload.timeout)),
@@ -272,12 +267,14 @@ fn judge(recorded: &Recorded) -> Judged {
         None => promises,
     });
     findings.extend(linearizable);
-    let convergence = convergence.map(|(convergence, finding)| {
-        let durable = wants(Check::Durable).then(|| durable::durable(&convergence, &finding));
-        findings
-            .extend([wants(Check::Convergent).then_some(finding), durable].into_iter().flatten());
-        convergence
+    let durable = wants(Check::Durable).then(|| {
+        let run = durable::Run { plan, history, windows: &stretches, faults: &recorded.faults };
+        let replicas = convergence.as_ref().map(|(convergence, finding)| (convergence, finding));
+        whole_run(durable::durable(&run, replicas))
     });
+    let (convergence, convergent) = convergence.unzip();
+    findings.extend(convergent.filter(|_| wants(Check::Convergent)));
+    findings.extend(durable);
     if wants(Check::Available) {
         findings.push(whole_run(available));
     }
@@ -294,13 +291,6 @@ fn judge(recorded: &Recorded) -> Judged {
         verdict,
         unverified,
     }
-}
-
-fn settle_limit(plan: &Plan) -> Option<Duration> {
-    plan.workload.phases.iter().find_map(|phase| match phase {
-        Phase::Settle { limit } => Some(*limit),
-        _ => None,
-    })
 }
 
 /// Why the recording is not the whole run, if it is not.

@@ -84,6 +84,18 @@ pub fn decided(mut data: RunData) -> RunData {
     data
 }
 
+/// Moves the first write to a key of its own and has the final reads find it, as evidence of durability.
+pub fn with_a_retired_key(mut data: RunData) -> RunData {
+    let operations = &mut data.history.operations;
+    let first = operations.iter_mut().find(|it| it.f == Function::Write).expect("a write");
+    first.key = Some("retired".into());
+    let (key, value) = (first.key.clone(), first.input.clone());
+    for read in operations.iter_mut().filter(|it| it.f == Function::ReplicaRead) {
+        (read.key, read.output) = (key.clone(), value.clone());
+    }
+    data
+}
+
 /// Links were slow in steps: writes waited, reads were stale.
 pub fn distant() -> RunData {
     let mut data = consistent();

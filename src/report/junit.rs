@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn what_was_expected_is_no_failure_and_a_limit_is_a_case() {
-        let mut data = synthetic::stale_reads();
+        let mut data = synthetic::with_a_retired_key(synthetic::stale_reads());
         data.plan.workload.expect = vec!["neither".parse().unwrap()];
         let limit = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
         data.limits = ["lost=0", "stale<1%"].map(limit).to_vec();

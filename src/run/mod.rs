@@ -6,10 +6,13 @@
 mod choose;
 pub mod clients;
 mod enough;
+mod final_reads;
 mod leaders;
 mod pace;
 pub mod record;
 mod restarts;
+#[cfg(test)]
+mod sabotage;
 mod settle;
 mod stage;
 #[cfg(test)]
@@ -364,8 +367,12 @@ impl Run<'_> {
         let mut cluster = drivers::cluster(&plan.target);
         cluster.surroundings.logs = Some(self.folder.driver_logs());
         cluster.surroundings.timeout = plan.workload.timeout;
+        if plan.workload.data_type.is_held() {
+            cluster.hold_locks_for(plan.workload.hold);
+        }
         let objects = self.objects(&cluster, &format!("{unique}k")).await?;
-        let warm_up_objects = self.objects(&cluster, &format!("{unique}warm-up-")).await?;
+        let warm_up_objects =
+            self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();
         let shared = Arc::new(Shared {
             driver: plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations),
             registers: self.driver.clone(),
@@ -390,13 +397,26 @@ impl Run<'_> {
         }
         self.first_answers(&clients).await?;
         self.monitor.cluster_is_ready();
+        self.warm_up(&clients).await?;
+        Ok((shared, clients))
+    }
+
+    /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
+    async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
+        let Plan { workload, target, .. } = self.plan;
+        if target.warm_up.is_zero() || workload.data_type.is_keyless(&target.types) {
+            return Ok(());
+        }
         clients.iter().for_each(NodeClients::warm_up);
-        tokio::time::sleep(plan.target.warm_up).await;
+        tokio::time::sleep(target.warm_up).await;
         clients.iter().for_each(NodeClients::pause);
-        for node in &clients {
+        for node in clients {
             node.drained().await;
         }
-        Ok((shared, clients))
+        match clients.first() {
+            Some(node) => node.keeps_keys_apart().await.map_err(HarnessFault::Sandbox),
+            None => Ok(()),
+        }
     }
 
     /// What clients work on. What is built on compare-and-set is put there first, empty.

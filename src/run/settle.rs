@@ -1,4 +1,4 @@
-//! After the last heal: no writes; every key is read at every node until all agree.
+//! The final reads of types with replica reads: every key is read at every node until all agree.
 
 use std::collections::BTreeMap;
 use std::slice;
@@ -9,7 +9,6 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::time::{Instant, sleep};
 
 use super::clients::{Copy, NodeClients};
-use crate::data::Last;
 
 /// Polls in a row that have to agree, and stay the same, before the cluster counts as settled.
 pub const AGREEING_POLLS: usize = 3;
@@ -33,31 +32,6 @@ pub async fn settle(clients: &[NodeClients], keys: &[Name], limit: Duration) {
         let told = read_in_turn(clients, keys).await;
         if agreed.is_none_or(|copies| !are_behind(&copies, &told)) {
             return;
-        }
-    }
-}
-
-/// Asks every object the last question of its type, until it is answered or `limit` has passed. What is
-/// taken out is taken out at every node in turn, so that what only one of them knows of comes to light.
-pub async fn ask_last(clients: &[NodeClients], last: &Last, keys: &[Name], limit: Duration) {
-    let deadline = Instant::now() + limit;
-    let mut left = keys.to_vec();
-    for node in clients {
-        if last.until_nothing {
-            left = keys.to_vec();
-        }
-        while !left.is_empty() && Instant::now() < deadline {
-            let answers = node.read_each(Function::from_name(last.f), left.clone()).await;
-            left.retain(|key| match answers.get(key) {
-                Some(Copy::Holds(value)) => last.until_nothing && *value != Value::Nil,
-                _ => true,
-            });
-            if !answers.values().any(|answer| matches!(answer, Copy::Holds(_))) {
-                sleep(PAUSE).await;
-                if !last.until_nothing {
-                    break;
-                }
-            }
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The clients of one node against drivers that misbehave in one way each.
 
+mod scripted;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -10,9 +10,9 @@ use tokio::time::{Instant, sleep_until};
 
 use super::clients::{NodeClients, Shared};
 use super::enough::Seen;
+use super::final_reads::final_reads;
 use super::pace::Pace;
 use super::restarts;
-use super::settle::{ask_last, settle};
 use super::stage::{Ongoing, Stage, World, stopped};
 use crate::fault::HarnessFault;
 use crate::plan::{Clients, Moment, Phase, Plan, Turn, Workload, schedule};
@@ -159,12 +159,16 @@ impl Timeline {
             }
             match moment {
                 Moment::Begin(turn) => {
+                    // A fault strikes at some point during `begin`, so seal on both sides.
+                    self.stage.shared.objects.seal();
                     let begun = self.stage.begin(phase, turn, &nodes, stop).await?;
+                    self.stage.shared.objects.seal();
                     ongoing.extend(begun.map(|begun| (turn, begun)));
                 }
                 Moment::End(turn) => {
                     let place = ongoing.iter().position(|(other, _)| *other == turn);
                     if let Some(place) = place {
+                        self.stage.shared.objects.seal();
                         self.stage.end(ongoing.remove(place).1).await?;
                     }
                 }
@@ -180,6 +184,7 @@ impl Timeline {
         let name = labels(&ongoing, &nodes);
         self.wait(Stretch { name: &name, least, most }, is_enough, progress, stop).await?;
         while let Some((_, fault)) = ongoing.pop() {
+            self.stage.shared.objects.seal();
             self.stage.end(fault).await?;
         }
         Ok(())
@@ -195,21 +200,12 @@ impl Timeline {
         self.pause().await;
         self.stage.mark("settle", Value::Nil)?;
         self.report("settling", progress);
-        let keys = self.stage.shared.objects.keys();
-        let data_type = self.stage.shared.workload.data_type;
-        let settled = async {
-            if data_type.copies.is_some() {
-                settle(&self.stage.clients, &keys, limit).await;
-            }
-            if let Some(last) = &data_type.last {
-                ask_last(&self.stage.clients, last, &keys, limit).await;
-            }
-        };
+        let Stage { clients, shared, folder, .. } = &self.stage;
+        let history = folder.history();
         tokio::select! {
-            () = settled => {}
-            () = stopped(stop) => {}
+            read = final_reads(clients, shared, &history, limit) => read,
+            () = stopped(stop) => Ok(()),
         }
-        Ok(())
     }
 
     /// Waits, showing where the run is; ends early when `stop` turns true.

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use crate::scene::{Scene, eventually, faults};
-use crate::support::splitbrain;
+use crate::support::{self, Run, splitbrain};
 
 const POWER_CUT: [&str; 4] =
     ["healthy: 2s", "{ power-cut: all, for: 1s }", "healthy: 4s", "settle: 10s"];
@@ -109,4 +109,32 @@ fn only_the_hard_limit_on_descriptors_ends_a_run_and_the_database_is_not_blamed(
         assert_eq!(is_blamed, exit == 255, "{}", run.stderr());
         scene.assert_nothing_is_left();
     }
+}
+
+/// Runs a workload that sets only its type and phases against a store that does not sync.
+fn unsynced_by_default(scene: &Scene, data_type: &str, afterwards: &str) -> Run {
+    let workload = format!(
+        "type: {data_type}\nclients: 1\nrate: 30/s\n\
+         phases: [{{ healthy: 2s }}, {{ power-cut: all, for: 1s }}, {afterwards}]"
+    );
+    let bug = ["--set", "bug=acknowledge-before-fsync"];
+    let run = support::run(&scene.results(), &scene.file("w.yaml", &workload), "reference", &bug);
+    assert_eq!((run.exit, &*run.finding("durable")), (1, "invalid"), "{}", run.story());
+    assert!(run.violations("durable") > 10, "{}", run.story());
+    run
+}
+
+#[test]
+fn lost_registers_are_found_although_clients_write_again() {
+    let scene = Scene::new();
+    let run = unsynced_by_default(&scene, "register", "{ healthy: 5s }, { settle: 20s }");
+    assert_eq!(run.violations("durable"), run.violations("convergent"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_log_that_lost_everything_is_found_once_the_nodes_are_back() {
+    let scene = Scene::new();
+    let run = unsynced_by_default(&scene, "log", "{ settle: 15s }");
+    assert_eq!(run.finding("log"), "invalid");
 }

@@ -1,4 +1,4 @@
-//! How each figure is taken from what was measured.
+//! How each metric is computed from a run.
 
 use std::cmp::Ordering::{self, Greater, Less};
 use std::time::Duration;
@@ -10,24 +10,25 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::staleness::{StaleRead, Staleness};
 
-use crate::judge::{Downtime, RunData, downtime};
+use crate::judge::little::too_little;
+use crate::judge::{Downtime, RunData, downtime, durable};
 use crate::plan::expect::{Amount, Figure, Part, Quantity, Side};
 use crate::text;
 
-/// Or why it is not known.
+/// The error says why the metric is unknown.
 type Answer = Result<Measured, String>;
 
-/// What came out.
+/// The value of a metric.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Measured {
     pub amount: Amount,
-    /// Where that was: `n2 after the heal of cut 1`.
+    /// Where it was measured: `writes at n2 after partition 1 healed`.
     pub place: String,
-    /// Why it may have been worse than that, if so.
+    /// Why the true value may be worse.
     pub open: Option<String>,
 }
 
-/// Takes a figure from what was measured of a part of the run.
+/// Computes a metric for a part of the run.
 pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
     match figure.quantity {
         Quantity::Available => available(run, part),
@@ -68,7 +69,7 @@ fn worst(all: impl Iterator<Item = Answer>, worse: Ordering) -> Answer {
     }
     match worst {
         Some(worst) => Ok(Measured { open, ..worst }),
-        None => Err(open.unwrap_or("nothing was asked there".into())),
+        None => Err(open.unwrap_or("no operation matches this limit".into())),
     }
 }
 
@@ -84,13 +85,13 @@ fn is_in(run: &RunData, part: &Part, cut: usize, node: &Name) -> bool {
 }
 
 fn needs_cut(run: &RunData) -> Result<(), String> {
-    if run.partitions.is_empty() { Err("there was no partition".into()) } else { Ok(()) }
+    if run.partitions.is_empty() { Err("the run had no partition".into()) } else { Ok(()) }
 }
 
 /// Why the figures may not be those of the run that was planned.
 pub fn doubt(run: &RunData) -> Option<String> {
     let unproven = run.partitions.iter().zip(1..).find_map(|(cut, number)| match &cut.proof {
-        Proof::Missing { reason } => Some(format!("cut {number} is not proven: {reason}")),
+        Proof::Missing { reason } => Some(format!("partition {number} is unverified: {reason}")),
         Proof::Confirmed => None,
     });
     run.incomplete.clone().or(unproven)
@@ -108,9 +109,9 @@ fn available(run: &RunData, part: &Part) -> Answer {
             return None;
         }
         let Row { node, answered, class, .. } = row;
-        let place = format!("{node} answered {answered} {class} in cut {}", partition + 1);
+        let place = format!("{node} answered {answered} {class} in partition {}", partition + 1);
         if row.level == Level::TooFew {
-            return Some(Err(format!("{place}: too few to tell")));
+            return Some(Err(format!("{place}: too few operations")));
         }
         let amount = Amount::share(answered.answered, answered.attempted);
         Some(Ok(Measured { amount, place, open: None }))
@@ -128,14 +129,14 @@ fn until_answered(
     when: &str,
 ) -> Answer {
     let Recovery { node, class, partition, .. } = recovery;
-    let place = format!("{node}, {class}, after the {when} of cut {}", partition + 1);
+    let place = format!("{class} at {node} after partition {} {when}", partition + 1);
     match success {
         FirstSuccess::After { time } => Ok(Measured { amount: time.into(), place, open: None }),
-        FirstSuccess::NotExercised => Err(format!("nobody asked {place}")),
+        FirstSuccess::NotExercised => Err(format!("there were no {place}")),
         FirstSuccess::Never { .. } => {
             let lasted =
                 run.availability.window(period).map_or(Duration::ZERO, |w| w.to.since(w.from));
-            let open = format!("{node} did not answer {class} for good before that time was over");
+            let open = format!("{class} at {node} had not recovered by then");
             Ok(Measured { amount: lasted.into(), place, open: Some(open) })
         }
     }
@@ -152,7 +153,7 @@ fn failover(run: &RunData, part: &Part) -> Answer {
     });
     let times = of.map(|recovery| {
         let period = Period::Cut { partition: recovery.partition };
-        until_answered(run, recovery, recovery.after_cut, period, "beginning")
+        until_answered(run, recovery, recovery.after_cut, period, "began")
     });
     worst(times, Greater)
 }
@@ -164,14 +165,14 @@ fn back(run: &RunData, part: &Part, class: Class) -> Answer {
     });
     let times = of.map(|recovery| {
         let period = Period::After { partition: recovery.partition };
-        until_answered(run, recovery, recovery.after_heal, period, "heal")
+        until_answered(run, recovery, recovery.after_heal, period, "healed")
     });
     worst(times, Greater)
 }
 
 fn outage(run: &RunData, part: &Part) -> Answer {
     if run.availability.rows.iter().all(|row| row.answered.attempted == 0) {
-        return Err("nothing was asked".into());
+        return Err("the run had no operations".into());
     }
     let outages = run.availability.outages(&run.history);
     let longest = outages
@@ -185,10 +186,10 @@ fn outage(run: &RunData, part: &Part) -> Answer {
     Ok(match longest {
         Some(outage) => Measured {
             amount: outage.length().into(),
-            place: format!("{} from {} on", outage.who(&run.availability), outage.from),
+            place: format!("{} from {}", outage.who(&run.availability), outage.from),
             open: None,
         },
-        None => Measured { amount: Amount::ZERO, place: "there was none".into(), open: None },
+        None => Measured { amount: Amount::ZERO, place: "no outage".into(), open: None },
     })
 }
 
@@ -199,7 +200,7 @@ fn uptime(run: &RunData, part: &Part) -> Answer {
     let measured = all.map(|Downtime { node, class, down, of }| {
         let milliseconds = |time: Duration| time.as_millis() as usize;
         let amount = Amount::share(milliseconds(of - down.min(of)), milliseconds(of).max(1));
-        let place = format!("{node} was without {class} for {}", text::duration(down));
+        let place = format!("{class} were down at {node} for {}", text::duration(down));
         Ok(Measured { amount, place, open: None })
     });
     worst(measured, Less)
@@ -222,9 +223,9 @@ fn latency(
         let place = format!("{class} at {node}");
         match of(row).filter(|_| answered.answered >= enough) {
             Some(time) => Ok(Measured { amount: time.into(), place, open: None }),
-            None => {
-                Err(format!("{node} answered {answered} {class} before the first cut: too few"))
-            }
+            None => Err(format!(
+                "{node} answered {answered} {class} before the first fault: too few operations"
+            )),
         }
     });
     worst(times, Greater)
@@ -232,16 +233,16 @@ fn latency(
 
 /// The staleness, if there were reads.
 fn reads(run: &RunData) -> Result<&Staleness, String> {
-    let promises = run.promises.as_ref().ok_or("it was not measured")?;
+    let promises = run.promises.as_ref().ok_or("staleness was not measured")?;
     let reads = promises.staleness.as_ref().map_err(String::clone)?;
-    if reads.reads == 0 { Err("no read was answered".into()) } else { Ok(reads) }
+    if reads.reads == 0 { Err("no read succeeded".into()) } else { Ok(reads) }
 }
 
 /// Reads that returned what nobody had written have no age.
 fn without_age(reads: &Staleness) -> Option<String> {
     (reads.impossible > 0).then(|| {
         let reads = text::count(reads.impossible, "read", "reads");
-        format!("{reads} returned what nobody had written by then")
+        format!("{reads} returned a value that had not been written")
     })
 }
 
@@ -266,7 +267,7 @@ fn stalest(
             let key = read.key.as_deref().unwrap_or("-");
             (amount(read), format!("a read of {key}, overwritten at {}", read.overwritten))
         }
-        None => (Amount::ZERO, "no read was surely stale".into()),
+        None => (Amount::ZERO, "no read was provably stale".into()),
     };
     Ok(Measured { amount, place, open: without_age(all) })
 }
@@ -295,41 +296,35 @@ fn agreed(run: &RunData) -> Answer {
         }
         Agreement::Refuted { keys } => {
             let keys = text::count(keys.len(), "key", "keys");
-            let open = Some(format!("nodes still differed on {keys} in the end"));
+            let open = Some(format!("the nodes still disagreed on {keys} at the end"));
             let waited = run.history.end.since(held.healed.unwrap_or(run.history.end));
-            Ok(Measured { amount: waited.into(), place: "not even then".into(), open })
+            Ok(Measured { amount: waited.into(), place: "until the end of the run".into(), open })
         }
         Agreement::Unknown { reason } => Err(reason.clone()),
     }
 }
 
 fn lost(run: &RunData) -> Answer {
-    let of = |held: &Convergence| {
-        text::count(held.acknowledged, "acknowledged write", "acknowledged writes")
-    };
-    final_count(run, |held| held.lost.len(), of)
+    let RunData { plan, history, partitions: windows, faults, .. } = run;
+    // A workload may set the limit without a check that compares replicas.
+    let own = run.convergence.is_none().then(|| durable::convergence(plan, history)).flatten();
+    let replicas = run.convergence.as_ref().or(own.as_ref().map(|(replicas, _)| replicas));
+    let found = durable::assess(&durable::Run { plan, history, windows, faults }, replicas);
+    let open = found.open.or_else(|| too_little(&history.operations, faults));
+    let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
+    final_count(found.lost, &writes, open)
 }
 
 fn made_up(run: &RunData) -> Answer {
-    let of = |held: &Convergence| {
-        let cells: usize = held.keys.iter().map(|key| key.cells.len()).sum();
-        text::count(cells, "value", "values")
-    };
-    final_count(run, |held| held.phantoms.len(), of)
+    let (held, open) = held(run)?;
+    let cells: usize = held.keys.iter().map(|key| key.cells.len()).sum();
+    final_count(held.phantoms.len(), &text::count(cells, "value", "values"), open)
 }
 
-/// How many of something there are in the end, and of how many.
-fn final_count(
-    run: &RunData,
-    count: fn(&Convergence) -> usize,
-    of: fn(&Convergence) -> String,
-) -> Answer {
-    let (held, open) = held(run)?;
-    let number = count(held);
-    if number == 0
-        && let Some(open) = open
-    {
-        return Err(open);
+/// A count from the final reads. Zero says nothing if they are incomplete.
+fn final_count(number: usize, of: &str, open: Option<String>) -> Answer {
+    match open {
+        Some(open) if number == 0 => Err(open),
+        open => Ok(Measured { amount: Amount::count(number), place: format!("of {of}"), open }),
     }
-    Ok(Measured { amount: Amount::count(number), place: format!("of {}", of(held)), open })
 }

@@ -1,4 +1,4 @@
-//! Whether the limits that were expected of a run held. What was not measured, or only in part, never
+//! Compares the metrics of a run with its limits. A metric that was not measured completely never
 //! passes.
 
 mod measure;
@@ -26,7 +26,7 @@ pub struct LimitView {
     /// As it was written: `writes-back<2s`.
     pub limit: String,
     pub result: Held,
-    /// `1.20 s (n2, writes, after the heal of cut 1)`, or why it is not known.
+    /// `1.20 s (writes at n2 after partition 1 healed)`, or why it is unknown.
     pub measured: String,
 }
 
@@ -34,7 +34,7 @@ pub struct LimitView {
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
     let measured = measure(limit.figure, run, &limit.part);
     let (result, measured) = match measured {
-        Err(reason) => (Held::Unknown, format!("not known: {reason}")),
+        Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
         Ok(Measured { amount, place, open }) => {
             let open = open.or_else(|| doubt(run));
             let result = held(limit, amount.cmp(&limit.bound), open.is_some());
@@ -42,7 +42,7 @@ pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
             let more = open.filter(|_| result == Held::Unknown);
             (
                 result,
-                more.map_or(measured.clone(), |open| format!("not known: {measured}, but {open}")),
+                more.map_or(measured.clone(), |open| format!("unknown: {measured}, but {open}")),
             )
         }
     };
@@ -79,19 +79,21 @@ mod tests {
 
     #[test]
     fn limits_are_compared_with_what_was_measured() {
-        let run = synthetic::stale_reads();
+        let (held, measured) = judged("lost=0", &synthetic::stale_reads());
+        assert_eq!(held, Held::Unknown, "every key was overwritten: {measured}");
+        let run = synthetic::with_a_retired_key(synthetic::stale_reads());
         for (limit, result, part) in [
-            ("writes-back<2s", Held::Valid, "231 ms (n1, writes, after the heal of cut 1)"),
+            ("writes-back<2s", Held::Valid, "231 ms (writes at n1 after partition 1 healed)"),
             ("writes-back<200ms", Held::Invalid, "231 ms"),
             ("writes-back(n2)<200ms", Held::Valid, "2.00 ms"),
-            ("reads-back(minority)<200ms", Held::Valid, "n1, reads"),
-            ("available>=99%", Held::Invalid, "0 % (n1 answered 0 of 612 writes in cut 1)"),
+            ("reads-back(minority)<200ms", Held::Valid, "reads at n1"),
+            ("available>=99%", Held::Invalid, "0 % (n1 answered 0 of 612 writes in partition 1)"),
             ("available(reads)>=99.9%", Held::Valid, "100 %"),
             ("available(majority)>=99.9%", Held::Valid, "100 %"),
             ("available(minority,writes)=0%", Held::Valid, "0 %"),
             ("failover<1s", Held::Valid, "3.00 ms"),
             ("uptime(reads)>=99.5%", Held::Valid, "100 %"),
-            ("uptime(n1)>=99.5%", Held::Invalid, "n1 was without writes for "),
+            ("uptime(n1)>=99.5%", Held::Invalid, "writes were down at n1 for "),
             ("p95(n3)<10ms", Held::Valid, "7.40 ms (writes at n3)"),
             ("p99(n3)<10ms", Held::Valid, "7.00 ms (reads at n3)"),
             ("lost=0", Held::Valid, "0 (of 812 acknowledged writes)"),
@@ -111,7 +113,7 @@ mod tests {
 
     #[test]
     fn what_was_not_measured_never_passes_and_a_limit_that_broke_stays_broken() {
-        let mut run = synthetic::stale_reads();
+        let mut run = synthetic::with_a_retired_key(synthetic::stale_reads());
         run.incomplete = Some("the run was killed".into());
         let (held, measured) = judged("lost=0", &run);
         assert_eq!((held, measured.ends_with("but the run was killed")), (Held::Unknown, true));
@@ -132,7 +134,7 @@ mod tests {
         }
         let (held, measured) = judged("available>=99%", &run);
         assert_eq!(
-            (held, measured.ends_with("too few to tell")),
+            (held, measured.ends_with("too few operations")),
             (Held::Unknown, true),
             "{measured}"
         );

@@ -127,8 +127,11 @@ impl Beside {
                     }
                     let _ = reply.send(());
                 }
-                Command::ReadEach(f, keys, reply) => {
-                    let _ = reply.send(self.read_each(f, keys).await);
+                Command::KeepsKeysApart(reply) => {
+                    let _ = reply.send(self.keeps_keys_apart().await);
+                }
+                Command::Ask(requests, reply) => {
+                    let _ = reply.send(self.ask_each(requests).await);
                 }
             }
         }

@@ -2,9 +2,11 @@
 //!
 //! - [`NodeClients`]: the handle of one node's clients, for the timeline
 //! - `beside`: the thread beside the node, on which they run
+//! - `probe`: readiness checks before the workload
 //! - `process`: one logical process, from its invocation to its completion
 
 mod beside;
+mod probe;
 mod process;
 
 use std::collections::BTreeMap;
@@ -13,15 +15,15 @@ use std::sync::atomic::AtomicU64;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Function, Name, Value};
-use splitbrain_targets::driver::{Cluster, Driver, Node};
+use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
+use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::enough::Seen;
 use super::pace::Pace;
 use super::record::Recorder;
 use crate::clock::Clock;
-use crate::data::Objects;
+use crate::data::{DataType, Objects};
 use crate::fault::HarnessFault;
 use crate::plan::Workload;
 
@@ -87,8 +89,10 @@ enum Command {
     FirstWrite(Duration, oneshot::Sender<Result<(), String>>),
     /// Wait until no operation is in flight.
     Drain(oneshot::Sender<()>),
-    /// Read every key once, in this way.
-    ReadEach(Function, Vec<Name>, oneshot::Sender<BTreeMap<Name, Copy>>),
+    /// Look for warm-up data under a key that was never written.
+    KeepsKeysApart(oneshot::Sender<Result<(), String>>),
+    /// Send and record these requests.
+    Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
 }
 
 /// Where the clients of a node hear what the timeline tells them.
@@ -101,6 +105,7 @@ struct Told {
 /// The handle of one node's clients. Dropping it ends the thread, whatever it waits for.
 pub struct NodeClients {
     pub node: Name,
+    data_type: &'static DataType,
     mode: watch::Sender<Mode>,
     pace: watch::Sender<Pace>,
     commands: mpsc::UnboundedSender<Command>,
@@ -117,30 +122,38 @@ impl NodeClients {
         let (mode, mode_receiver) = watch::channel(Mode::Paused);
         let (pace, pace_receiver) = watch::channel(Pace::default());
         let (commands, command_receiver) = mpsc::unbounded_channel();
-        let name = node.name.clone();
+        let (name, data_type) = (node.name.clone(), shared.workload.data_type);
         let told = Told { mode: mode_receiver, pace: pace_receiver, commands: command_receiver };
         let thread = std::thread::Builder::new()
             .name(format!("clients-{name}"))
             .spawn(move || beside::serve(shared, node, enter, told))?;
-        Ok(NodeClients { node: name, mode, pace, commands, thread: Some(thread) })
+        Ok(NodeClients { node: name, data_type, mode, pace, commands, thread: Some(thread) })
     }
 
-    /// Waits until a client here has had an answer; an error says what came instead.
+    /// Waits until a client here gets a response, to the data type's own read if possible. The error is
+    /// the last one that the client got.
     pub async fn first_answer(&self, within: Duration) -> Result<(), String> {
-        let (reply, answer) = oneshot::channel();
-        if self.commands.send(Command::FirstAnswer(within, reply)).is_err() {
-            return Err("the clients' thread has ended".into());
-        }
-        answer.await.unwrap_or_else(|_| Err("the clients' thread has ended".into()))
+        self.call(|reply| Command::FirstAnswer(within, reply)).await?
     }
 
-    /// Waits until a client here can read what it wrote; an error says what came instead.
+    /// Waits until a client here can read a register that it wrote, if the target has registers.
     pub async fn first_write(&self, within: Duration) -> Result<(), String> {
-        let (reply, answer) = oneshot::channel();
-        if self.commands.send(Command::FirstWrite(within, reply)).is_err() {
-            return Err("the clients' thread has ended".into());
-        }
-        answer.await.unwrap_or_else(|_| Err("the clients' thread has ended".into()))
+        self.call(|reply| Command::FirstWrite(within, reply)).await?
+    }
+
+    /// Call after the warm-up. Fails if the target stores all keys in one object.
+    pub(super) async fn keeps_keys_apart(&self) -> Result<(), String> {
+        self.call(Command::KeepsKeysApart).await?
+    }
+
+    async fn call<T>(
+        &self,
+        command: impl FnOnce(oneshot::Sender<T>) -> Command,
+    ) -> Result<T, String> {
+        let (reply, response) = oneshot::channel();
+        // If the thread has ended, the command is dropped together with `reply`.
+        let _ = self.commands.send(command(reply));
+        response.await.map_err(|_| "the client thread has ended".to_string())
     }
 
     /// Lets the clients begin operations that are not recorded, on keys of their own, so that
@@ -166,22 +179,26 @@ impl NodeClients {
 
     /// Waits until no operation is in flight.
     pub async fn drained(&self) {
-        let (reply, answer) = oneshot::channel();
-        if self.commands.send(Command::Drain(reply)).is_ok() {
-            // An error means that the thread has ended, and with it every operation.
-            let _ = answer.await;
-        }
+        // An error means that the thread has ended, and with it every operation.
+        let _ = self.call(Command::Drain).await;
     }
 
-    /// Reads every key once: [`Function::Read`] as clients do, [`Function::ReplicaRead`] the node's own
-    /// copy.
+    /// Reads every key once: with [`Function::Read`] as clients do, or with [`Function::ReplicaRead`] from
+    /// the node's local replica.
     pub async fn read_each(&self, f: Function, keys: Vec<Name>) -> BTreeMap<Name, Copy> {
-        let (reply, answer) = oneshot::channel();
-        if self.commands.send(Command::ReadEach(f, keys, reply)).is_err() {
-            return BTreeMap::new();
-        }
-        // An error means that the thread has ended, and with it every operation.
-        answer.await.unwrap_or_default()
+        let requests = keys.iter().map(|key| self.data_type.question(f.clone(), key)).collect();
+        let copy = |read: Operation| match (read.outcome, read.error.as_deref()) {
+            (Outcome::Ok, _) => Copy::Holds(read.output),
+            (_, Some(NOT_HELD)) => Copy::NotHeld,
+            _ => Copy::NoAnswer,
+        };
+        keys.into_iter().zip(self.ask(requests).await.into_iter().map(copy)).collect()
+    }
+
+    /// Sends and records the requests, and returns the results in the same order. There are none if the
+    /// thread has ended.
+    pub(super) async fn ask(&self, requests: Vec<Request>) -> Vec<Operation> {
+        self.call(|reply| Command::Ask(requests, reply)).await.unwrap_or_default()
     }
 }
 

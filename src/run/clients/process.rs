@@ -1,6 +1,5 @@
 //! A logical process: one operation at a time, from its invocation to its completion.
 
-use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -8,23 +7,20 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::stream::{FuturesUnordered, StreamExt};
+use futures::stream::{self, StreamExt};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{
-    Function, Kind, MISMATCH, NOT_HELD, Name, Process, Time, Value,
+    Function, Kind, MISMATCH, Name, Operation, Outcome, Process, Time, Value,
 };
 use splitbrain_targets::driver::{Client, Driver, Reply, Request};
 use tokio::time::{Instant, timeout_at};
 
-use super::Copy;
 use super::beside::Beside;
 use crate::fault::HarnessFault;
 use crate::run::record::Entry;
 
-/// Pause between two attempts to get the first answer.
-const FIRST_ANSWER_PAUSE: Duration = Duration::from_millis(50);
-/// Reads in flight at a time, per node, while the cluster settles.
-const SETTLE_READS_IN_FLIGHT: usize = 16;
+/// Final reads in flight at a time, per node.
+const FINAL_READS_IN_FLIGHT: usize = 16;
 
 /// One operation to carry out.
 pub(super) struct Task {
@@ -41,48 +37,6 @@ pub(super) struct LogicalProcess {
 }
 
 impl Beside {
-    /// Reads, unrecorded, until there is an answer or the time is up.
-    pub(super) async fn first_answer(&self, within: Duration) -> Result<(), String> {
-        let deadline = Instant::now() + within;
-        let request = Request { f: Function::Read, key: "warm-up".into(), value: Value::Nil };
-        let mut process = LogicalProcess { number: 0, client: None };
-        loop {
-            let reply = self.ask(&self.shared.registers, &mut process, &request).await;
-            match reply {
-                Reply::Ok(_) => return Ok(()),
-                Reply::Mismatch => return Err("a read was answered with a mismatch".into()),
-                Reply::Fail(error) | Reply::Info(error) if Instant::now() >= deadline => {
-                    return Err(error);
-                }
-                Reply::Broken(error) => return Err(error),
-                Reply::Fail(_) | Reply::Info(_) => tokio::time::sleep(FIRST_ANSWER_PAUSE).await,
-            }
-        }
-    }
-
-    /// Writes, unrecorded, until that can be read or the time is up.
-    pub(super) async fn first_write(&self, within: Duration) -> Result<(), String> {
-        let deadline = Instant::now() + within;
-        let key: Name = format!("first-write-{}", self.node.name).into();
-        let write = Request { f: Function::Write, key: key.clone(), value: Value::Int(0) };
-        let read = Request { f: Function::Read, key, value: Value::Nil };
-        let mut process = LogicalProcess { number: 0, client: None };
-        let registers = &self.shared.registers;
-        loop {
-            let written = self.ask(registers, &mut process, &write).await;
-            let held = self.ask(registers, &mut process, &read).await;
-            if matches!(&held, Reply::Ok(value) if *value != Value::Nil) {
-                return Ok(());
-            }
-            if Instant::now() >= deadline {
-                return Err(format!(
-                    "a write was answered {written:?}, the read after it {held:?}"
-                ));
-            }
-            tokio::time::sleep(FIRST_ANSWER_PAUSE).await;
-        }
-    }
-
     /// Carries out one operation, and what follows from it; returns how the first ended.
     pub(super) async fn operate(
         self: Rc<Self>,
@@ -134,7 +88,7 @@ impl Beside {
     }
 
     /// Connects if need be and sends the request, both within the workload's time-out.
-    async fn ask(
+    pub(super) async fn ask(
         &self,
         driver: &Arc<dyn Driver>,
         process: &mut LogicalProcess,
@@ -232,46 +186,47 @@ impl Beside {
         count.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Reads every key, some at a time.
-    pub(super) async fn read_each(
-        self: &Rc<Self>,
-        f: Function,
-        keys: Vec<Name>,
-    ) -> BTreeMap<Name, Copy> {
-        let mut waiting = keys.into_iter();
-        let mut reads = FuturesUnordered::new();
-        let mut values = BTreeMap::new();
-        loop {
-            while reads.len() < SETTLE_READS_IN_FLIGHT {
-                let Some(key) = waiting.next() else { break };
-                reads.push(self.read_one(f.clone(), key));
-            }
-            let Some((key, value)) = reads.next().await else { return values };
-            values.insert(key, value);
-        }
+    /// Sends and records the final reads, some at a time. The results are in the order of the requests.
+    pub(super) async fn ask_each(&self, requests: Vec<Request>) -> Vec<Operation> {
+        let allowed = self.shared.cluster.connection_limit().map(|it| it.operations_per_node);
+        let in_flight = allowed.unwrap_or(usize::MAX).clamp(1, FINAL_READS_IN_FLIGHT);
+        let ask = |(position, request)| self.ask_one(request).map(move |result| (position, result));
+        let asked = stream::iter(requests.into_iter().enumerate()).map(ask);
+        let mut results: Vec<(usize, Operation)> =
+            asked.buffer_unordered(in_flight).collect().await;
+        results.sort_by_key(|(position, _)| *position);
+        results.into_iter().map(|(_, result)| result).collect()
     }
 
-    async fn read_one(self: &Rc<Self>, f: Function, key: Name) -> (Name, Copy) {
-        let request = self.shared.workload.data_type.question(f, &key);
+    async fn ask_one(&self, request: Request) -> Operation {
         let mut process = self.idle.borrow_mut().pop().unwrap_or_else(|| self.fresh());
-        let mut entry = self.invocation(process.number, &request, None);
+        let (number, invoke) = (process.number, self.shared.clock.now());
+        let entry = self.invocation(number, &request, None);
         self.record(entry.clone());
         let reply = self.ask(&self.shared.driver, &mut process, &request).await;
-        let (kind, value, error) = completion(&request, reply);
-        if kind == Kind::Info {
-            process = self.fresh();
-        }
-        let copy = match (kind, error.as_deref()) {
-            (Kind::Ok, _) => Copy::Holds(value.clone()),
-            (_, Some(NOT_HELD)) => Copy::NotHeld,
-            _ => Copy::NoAnswer,
+        let (kind, output, error) = completion(&request, reply);
+        self.record(Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() });
+        let outcome = match kind {
+            Kind::Ok => Outcome::Ok,
+            Kind::Fail => Outcome::Fail,
+            _ => Outcome::Info,
         };
-        entry.kind = kind;
-        entry.value = value;
-        entry.error = error;
-        self.record(entry);
-        self.idle.borrow_mut().push(process);
-        (key, copy)
+        self.idle.borrow_mut().push(if kind == Kind::Info { self.fresh() } else { process });
+        Operation {
+            // Only the recorder knows the index.
+            index: u64::MAX,
+            process: number,
+            node: entry.node,
+            f: request.f,
+            key: entry.key,
+            input: request.value,
+            output,
+            invoke,
+            complete: Some(self.shared.clock.now()),
+            outcome,
+            intended: None,
+            error,
+        }
     }
 }
 

@@ -1,0 +1,130 @@
+//! Unrecorded operations before the workload: is the node ready, and does it keep keys apart?
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_targets::driver::{Driver, Reply, Request};
+use tokio::time::{Instant, sleep};
+
+use super::beside::Beside;
+use super::process::LogicalProcess;
+use crate::data::WARM_UP_BASE;
+
+/// The pause between two attempts.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// A request with the driver that takes it and its connection.
+struct Probe<'d> {
+    driver: &'d Arc<dyn Driver>,
+    request: Request,
+    process: LogicalProcess,
+}
+
+impl<'d> Probe<'d> {
+    fn new(driver: &'d Arc<dyn Driver>, request: Request) -> Probe<'d> {
+        Probe { driver, request, process: LogicalProcess { number: 0, client: None } }
+    }
+}
+
+impl Beside {
+    /// Retries until the node responds to one of the probes or the time is up. The error is that of the
+    /// first probe.
+    pub(super) async fn first_answer(&self, within: Duration) -> Result<(), String> {
+        let deadline = Instant::now() + within;
+        let mut probes = self.probes();
+        loop {
+            let mut first_error = None;
+            for Probe { driver, request, process } in &mut probes {
+                let error = match self.ask(driver, process, request).await {
+                    Reply::Mismatch if request.f == Function::Read => {
+                        return Err("a read returned a mismatch".into());
+                    }
+                    Reply::Ok(_) | Reply::Mismatch => return Ok(()),
+                    Reply::Broken(error) => return Err(error),
+                    Reply::Fail(error) | Reply::Info(error) => error,
+                };
+                first_error.get_or_insert(error);
+            }
+            if Instant::now() >= deadline {
+                return Err(first_error.unwrap_or_default());
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// The read of the workload's type if the database implements that type, then a register read. A
+    /// type without a read is probed with an update if there are no registers to read.
+    fn probes(&self) -> Vec<Probe<'_>> {
+        let shared = &*self.shared;
+        let (data_type, objects) = (shared.workload.data_type, &shared.warm_up_objects);
+        let update = || {
+            let has_registers = shared.registers.operations().contains(&Function::Read);
+            let f = data_type.functions().last().filter(|_| !has_registers)?;
+            Some(objects.request(&f, 0, &mut ChaCha8Rng::seed_from_u64(0)))
+        };
+        let is_native = shared.registers.types().contains(&data_type.name);
+        let own = (is_native && !data_type.is_of_registers())
+            .then(|| data_type.read(objects.keys().first()?).or_else(update))
+            .flatten();
+        let read = Request { f: Function::Read, key: "warm-up".into(), value: Value::Nil };
+        let own = own.map(|request| Probe::new(&shared.driver, request));
+        own.into_iter().chain([Probe::new(&shared.registers, read)]).collect()
+    }
+
+    /// Writes a register until the write can be read or the time is up. Without registers there is
+    /// nothing to wait for.
+    pub(super) async fn first_write(&self, within: Duration) -> Result<(), String> {
+        let registers = &self.shared.registers;
+        if !registers.operations().contains(&Function::Write) {
+            return Ok(());
+        }
+        let deadline = Instant::now() + within;
+        let key: Name = format!("first-write-{}", self.node.name).into();
+        let write = Request { f: Function::Write, key: key.clone(), value: Value::Int(0) };
+        let read = Request { f: Function::Read, key, value: Value::Nil };
+        let mut process = LogicalProcess { number: 0, client: None };
+        loop {
+            let written = self.ask(registers, &mut process, &write).await;
+            let held = self.ask(registers, &mut process, &read).await;
+            if matches!(&held, Reply::Ok(value) if *value != Value::Nil) {
+                return Ok(());
+            }
+            if Instant::now() >= deadline {
+                return Err(format!("a write returned {written:?} and the next read {held:?}"));
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Reads a key that was never written. Warm-up data in it means that all keys share one object, and
+    /// the checkers would report that data as invented.
+    pub(super) async fn keeps_keys_apart(&self) -> Result<(), String> {
+        let data_type = self.shared.workload.data_type;
+        let key = self.shared.warm_up_objects.unused_key();
+        let drain = || data_type.last.as_ref().map(|last| (last.request)(&key));
+        let Some(request) = data_type.read(&key).or_else(drain) else { return Ok(()) };
+        let mut process = LogicalProcess { number: 0, client: None };
+        // The adds of a counter have no value of their own.
+        let least = if data_type.name == "counter" { 1 } else { WARM_UP_BASE.into() };
+        match self.ask(&self.shared.driver, &mut process, &request).await {
+            Reply::Ok(value) if has_integer_from(&value, least) => Err(format!(
+                "the target ignores `{{key}}`: key {key} was never written, but {} returned the \
+                 warm-up data {value:#}. If it stores a single {}, set `warm-up: 0s` in the target \
+                 and `keys: 1` in the workload",
+                self.node.name, data_type.name
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn has_integer_from(value: &Value, least: i64) -> bool {
+    match value {
+        Value::Int(integer) => *integer >= least,
+        Value::List(members) => members.iter().any(|member| has_integer_from(member, least)),
+        _ => false,
+    }
+}

@@ -1,0 +1,246 @@
+//! An in-memory store for every data type, and a wrapper that makes it misbehave in one way.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::FutureExt;
+use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::transaction::{self, Statements};
+use tokio::sync::Notify;
+
+use super::Sabotage;
+use crate::data::{Caller, DataType, Effect, REGISTER};
+
+/// Requests in each of the two healthy phases.
+const PHASE: usize = 200;
+/// Updates that `LosesTail` undoes.
+const TAIL: usize = 12;
+const INVENTED: Value = Value::Int(777_777);
+
+/// The correct store.
+#[derive(Debug, Clone, Default)]
+struct Rows(BTreeMap<Name, Value>);
+
+impl Rows {
+    fn apply(&mut self, data_type: &DataType, request: &Request) -> Reply {
+        if transaction::TYPES.contains(&data_type.name) {
+            let Some(Ok(reply)) = transaction::carry_out(self, request).now_or_never() else {
+                panic!("nothing in a transaction waits");
+            };
+            return reply;
+        }
+        let held = self.0.get(&request.key).cloned();
+        let effect = match (data_type.on_cas, &request.f, request.value.as_pair()) {
+            (Some(object), ..) => {
+                let caller = Caller { number: 1, now: 0, lease: Duration::from_secs(10) };
+                (object.apply)(&held.unwrap_or_else(object.empty), request, &caller)
+            }
+            (None, Function::Write, _) => Effect::Become(request.value.clone(), Value::Nil),
+            (None, Function::Cas, Some((expected, new))) if held.as_ref() == Some(expected) => {
+                Effect::Become(new.clone(), Value::Nil)
+            }
+            (None, Function::Cas, _) => Effect::Refuse,
+            (None, ..) => Effect::Answer(held.unwrap_or_default()),
+        };
+        match effect {
+            Effect::Answer(value) => Reply::Ok(value),
+            Effect::Refuse => Reply::Mismatch,
+            Effect::Become(state, value) => {
+                self.0.insert(request.key.clone(), state);
+                Reply::Ok(value)
+            }
+        }
+    }
+
+    fn undo(&mut self, update: &Update) {
+        for (key, before) in &update.before {
+            match before {
+                Some(value) => self.0.insert(key.clone(), value.clone()),
+                None => self.0.remove(key),
+            };
+        }
+    }
+}
+
+#[async_trait]
+impl Statements for Rows {
+    type Error = Infallible;
+
+    async fn read(&mut self, key: &str) -> Result<Option<String>, Infallible> {
+        Ok(self.0.get(key).map(Value::to_string))
+    }
+
+    async fn write(&mut self, key: &str, text: &str) -> Result<(), Infallible> {
+        self.0.insert(key.into(), text.into());
+        Ok(())
+    }
+
+    async fn append(&mut self, key: &str, text: &str) -> Result<(), Infallible> {
+        let held = self.read(key).await?.unwrap_or_default();
+        self.write(key, &(held + text)).await
+    }
+}
+
+/// An acknowledged operation that changed something.
+struct Update {
+    f: Function,
+    /// The rows that it changed, with their previous values.
+    before: BTreeMap<Name, Option<Value>>,
+}
+
+#[derive(Default)]
+struct State {
+    rows: Rows,
+    updates: Vec<Update>,
+    requests: usize,
+    /// The rows at the time of the fault.
+    frozen: Rows,
+    has_invented: bool,
+}
+
+/// The store with one sabotage. It blocks at the end of each phase, so that runs are deterministic.
+pub struct Store {
+    /// The type that it implements natively; `REGISTER` if the workload's type is built on it.
+    data_type: &'static DataType,
+    sabotage: Sabotage,
+    state: Mutex<State>,
+    phase_ended: Notify,
+    resumed: Notify,
+}
+
+impl Store {
+    pub fn new(data_type: &'static DataType, sabotage: Sabotage) -> Arc<Store> {
+        let (state, phase_ended, resumed) = Default::default();
+        Arc::new(Store { data_type, sabotage, state, phase_ended, resumed })
+    }
+
+    /// Calls `stop` while the last request of the phase is in flight.
+    pub async fn at_end_of_phase(&self, stop: impl FnOnce()) {
+        self.phase_ended.notified().await;
+        stop();
+        self.resumed.notify_one();
+    }
+
+    /// What is left after the server was killed.
+    pub fn restart(&self) {
+        let State { rows, updates, frozen, .. } = &mut *self.state.lock().unwrap();
+        *frozen = rows.clone();
+        match self.sabotage {
+            Sabotage::LosesEverything => rows.0.clear(),
+            Sabotage::LosesTail => updates.iter().rev().take(TAIL).for_each(|it| rows.undo(it)),
+            Sabotage::LosesOneWrite => rows.undo(last_write(updates)),
+            _ => {}
+        }
+    }
+
+    fn serve(&self, state: &mut State, request: &Request) -> Reply {
+        let before = state.rows.clone();
+        let reply = state.rows.apply(self.data_type, request);
+        let changed = state.rows.0.iter().filter(|(key, value)| before.0.get(*key) != Some(value));
+        let before: BTreeMap<_, _> =
+            changed.map(|(key, _)| (key.clone(), before.0.get(key).cloned())).collect();
+        if !before.is_empty() {
+            state.updates.push(Update { f: request.f.clone(), before });
+        }
+        let is_after_fault = (PHASE + 10..2 * PHASE).contains(&state.requests);
+        let is_hit = is_after_fault && state.requests.is_multiple_of(3);
+        // The response to these depends on no stored value, or acknowledges what it changed.
+        let is_blind = matches!(request.f.as_str(), "transfer" | "send");
+        match (self.sabotage, &reply) {
+            (Sabotage::AppliesTwice, Reply::Ok(_)) if is_hit => {
+                state.rows.apply(self.data_type, request);
+                reply
+            }
+            (Sabotage::ServesStaleData, _) if is_hit && !is_blind => {
+                state.frozen.clone().apply(self.data_type, request)
+            }
+            (Sabotage::InventsAValue, Reply::Ok(value))
+                if is_after_fault && !state.has_invented =>
+            {
+                let invented = invent(self.data_type, request, value);
+                state.has_invented = invented.is_some();
+                invented.map_or(reply, Reply::Ok)
+            }
+            _ => reply,
+        }
+    }
+}
+
+/// The newest update that added data and is still the last one of its keys. The keys `k1` and `k2` never
+/// retire, and no test can see the loss of a write that is overwritten before anyone reads it.
+fn last_write(updates: &[Update]) -> &Update {
+    let is_lasting = |key: &Name| matches!(key.split('-').next(), Some("k1" | "k2"));
+    let is_candidate = |position: &usize| {
+        let Update { f, before } = &updates[*position];
+        let mut later = updates[position + 1..].iter().flat_map(|later| later.before.keys());
+        !matches!(f.as_str(), "dequeue" | "remove")
+            && !before.keys().any(is_lasting)
+            && !later.any(|key| before.contains_key(key))
+    };
+    &updates[(0..updates.len()).rfind(is_candidate).expect("a write")]
+}
+
+/// The response with a value that was never written, if this response can carry one.
+fn invent(data_type: &DataType, request: &Request, response: &Value) -> Option<Value> {
+    let members = |list: &Value| match list {
+        Value::List(members) => members.to_vec(),
+        _ => Vec::new(),
+    };
+    let with = |list: &Value, more: Value| Value::list(members(list).into_iter().chain([more]));
+    Some(match (data_type.name, request.f.as_str()) {
+        ("set", "read") => with(response, INVENTED),
+        ("bank", "read") => with(response, Value::pair(5.into(), INVENTED)),
+        (_, "poll") => with(response, Value::pair(INVENTED, INVENTED)),
+        (_, "read" | "dequeue" | "generate" | "acquire") => INVENTED,
+        (name, "txn") => {
+            let mut steps = members(response);
+            let mut read = members(&steps[0]);
+            if read[0] != "r".into() {
+                return None;
+            }
+            read[2] = if name == "list-append" { with(&read[2], INVENTED) } else { INVENTED };
+            steps[0] = Value::list(read);
+            Value::list(steps)
+        }
+        _ => return None,
+    })
+}
+
+/// The driver and the client of a [`Store`].
+pub struct Connection(pub Arc<Store>);
+
+#[async_trait]
+impl Driver for Connection {
+    async fn connect(&self, _: &Cluster, _: &Node) -> Result<Box<dyn Client>, String> {
+        Ok(Box::new(Connection(self.0.clone())))
+    }
+
+    async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
+        Ok(None)
+    }
+
+    fn types(&self) -> Vec<&str> {
+        vec![REGISTER.name, self.0.data_type.name]
+    }
+}
+
+#[async_trait]
+impl Client for Connection {
+    async fn request(&mut self, request: &Request) -> Reply {
+        let store = &*self.0;
+        let (reply, requests) = {
+            let mut state = store.state.lock().unwrap();
+            state.requests += 1;
+            (store.serve(&mut state, request), state.requests)
+        };
+        if requests == PHASE || requests == 2 * PHASE {
+            store.phase_ended.notify_one();
+            store.resumed.notified().await;
+        }
+        reply
+    }
+}
