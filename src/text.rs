@@ -81,6 +81,15 @@ pub fn count(number: usize, singular: &str, plural: &str) -> String {
     format!("{} {}", thousands(number as u64), if number == 1 { singular } else { plural })
 }
 
+/// `n1, n2 and n3`.
+pub fn list<T: AsRef<str>>(items: &[T]) -> String {
+    let items: Vec<&str> = items.iter().map(AsRef::as_ref).collect();
+    match &items[..] {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => items.concat(),
+    }
+}
+
 /// `7.6 GiB`.
 pub fn gibibytes(bytes: u64) -> String {
     format!("{:.1} GiB", bytes as f64 / (1u64 << 30) as f64)

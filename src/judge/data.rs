@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::availability::Availability;
 use splitbrain_checkers::convergence::Convergence;
-use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{History, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::limits::LimitView;
-use super::{Choice, Cost, Isolation, Outcome, outcome};
+use super::{Cost, Isolation, Outcome, outcome};
 use crate::check::Promises;
 use crate::faults::FaultRecord;
 use crate::plan::Plan;
@@ -74,18 +74,14 @@ pub struct RunData {
 }
 
 impl RunData {
-    /// What a stretch is called in which something was wrong by our hand.
+    /// The word for a fault window in this run.
     pub fn stretch(&self) -> &'static str {
-        if self.faults.is_empty() { "cut" } else { "fault" }
+        if self.faults.is_empty() { "partition" } else { "fault" }
     }
 
     /// Whether any link was cut.
     pub fn is_cut(&self) -> bool {
         self.partitions.iter().any(|stretch| !stretch.cut.is_empty())
-    }
-
-    fn choice(&self) -> Option<Choice> {
-        self.cost.as_ref()?.choice
     }
 
     /// The finding that decides the workload's invariant, if the workload is judged by one: the worst
@@ -109,39 +105,6 @@ impl RunData {
         match settings.is_empty() {
             true => self.scope.target_and_version(),
             false => format!("{} ({})", self.scope.target_and_version(), settings.join(", ")),
-        }
-    }
-
-    /// The verdict in a word. CAP speaks of cuts: without one there is none.
-    pub fn chip(&self) -> &'static str {
-        if let Some(choice) = self.choice() {
-            return choice.as_str();
-        }
-        if let Some(promise) = self.promise() {
-            return match promise.validity {
-                Validity::Valid => "kept",
-                Validity::Invalid { .. } => "broken",
-                Validity::Unknown { .. } => "not known",
-            };
-        }
-        match (self.faults.is_empty(), self.is_cut()) {
-            (true, _) => self.verdict.kind.as_str(),
-            (false, true) => "not CAP",
-            (false, false) => "not cut",
-        }
-    }
-
-    /// What that word stands for, for readers who meet it for the first time.
-    pub fn meaning(&self) -> &'static str {
-        if let Some(choice) = self.choice() {
-            return choice.meaning();
-        }
-        if self.plan.workload.is_of_promise() {
-            return "whether the data is what was promised of it";
-        }
-        match self.faults.is_empty() {
-            true => meaning(self.verdict.kind),
-            false => "CAP speaks of cuts alone; this run shows what else can go wrong",
         }
     }
 
@@ -239,13 +202,13 @@ pub struct PhaseSpan {
 /// What a verdict stands for, for readers who meet the word for the first time.
 pub fn meaning(kind: Kind) -> &'static str {
     match kind {
-        Kind::CP => "stayed linearizable; one side of the cut answered, another did not",
-        Kind::CHalts => "stayed linearizable; no side of the cut answered everything",
-        Kind::AP => "every live node answered; it was not linearizable",
-        Kind::Mixed => "reads everywhere, stale ones; writes on one side only",
-        Kind::Neither => "not linearizable, and not every live node answered",
-        Kind::SingleCopy => "no second replica serves, so CAP says nothing about it",
-        Kind::Inconclusive => "this run proves neither; the reason is given",
+        Kind::CP => "stayed linearizable; one side of the partition was available, another was not",
+        Kind::CHalts => "stayed linearizable; no side of the partition was fully available",
+        Kind::AP => "every live node was available; not linearizable",
+        Kind::Mixed => "stale reads on every node; writes on one side only",
+        Kind::Neither => "not linearizable, and not every live node was available",
+        Kind::SingleCopy => "only one node serves requests, so CAP does not apply",
+        Kind::Inconclusive => "the run did not determine a verdict",
     }
 }
 

@@ -1,8 +1,8 @@
-//! What faults of nodes came to, in words: who was answered meanwhile, and when all was as before.
+//! Sentences on the effects of faults: which nodes kept serving, and when all had recovered.
 
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Availability, Class, FirstSuccess, Period};
+use splitbrain_checkers::availability::{Availability, Class, FirstSuccess, Period, Recovery};
 use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Name;
@@ -11,7 +11,7 @@ use splitbrain_checkers::partition::Partition;
 use crate::faults::{self, FaultRecord};
 use crate::text;
 
-/// The faults of nodes in a stretch.
+/// The node faults in a fault window.
 pub fn of<'a>(
     faults: &'a [FaultRecord],
     stretch: &'a Partition,
@@ -19,8 +19,9 @@ pub fn of<'a>(
     faults.iter().filter(|fault| (stretch.began..=stretch.heal_commanded).contains(&fault.began))
 }
 
-/// A clause for each stretch in which something was wrong, and one on what was lost. The stretches are
-/// the periods of `availability`.
+/// Clauses on each fault window and on data loss. The windows are the periods of `availability`.
+///
+/// They give no downtime: that is in the fault table.
 pub fn told(
     faults: &[FaultRecord],
     stretches: &[Partition],
@@ -29,31 +30,26 @@ pub fn told(
 ) -> Vec<String> {
     let clause = |(number, stretch): (usize, &Partition)| {
         let hit: Vec<&FaultRecord> = of(faults, stretch).collect();
-        // A bridge leaves nobody apart, and its links are cut all the same.
-        let cut = (stretch.components.len() > 1 || hit.is_empty()).then(|| {
-            let lasted = text::duration(stretch.heal_commanded.since(stretch.began));
-            format!("for {lasted} links were cut")
+        let partition = (!stretch.cut.is_empty() || hit.is_empty()).then(|| {
+            let length = text::duration(stretch.heal_commanded.since(stretch.began));
+            format!("the network was partitioned for {length}")
         });
         let what: Vec<String> =
-            cut.into_iter().chain(hit.iter().map(|fault| happened(fault))).collect();
-        let meanwhile = match &meanwhile(number, &hit, availability)[..] {
-            [] => String::new(),
-            courses => format!(": {}", courses.join(", ")),
-        };
-        format!("{}{meanwhile}; {}", what.join(" and "), afterwards(number, availability))
+            partition.into_iter().chain(hit.iter().map(|fault| happened(fault))).collect();
+        let mut effects = during(number, &hit, availability);
+        effects.push(afterwards(number, availability));
+        format!("{}: {}", what.join(" and "), effects.join(", "))
     };
     let clauses = stretches.iter().enumerate().map(clause);
     let busy = faults.iter().any(|fault| fault.pulse.is_busy());
-    let busy = busy.then(|| {
-        "the machine had hardly any time left, so some of that may be its own doing".into()
-    });
+    let busy = busy.then(|| "the host was short of CPU, which may have added downtime".into());
     clauses
         .chain(busy)
         .chain(convergence.and_then(|(found, finding)| lost(found, finding)))
         .collect()
 }
 
-/// `for 10.0 s n1 (primary) was down`.
+/// `n1 (primary) was down for 10.0 s`.
 fn happened(fault: &FaultRecord) -> String {
     let known = faults::fault(&fault.fault);
     let done = known.map_or("hit", |known| known.done);
@@ -63,64 +59,70 @@ fn happened(fault: &FaultRecord) -> String {
         true => (fault.commanded, fault.healed),
         false => (fault.began, fault.heal_commanded),
     };
-    let told = match known.is_some_and(|known| known.subject.is_none()) {
+    let options = match known.is_some_and(|known| known.subject.is_none()) {
         true if !fault.options.is_empty() => format!(" ({})", fault.options),
         _ => String::new(),
     };
-    format!("for {} {who} {were} {done}{told}", text::duration(to.since(from)))
+    format!("{who} {were} {done}{options} for {}", text::duration(to.since(from)))
 }
 
-/// What the other nodes answered in the fault, class by class.
-fn meanwhile(number: usize, hit: &[&FaultRecord], availability: &Availability) -> Vec<String> {
-    let others = |node: &&Name| !hit.iter().any(|fault| fault.silences(node));
-    let nodes: Vec<_> = availability.nodes.iter().filter(others).collect();
-    let course = |class: &Class| {
-        let period = Period::Cut { partition: number };
-        let rows = nodes.iter().filter_map(|node| availability.row(period, node, *class));
-        let outages: usize = rows.map(|row| row.outages).sum();
-        let recoveries = availability.recoveries.iter().filter(|recovery| {
-            recovery.partition == number
-                && recovery.class == *class
-                && nodes.contains(&&recovery.node)
-        });
-        match recoveries.map(|recovery| recovery.after_cut).reduce(FirstSuccess::worst)? {
-            FirstSuccess::NotExercised => None,
-            FirstSuccess::After { .. } if outages == 0 => Some(format!("{class} went on")),
-            FirstSuccess::After { time } => {
-                Some(format!("{class} were back after {}", text::duration(time)))
+/// What each class of operations did during the fault, at the nodes that it left running.
+fn during(number: usize, hit: &[&FaultRecord], availability: &Availability) -> Vec<String> {
+    let effect = |class: &Class| {
+        let (mut continued, mut interrupted, mut failed) = (Vec::new(), Vec::new(), Vec::new());
+        for Recovery { node, after_cut, .. } in availability.recoveries.iter().filter(|it| {
+            (it.partition, it.class) == (number, *class)
+                && !hit.iter().any(|fault| fault.silences(&it.node))
+        }) {
+            let row = availability.row(Period::Cut { partition: number }, node, *class);
+            let has_failures = row.is_some_and(|row| row.outages > 0);
+            match after_cut {
+                FirstSuccess::NotExercised => {}
+                FirstSuccess::After { .. } if has_failures => interrupted.push(node),
+                FirstSuccess::After { .. } => continued.push(node),
+                FirstSuccess::Never { .. } => failed.push(node),
             }
-            FirstSuccess::Never { .. } => Some(format!("{class} were not back before its end")),
         }
+        let all =
+            [("stopped", failed), ("were interrupted", interrupted), ("continued", continued)];
+        let (verb, nodes) = all.into_iter().find(|(_, nodes)| !nodes.is_empty())?;
+        Some(format!("{class} {verb} on {}", text::list(&nodes)))
     };
-    availability.classes.iter().filter_map(course).collect()
+    availability.classes.iter().filter_map(effect).collect()
 }
 
-/// When every node answered everything again.
+/// When the nodes had recovered after the fault.
 fn afterwards(number: usize, availability: &Availability) -> String {
-    let of_it = availability.recoveries.iter().filter(|recovery| recovery.partition == number);
-    let back = of_it.map(|recovery| recovery.after_heal).reduce(FirstSuccess::worst);
-    match back.unwrap_or(FirstSuccess::NotExercised) {
+    let recoveries = || availability.recoveries.iter().filter(|it| it.partition == number);
+    let slowest = recoveries().map(|recovery| recovery.after_heal).reduce(FirstSuccess::worst);
+    match slowest.unwrap_or(FirstSuccess::NotExercised) {
         FirstSuccess::After { time } => {
-            format!("all nodes answered again {} later", text::duration(time))
+            format!("all nodes recovered within {} of its end", text::duration(time))
         }
         FirstSuccess::Never { .. } => {
+            let late =
+                recoveries().filter(|it| matches!(it.after_heal, FirstSuccess::Never { .. }));
+            let mut nodes: Vec<&Name> = late.map(|recovery| &recovery.node).collect();
+            nodes.dedup();
             let window = availability.window(Period::After { partition: number });
-            let asked =
-                window.map_or_else(Duration::default, |window| window.to.since(window.from));
-            format!("not all nodes answered again within {}", text::duration(asked))
+            let observed = window.map_or(Duration::ZERO, |window| window.to.since(window.from));
+            format!(
+                "{} did not recover within {} of its end",
+                text::list(&nodes),
+                text::duration(observed)
+            )
         }
-        FirstSuccess::NotExercised => "nobody asked when all nodes answered again".into(),
+        FirstSuccess::NotExercised => "recovery was not measured".into(),
     }
 }
 
-/// What became of acknowledged writes, if that is known.
+/// Whether acknowledged writes were lost, if that is known.
 fn lost(found: &Convergence, finding: &Finding) -> Option<String> {
     match found.lost.len() {
-        0 if finding.validity.is_valid() => Some("no acknowledged write was lost".into()),
+        0 if finding.validity.is_valid() => Some("no loss is visible in the final values".into()),
         0 => None,
         lost => {
-            let writes = text::count(lost, "acknowledged write", "acknowledged writes");
-            Some(format!("{writes} {} lost", if lost == 1 { "was" } else { "were" }))
+            Some(text::count(lost, "acknowledged write was lost", "acknowledged writes were lost"))
         }
     }
 }
@@ -184,17 +186,19 @@ mod tests {
     }
 
     #[test]
-    fn who_was_away_for_how_long() {
-        let all = story(|_, _, _| true);
-        let went_on = "for 10.0 s n1 (primary) was down: reads went on, writes went on; \
-                       all nodes answered again 1.00 ms later";
-        assert_eq!(all, [went_on]);
+    fn the_affected_nodes_are_named() {
+        let unaffected = "n1 (primary) was down for 10.0 s: reads continued on n2 and n3, writes \
+                          continued on n2 and n3, all nodes recovered within 1.00 ms of its end";
+        assert_eq!(story(|_, _, _| true), [unaffected]);
         let elects = story(|class, _, at| class == Class::Read || !(5.0..6.5).contains(&at));
-        assert!(elects[0].contains("reads went on, writes were back after 1.50 s;"), "{elects:?}");
-        let halts = story(|_, _, at| !(5.0..15.25).contains(&at));
-        assert!(halts[0].contains("reads were not back before its end"), "{halts:?}");
-        assert!(halts[0].ends_with("all nodes answered again 251 ms later"), "{halts:?}");
-        let lame = story(|_, node, at| node == "n2" || at < 15.0);
-        assert!(lame[0].ends_with("; not all nodes answered again within 5.00 s"), "{lame:?}");
+        assert!(elects[0].contains("writes were interrupted on n2 and n3,"), "{elects:?}");
+        let halts = story(|_, node, at| node == "n2" || !(5.0..15.25).contains(&at));
+        assert!(halts[0].contains("reads stopped on n3, writes stopped on n3,"), "{halts:?}");
+        assert!(halts[0].ends_with("all nodes recovered within 251 ms of its end"), "{halts:?}");
+        let late = story(|_, node, at| node == "n2" || at < 15.0);
+        assert!(
+            late[0].ends_with("n1 and n3 did not recover within 5.00 s of its end"),
+            "{late:?}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! How stale reads were, in words, and what kept them from being staler.
+//! The sentence on stale reads.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use splitbrain_checkers::staleness::Staleness;
 
 use crate::text;
 
-/// For how long clients wrote and read the key that lasted longest. No read of theirs can be staler
-/// than that.
+/// The longest time from the first write of a key to a read of it, before the settle phase. It bounds
+/// the age of stale reads under load, but not that of the final reads.
 pub fn longest_use(history: &History) -> Duration {
     let settles = history.nemesis.iter().filter(|event| event.f.as_str() == "settle");
     let settled = settles.map(|event| event.time).min().unwrap_or(Time::MAX);
@@ -31,18 +31,20 @@ pub fn longest_use(history: &History) -> Duration {
     longest
 }
 
-/// `31 of 4,011 reads returned what had been overwritten up to 1.40 s before, up to 3 versions
-/// behind`; nothing if none surely did. `limit` is what kept them from being staler, if it was not
-/// the cluster.
+/// `31 of 4,011 reads were stale, by up to 1.40 s and up to 3 versions`; `None` if no read was
+/// provably stale. `limit` is the longest time a key was in use, if that may have capped the age.
 pub fn stale(staleness: &Staleness, limit: Option<Duration>) -> Option<String> {
     let (oldest, behind) = (staleness.oldest.as_ref()?, staleness.most_behind.as_ref()?);
+    // A final read comes after the key's use, so its age can exceed the limit.
+    let limit = limit.filter(|limit| oldest.age <= *limit);
     Some(format!(
-        "{} of {} returned what had been overwritten up to {} before{}, up to {} behind",
+        "{} of {} {} stale, by up to {}{} and up to {}",
         text::thousands(staleness.stale as u64),
         text::count(staleness.reads, "read", "reads"),
+        if staleness.stale == 1 { "was" } else { "were" },
         text::duration(oldest.age),
         limit.map_or(String::new(), |limit| {
-            format!(" (no key was in use for longer than {})", text::duration(limit))
+            format!(" (keys were in use for at most {})", text::duration(limit))
         }),
         text::count(behind.behind, "version", "versions"),
     ))

@@ -1,15 +1,14 @@
-//! The tables of the page on who stayed available: by node and class, in each period, after each cut
-//! and heal, and outages beside.
+//! The availability tables of the page: success rate per period, recovery times and outages.
 
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{
-    Answered, Class, FirstSuccess, Level, Period, Recovery, Row,
+    Answered, Class, FirstSuccess, Level, Outage, Period, Recovery, Row,
 };
 use splitbrain_checkers::history::Name;
 
-use super::labels;
 use super::tables::TOP;
+use super::{downtime, labels};
 use crate::judge::RunData;
 use crate::text;
 
@@ -19,9 +18,9 @@ const CUTS_APART: usize = 4;
 /// A column of the availability table.
 pub struct PeriodColumn {
     pub label: String,
-    /// `isolate n1, 8.00 s`; empty without a fault.
+    /// `isolate n1`; empty without a fault.
     pub detail: String,
-    /// `judged 7.0 to 12.0 s`; empty if that is not known.
+    /// `measured 7.0 to 12.0 s`; empty for a column of several periods.
     pub judged: String,
 }
 
@@ -49,30 +48,30 @@ pub struct AvailabilityCell {
     pub of: String,
 }
 
-/// The cuts of three columns of the table of recovery.
+/// The faults of a pair of columns in the recovery table.
 pub struct CutColumn {
-    /// `cut 2`, `cuts 1, 3, 5`.
+    /// `partition 2`, `partitions 1, 3, 5`.
     pub label: String,
     pub name: String,
 }
 
-/// A stretch without answers that no cut explains.
+/// An outage that no partition explains.
 pub struct OutageRow {
     pub from: String,
-    pub length: String,
-    /// `no node answered writes`.
-    pub who: String,
+    /// `all`, `n2 n3`.
+    pub nodes: String,
+    /// Its length for reads and for writes, if they were affected.
+    pub lengths: [Option<String>; 2],
 }
 
 /// One node and class around one partition, or around equal ones: the slowest of them.
 pub struct RecoveryCell {
     pub after_cut: String,
     pub after_heal: String,
-    pub down: String,
 }
 
 /// The periods that the availability was counted over, in the order of time.
-pub fn periods(data: &RunData) -> Vec<Period> {
+fn periods(data: &RunData) -> Vec<Period> {
     data.availability.windows.iter().map(|window| window.period).collect()
 }
 
@@ -111,7 +110,7 @@ fn columns(data: &RunData) -> Vec<Vec<Period>> {
     columns
 }
 
-/// `cut 1`, `after 1, 3, 5`.
+/// `partition 1`, `after 1, 3, 5`.
 fn label(data: &RunData, column: &[Period]) -> String {
     let numbers: Vec<String> = column
         .iter()
@@ -131,17 +130,19 @@ fn label(data: &RunData, column: &[Period]) -> String {
 
 pub fn period_columns(data: &RunData) -> Vec<PeriodColumn> {
     let detail = |column: &[Period]| match column[0] {
-        Period::Cut { partition } => data.partitions.get(partition).map_or(String::new(), |p| {
-            let length = text::duration(p.heal_commanded.since(p.began));
-            if column.len() == 1 { format!("{}, {length}", p.name) } else { p.name.clone() }
-        }),
+        Period::Cut { partition } => {
+            data.partitions.get(partition).map_or(String::new(), |p| p.name.clone())
+        }
         Period::Healthy | Period::After { .. } => String::new(),
     };
     let judged = |column: &[Period]| {
         let only = if column.len() == 1 { data.availability.window(column[0]) } else { None };
         only.map_or(String::new(), |window| {
             let (from, to) = (window.judged_from.as_secs_f64(), window.judged_to.as_secs_f64());
-            format!("judged {from:.1} to {to:.1} s")
+            match from < to {
+                true => format!("measured {from:.1} to {to:.1} s"),
+                false => "too short to measure".to_string(),
+            }
         })
     };
     let column = |column: &Vec<Period>| PeriodColumn {
@@ -205,7 +206,7 @@ fn availability_cell(data: &RunData, rows: &[&Row]) -> AvailabilityCell {
     let to = if rows.len() > 1 { "≤ " } else { "" };
     let latency = match (slowest(|row| row.p50), slowest(|row| row.p99)) {
         (Some(p50), Some(p99)) => format!("p50 {to}{p50} · p99 {to}{p99}"),
-        _ => "no latency: nothing answered".to_string(),
+        _ => String::new(),
     };
     let is_same = rows.iter().all(|row| row.level == rows[0].level);
     let level = if is_same { rows[0].level } else { Level::Partial };
@@ -216,16 +217,26 @@ fn availability_cell(data: &RunData, rows: &[&Row]) -> AvailabilityCell {
         Level::TooFew if labels::is_doubtful(rows[0]) => ("too-few", "?"),
         Level::TooFew => ("not-judged", "·"),
     };
-    let each = || rows.iter().map(|row| format!("{}: {}", row.period, row.level.as_str()));
+    let each = || {
+        let label = |row: &Row| labels::period(data, row.period);
+        rows.iter().map(move |row| format!("{}: {}", label(row), row.level.as_str()))
+    };
     let answered = Answered {
         answered: rows.iter().map(|row| row.answered.answered).sum(),
         attempted: rows.iter().map(|row| row.answered.attempted).sum(),
     };
     let (low, high) = answered.interval();
     let count = |count: usize| text::thousands(count as u64);
+    let (percent, interval) = match answered.share() {
+        Some(share) => (
+            format!("{} %", text::percent(share)),
+            format!("{} to {}", text::percent(low), text::percent(high)),
+        ),
+        None => ("–".to_string(), "not measured".to_string()),
+    };
     AvailabilityCell {
-        percent: answered.share().map_or("–".to_string(), |s| format!("{} %", text::percent(s))),
-        interval: format!("{} to {}", text::percent(low), text::percent(high)),
+        percent,
+        interval,
         latency,
         level: match is_same {
             true => level.as_str().to_string(),
@@ -253,43 +264,58 @@ pub fn recovery(data: &RunData) -> Vec<NodeRow<RecoveryCell>> {
 }
 
 fn recovery_cell(data: &RunData, rows: &[&Recovery]) -> RecoveryCell {
-    let slowest = |success: fn(&Recovery) -> FirstSuccess, never: &str| match rows
+    let slowest = |success: fn(&Recovery) -> FirstSuccess, period: fn(usize) -> Period| match rows
         .iter()
         .map(|row| success(row))
         .reduce(FirstSuccess::worst)
     {
         Some(FirstSuccess::After { time }) => text::duration(time),
-        Some(FirstSuccess::Never { .. }) => never.to_string(),
-        Some(FirstSuccess::NotExercised) | None => "nothing asked".to_string(),
+        Some(FirstSuccess::Never { .. }) => {
+            let failed = rows.iter().filter(|it| matches!(success(it), FirstSuccess::Never { .. }));
+            let windows = failed.filter_map(|it| data.availability.window(period(it.partition)));
+            let observed = windows.map(|window| window.to.since(window.from)).max();
+            match observed.filter(|time| !time.is_zero()) {
+                Some(time) => format!("not within {}", text::duration(time)),
+                None => "not observed".to_string(),
+            }
+        }
+        Some(FirstSuccess::NotExercised) | None => "no requests".to_string(),
     };
-    let during = rows.iter().filter_map(|row| {
-        let period = Period::Cut { partition: row.partition };
-        data.availability.row(period, &row.node, row.class)
-    });
-    let down = during.map(|row| (row.outages, row.downtime));
-    let down = down.reduce(|one, other| (one.0 + other.0, one.1 + other.1));
     RecoveryCell {
-        after_cut: slowest(|row| row.after_cut, "not before the heal"),
-        after_heal: slowest(|row| row.after_heal, "never"),
-        down: match down.map(|(outages, down)| (outages, text::duration(down))) {
-            None => "–".to_string(),
-            Some((0, _)) => "none".to_string(),
-            Some((1, down)) => down,
-            Some((outages, down)) => format!("{down} in {outages} outages"),
-        },
+        after_cut: slowest(|row| row.after_cut, |partition| Period::Cut { partition }),
+        after_heal: slowest(|row| row.after_heal, |partition| Period::After { partition }),
     }
 }
 
-/// Stretches in which nodes did not answer although no cut explains it, the first ones; and how
-/// many others there are.
+/// The first outages that no partition explains, and the number of further ones. Overlapping read and
+/// write outages of the same nodes share a row.
 pub fn outages(data: &RunData) -> (Vec<OutageRow>, usize) {
-    let outages = data.availability.outages(&data.history);
-    let rows = outages.iter().take(TOP).map(|outage| OutageRow {
-        from: outage.from.to_string(),
-        length: text::duration(outage.length()),
-        who: outage.who(&data.availability),
-    });
-    (rows.collect(), outages.len().saturating_sub(TOP))
+    let availability = &data.availability;
+    let outages = availability.outages(&data.history);
+    let mut groups: Vec<Vec<&Outage>> = Vec::new();
+    for outage in &outages {
+        let is_other_class = |group: &&mut Vec<&Outage>| {
+            matches!(group[..], [other] if other.nodes == outage.nodes
+                && outage.from < other.to
+                && other.classes.iter().all(|class| !outage.classes.contains(class)))
+        };
+        match groups.iter_mut().rfind(is_other_class) {
+            Some(group) => group.push(outage),
+            None => groups.push(vec![outage]),
+        }
+    }
+    let row = |group: &Vec<&Outage>| OutageRow {
+        from: group[0].from.to_string(),
+        nodes: match group[0].nodes == availability.nodes {
+            true => "all".to_string(),
+            false => labels::component(&group[0].nodes),
+        },
+        lengths: [Class::Read, Class::Write].map(|class| {
+            let outage = group.iter().find(|outage| outage.classes.contains(&class))?;
+            Some(downtime::length(outage.length(), outage.is_ongoing(availability)))
+        }),
+    };
+    (groups.iter().take(TOP).map(row).collect(), groups.len().saturating_sub(TOP))
 }
 
 #[cfg(test)]
@@ -308,13 +334,29 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_asked_has_not_failed_to_recover() {
+    fn a_recovery_that_was_not_observed_names_the_time_that_was() {
         let mut data = synthetic::stale_reads();
         data.availability.recoveries[0].after_heal = FirstSuccess::NotExercised;
         data.availability.recoveries[1].after_heal = FirstSuccess::Never { attempted: 12 };
         let cell = |i: usize| recovery_cell(&data, &[&data.availability.recoveries[i]]);
-        assert_eq!(cell(0).after_heal, "nothing asked");
-        assert_eq!(cell(1).after_heal, "never");
+        assert_eq!(cell(0).after_heal, "no requests");
+        assert_eq!(cell(1).after_heal, "not within 2.00 s");
+    }
+
+    #[test]
+    fn an_outage_is_one_row_with_the_figures_of_the_fault_table() {
+        let data = downtime::tests::all_stopped();
+        let (rows, more) = outages(&data);
+        assert_eq!((rows.len(), more, &*rows[0].nodes), (1, 0, "all"));
+        assert_eq!(rows[0].lengths, downtime::cluster(&data).remove(0).map(Some));
+    }
+
+    #[test]
+    fn a_fault_shorter_than_the_failover_allowance_has_no_measured_interval() {
+        let mut data = synthetic::stale_reads();
+        let window = &mut data.availability.windows[1];
+        window.judged_from = window.judged_to;
+        assert_eq!(period_columns(&data)[1].judged, "too short to measure");
     }
 
     #[test]
@@ -323,8 +365,8 @@ mod tests {
         let labels = |data: &RunData| -> Vec<String> {
             period_columns(data).into_iter().map(|column| column.label).collect()
         };
-        let together = "cuts 1, 3, 4, 5".to_string();
-        assert_eq!(labels(&data), ["healthy", &together, "after 1", "cut 2", "after 2"]);
+        let together = "partitions 1, 3, 4, 5".to_string();
+        assert_eq!(labels(&data), ["healthy", &together, "after 1", "partition 2", "after 2"]);
         assert_eq!(cut_columns(&data)[0].label, together);
         let of = |data: &RunData| availability(data)[0].cells[1].as_ref().unwrap().of.clone();
         let before: usize = of(&data).split(' ').next().unwrap().replace(',', "").parse().unwrap();
@@ -340,6 +382,6 @@ mod tests {
         assert!(cell.level.contains("partition 4: unavailable"), "{}", cell.level);
         data.partitions.truncate(2);
         data.availability.windows.truncate(5);
-        assert_eq!(labels(&data), ["healthy", "cut 1", "after 1", "cut 2", "after 2"]);
+        assert_eq!(labels(&data), ["healthy", "partition 1", "after 1", "partition 2", "after 2"]);
     }
 }

@@ -9,10 +9,12 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
+use super::counterexamples::{self, Counterexample};
 use super::labels::{self, Ending};
 use super::links::{self, LinkStrip};
 use super::sample;
 use crate::judge::RunData;
+use crate::text;
 
 /// Bins as fine as this, while that is no more than [`BIN_LIMIT`] counts.
 const FINEST_BIN: Duration = Duration::from_millis(100);
@@ -55,6 +57,8 @@ pub struct Facts {
     pub operations: usize,
     /// Whether any of them only read.
     pub has_reads: bool,
+    /// Whether any counterexample has a marker.
+    pub has_violations: bool,
     /// Reads while the cluster settled, which are not drawn.
     pub settling: usize,
     pub bin: Duration,
@@ -103,8 +107,9 @@ struct Phase {
 
 #[derive(Debug, Serialize)]
 struct Violation {
-    /// The anchor of its witness.
+    /// The anchor of its counterexample, and its number on the page.
     id: String,
+    number: usize,
     check: String,
     sentence: String,
     from: f64,
@@ -124,7 +129,9 @@ pub fn chart(data: &RunData) -> Timeline {
     let window = bin * BINS_PER_WINDOW as u32;
     let clients =
         data.history.operations.iter().filter(|o| labels::class(data, o).is_some()).count();
+    let violations = violations(data);
     let facts = Facts {
+        has_violations: !violations.is_empty(),
         operations: clients,
         has_reads: data.availability.classes.contains(&Class::Read),
         settling: data.history.operations.len() - clients,
@@ -154,7 +161,7 @@ pub fn chart(data: &RunData) -> Timeline {
             .collect(),
         phases: data.phases.iter().map(phase).collect(),
         links: links.strips,
-        violations: violations(data),
+        violations,
         nodes,
         facts,
     }
@@ -299,29 +306,20 @@ fn phase(span: &crate::judge::PhaseSpan) -> Phase {
     Phase { name: span.name.clone(), from: span.from.as_secs_f64(), to: span.to.as_secs_f64() }
 }
 
-/// The witness of every refuted finding, in the order of the page.
+/// The counterexamples that have a place in time, in the order of the page.
 fn violations(data: &RunData) -> Vec<Violation> {
-    let refuted = data.refuted();
-    let mut violations = Vec::new();
-    for (position, finding) in refuted.into_iter().enumerate() {
-        let Some(witness) = finding.validity.witness() else { continue };
-        let from = witness.operations.iter().map(|operation| operation.invoke).min();
-        let ends = witness.operations.iter().map(|o| o.complete.unwrap_or(o.invoke));
-        let (Some(from), Some(to)) = (from, ends.max()) else { continue };
-        violations.push(Violation {
-            id: anchor(position),
-            check: finding.check.clone(),
-            sentence: witness.sentence.clone(),
+    let violation = |(example, number): (Counterexample<'_>, usize)| {
+        let (from, to) = example.interval()?;
+        Some(Violation {
+            number,
+            check: example.checks(),
+            sentence: text::fit(&example.witness.sentence, labels::LONGEST_SENTENCE),
             from: from.as_secs_f64(),
             to: to.as_secs_f64(),
-        });
-    }
-    violations
-}
-
-/// The anchor of a refuted finding by its place in [`labels::refuted`].
-pub fn anchor(position: usize) -> String {
-    format!("finding-{}", position + 1)
+            id: example.id,
+        })
+    };
+    counterexamples::of(data).into_iter().zip(1..).filter_map(violation).collect()
 }
 
 #[cfg(test)]

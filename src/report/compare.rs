@@ -1,4 +1,4 @@
-//! Two runs beside each other: one sentence on what differs, and a table.
+//! The comparison of two runs: a short summary of the differences, and a table.
 
 use std::cmp::Ordering::Greater;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use splitbrain_checkers::verdict::Kind;
 
 use crate::judge::limits::{Measured, measure};
-use crate::judge::{RunData, Summary};
+use crate::judge::{RunData, Status, Summary};
 use crate::plan::expect::{FIGURES, Figure, Part, Quantity, Side};
 use crate::screen::{Screen, wrap};
 use crate::text;
@@ -18,7 +18,7 @@ const INPUTS_TOLD: usize = 3;
 /// Of longer values the sentence says only that they differ.
 const LONGEST_TOLD: usize = 24;
 
-const NOT_KNOWN: &str = "not known";
+const NOT_KNOWN: &str = "unknown";
 
 /// Of each line the sentence tells the first that differs: ladder, availability, coming back, staleness,
 /// losses.
@@ -51,6 +51,18 @@ pub struct Row {
     pub differs: bool,
 }
 
+impl Row {
+    /// The name for readers. `name` itself is part of the JSON output.
+    fn label(&self) -> &str {
+        match (self.group, self.name.as_str()) {
+            (Group::Input, "cuts") => "faults",
+            (Group::Verdict, "verdict") => "CAP",
+            (Group::Ladder, _) => "strongest model",
+            (_, name) => name,
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Group {
@@ -68,17 +80,19 @@ pub fn compare(runs: [(&RunData, &Summary); 2]) -> Comparison {
         Row { group, name: name.to_string(), values, differs }
     };
     let mut rows = inputs(runs.map(|(data, _)| data));
+    let outcomes = runs.map(|(data, _)| data.outcome.status.as_str().to_string());
+    rows.push(row(Group::Verdict, "outcome", outcomes));
     rows.push(row(Group::Verdict, "verdict", verdicts.map(|kind| kind.to_string())));
     rows.push(row(Group::Ladder, "ladder", runs.map(|(_, summary)| ladder(summary))));
     rows.extend(figures(runs.map(|(data, _)| data)));
-    Comparison { sentence: sentence(&runs, &rows), verdicts, rows }
+    Comparison { sentence: sentence(runs.map(|(data, _)| data), &rows), verdicts, rows }
 }
 
 /// The strongest model that was not refuted.
 fn ladder(summary: &Summary) -> String {
     match (summary.strongest_kept(), summary.ladder.is_empty()) {
         (Some(model), _) => model.name().to_string(),
-        (None, true) => "not asked for".to_string(),
+        (None, true) => "not checked".to_string(),
         (None, false) => "none".to_string(),
     }
 }
@@ -162,65 +176,67 @@ fn value(figure: &Figure, measured: Option<Measured>) -> String {
     }
 }
 
-/// `mixed instead of CP, with read serializable instead of linearizable: stale 18 % instead of 0 %.`
-fn sentence(runs: &[(&RunData, &Summary); 2], rows: &[Row]) -> String {
-    let [first, second] = runs.map(|(data, _)| data.verdict.kind);
-    let verdict = match first == second {
-        true => format!("{second} both times"),
-        false => format!("{second} instead of {first}"),
+/// `Outcome: pass → fail. CAP: CP → mixed. Changed inputs: read linearizable → serializable.
+/// Changed metrics: stale 0 % → 18 %.`
+fn sentence(runs: [&RunData; 2], rows: &[Row]) -> String {
+    let both = |[first, second]: [&str; 2]| match first == second {
+        true => format!("{first} in both runs"),
+        false => format!("{first} → {second}"),
     };
-    let inputs = match told_inputs(rows).as_slice() {
-        [] => "the same inputs".to_string(),
-        inputs => inputs.join(" and "),
-    };
-    let undecided = runs.iter().zip(["first", "second"]).filter_map(|((data, summary), which)| {
-        // What follows the first clause is advice.
-        let why = summary.why_undecided().split([':', ';']).next().unwrap_or_default();
-        let told = || format!("the {which} run decides nothing ({why})");
-        (data.verdict.kind == Kind::Inconclusive).then(told)
+    let mut parts = vec![format!("Outcome: {}", both(runs.map(|it| it.outcome.status.as_str())))];
+    if runs.iter().any(|run| run.verdict.kind != Kind::Inconclusive) {
+        parts.push(format!("CAP: {}", both(runs.map(|run| run.verdict.kind.as_str()))));
+    }
+    parts.push(match changed_inputs(rows).as_slice() {
+        [] => "Same inputs".to_string(),
+        inputs => format!("Changed inputs: {}", inputs.join(", ")),
     });
-    let told = TOLD.iter().filter_map(|names| {
+    let metrics = TOLD.iter().filter_map(|names| {
         let mut rows = names.iter().filter_map(|name| rows.iter().find(|row| row.name == *name));
         rows.find(|row| row.differs && !row.values.iter().any(|value| value == NOT_KNOWN))
     });
-    let results: Vec<String> = undecided.chain(told.map(instead)).collect();
-    let results = match results.is_empty() {
-        true => "what was measured differs by no more than chance".to_string(),
-        false => results.join(", "),
-    };
-    format!("{verdict}, with {inputs}: {results}.")
+    parts.push(match metrics.map(change).collect::<Vec<_>>().as_slice() {
+        [] => "No significant difference in the metrics".to_string(),
+        metrics => format!("Changed metrics: {}", metrics.join(", ")),
+    });
+    for (run, which) in runs.iter().zip(["first", "second"]) {
+        if run.outcome.status == Status::Unknown {
+            parts.push(format!(
+                "The result of the {which} run is unknown: {}",
+                run.outcome.headline
+            ));
+        }
+    }
+    parts.join(". ") + "."
 }
 
-fn instead(Row { name, values: [first, second], .. }: &Row) -> String {
-    format!("{name} {second} instead of {first}")
+fn change(row: &Row) -> String {
+    format!("{} {} → {}", row.label(), row.values[0], row.values[1])
 }
 
-fn told_inputs(rows: &[Row]) -> Vec<String> {
+fn changed_inputs(rows: &[Row]) -> Vec<String> {
     let inputs = || rows.iter().filter(|row| row.group == Group::Input);
     let has_other_seed = inputs().any(|row| row.name == "seed");
-    let told = inputs().filter_map(|row| match row.name.as_str() {
-        "seed" => Some("another seed".to_string()),
+    let is_long = |row: &Row| row.values.iter().any(|value| value.len() > LONGEST_TOLD);
+    let changes = inputs().filter_map(|row| match row.name.as_str() {
         // They follow from the seed.
         "cuts" if has_other_seed => None,
-        name if row.values.iter().any(|value| value.len() > LONGEST_TOLD) => {
-            Some(format!("other {name}"))
-        }
-        _ => Some(instead(row)),
+        name if name == "seed" || is_long(row) => Some(row.label().to_string()),
+        _ => Some(change(row)),
     });
-    let mut told: Vec<String> = told.collect();
-    if told.len() > INPUTS_TOLD {
-        let more = told.len() - INPUTS_TOLD + 1;
-        told.truncate(INPUTS_TOLD - 1);
-        told.push(format!("{more} more inputs that differ"));
+    let mut changes: Vec<String> = changes.collect();
+    if changes.len() > INPUTS_TOLD {
+        let more = changes.split_off(INPUTS_TOLD - 1).len();
+        changes.push(format!("{more} more"));
     }
-    told
+    changes
 }
 
 /// The sentence and the table for a terminal; `names` are what the runs are called.
 pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> String {
     let mut lines = wrap(&text::plain(&comparison.sentence), screen.columns);
     lines.push(String::new());
-    let name = comparison.rows.iter().map(|row| text::columns(&row.name)).max().unwrap_or(0);
+    let name = comparison.rows.iter().map(|row| text::columns(row.label())).max().unwrap_or(0);
     let name = name.min(screen.columns / 3) + 2;
     let value = (screen.columns - name) / 2;
     let line = |cells: [&str; 3]| {
@@ -231,7 +247,7 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
     };
     lines.push(screen.soft(&line(["", names[0], names[1]])));
     for row in &comparison.rows {
-        let line = line([&row.name, &row.values[0], &row.values[1]]);
+        let line = line([row.label(), &row.values[0], &row.values[1]]);
         lines.push(if row.differs { screen.bold(&line) } else { line });
     }
     text::ended(&lines)
@@ -255,7 +271,8 @@ mod tests {
         assert!(comparison.rows.iter().all(|row| !row.differs), "{comparison:#?}");
         let kind = run.verdict.kind;
         let expected = format!(
-            "{kind} both times, with the same inputs: what was measured differs by no more than chance."
+            "Outcome: pass in both runs. CAP: {kind} in both runs. Same inputs. \
+             No significant difference in the metrics."
         );
         assert_eq!(comparison.sentence, expected);
     }
@@ -270,12 +287,12 @@ mod tests {
             splitbrain_checkers::availability::FirstSuccess::NotExercised;
         let comparison = compared(&first, &second);
         for part in [
-            format!("{} instead of {}, with ", second.verdict.kind, first.verdict.kind),
-            "clients 9 instead of 3".into(),
-            "another seed".into(),
-            "ladder ".into(),
+            format!("CAP: {} → {}. Changed inputs: ", first.verdict.kind, second.verdict.kind),
+            "clients 3 → 9".into(),
+            "seed".into(),
+            "strongest model ".into(),
             "stale ".into(),
-            "lost ≥ 3 instead of 0".into(),
+            "lost 0 → ≥ 3".into(),
         ] {
             assert!(comparison.sentence.contains(&part), "{part}: {}", comparison.sentence);
         }

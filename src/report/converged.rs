@@ -1,5 +1,4 @@
-//! Whether the nodes agreed in the end and kept what they had acknowledged, as sentences. What is
-//! not known is not said to be kept.
+//! Sentences on convergence and data loss. Without evidence they claim neither.
 
 use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity};
@@ -13,8 +12,8 @@ pub fn in_words(data: &RunData) -> Option<String> {
     let finding = data.findings.iter().find(|finding| finding.check == "convergent");
     let unknown = finding.and_then(|finding| unknown(finding));
     let since = match data.partitions.is_empty() {
-        true => "the beginning of the settle phase",
-        false => "the last heal",
+        true => "the start of the settle phase",
+        false => "the end of the last fault",
     };
     let unknown = unknown.or(match &view.agreement {
         Agreement::Unknown { reason } => Some(reason),
@@ -24,17 +23,21 @@ pub fn in_words(data: &RunData) -> Option<String> {
     let keys = text::count(view.keys.len(), "key", "keys");
     let agreement = match (&view.agreement, unknown) {
         (Agreement::Refuted { keys: apart }, _) => {
-            format!("The nodes did not agree on {} of {keys}, to the end.", apart.len())
+            format!("The nodes still disagreed on {} of {keys} when the run ended.", apart.len())
         }
         (Agreement::Agreed { after }, None) => {
             format!("All nodes agreed on {keys} within {} of {since}.", text::duration(*after))
         }
         (_, reason) => {
-            let reason = reason.map_or("no reason is known", String::as_str);
-            format!("It is not known whether they agreed: {reason}.")
+            let reason = reason.map_or("no reason was recorded", String::as_str);
+            format!("Convergence is unknown: {reason}.")
         }
     };
-    Some(format!("{agreement} {}", kept(view, is_judged)))
+    // Loss comes first: agreement on data with writes missing is no good news.
+    Some(match view.lost.is_empty() {
+        true => format!("{agreement} {}", kept(view, is_judged)),
+        false => format!("{} {agreement}", kept(view, is_judged)),
+    })
 }
 
 fn unknown(finding: &Finding) -> Option<&String> {
@@ -53,19 +56,23 @@ fn is_final(status: &KeyStatus) -> bool {
 fn kept(view: &Convergence, is_judged: bool) -> String {
     let (gone, made_up) = (view.lost.len(), view.phantoms.len());
     if !is_judged && gone == 0 && made_up == 0 {
-        return "Nor is it known whether every acknowledged write is still there.".to_string();
+        return "It is unknown whether acknowledged writes were lost.".to_string();
     }
     let mut parts = Vec::new();
     if gone > 0 {
-        parts.push(text::count(gone, "acknowledged write is gone", "acknowledged writes are gone"));
+        parts.push(text::count(
+            gone,
+            "acknowledged write was lost",
+            "acknowledged writes were lost",
+        ));
     } else if is_judged {
-        parts.push("No acknowledged write is gone".to_string());
+        parts.push("No loss is visible in the final values".to_string());
     }
     if made_up > 0 {
         let values = text::count(made_up, "value", "values");
-        parts.push(format!("Nodes hold {values} that nobody wrote"));
+        parts.push(format!("Nodes hold {values} that no client wrote"));
     } else if is_judged {
-        parts.push("No node holds a value that nobody wrote".to_string());
+        parts.push("No node holds a value that no client wrote".to_string());
     }
     parts.iter().map(|part| format!("{part}.")).collect::<Vec<_>>().join(" ")
 }
@@ -79,13 +86,13 @@ mod tests {
     fn what_is_not_known_is_not_said_to_be_kept() {
         let mut data = synthetic::consistent();
         let words = in_words(&data).unwrap();
-        assert!(words.contains("No acknowledged write is gone."), "{words}");
+        assert!(words.contains("No loss is visible in the final values."), "{words}");
         let finding = data.findings.iter_mut().find(|finding| finding.check == "convergent");
         let reason = "the run was killed; no key was read".to_string();
         finding.unwrap().validity = Validity::Unknown { reason };
         let words = in_words(&data).unwrap();
-        let expected = "It is not known whether they agreed: the run was killed; no key was read. \
-                        Nor is it known whether every acknowledged write is still there.";
+        let expected = "Convergence is unknown: the run was killed; no key was read. \
+                        It is unknown whether acknowledged writes were lost.";
         assert_eq!(words, expected);
     }
 
@@ -93,11 +100,11 @@ mod tests {
     fn what_is_gone_or_made_up_is_counted_even_where_the_rest_is_not_known() {
         let mut data = synthetic::lost_writes();
         let words = in_words(&data).unwrap();
-        assert!(words.contains("3 acknowledged writes are gone. Nodes hold 1 value"), "{words}");
+        assert!(words.contains("3 acknowledged writes were lost. Nodes hold 1 value"), "{words}");
         data.convergence.as_mut().unwrap().phantoms.clear();
         let finding = data.findings.iter_mut().find(|finding| finding.check == "convergent");
         finding.unwrap().validity = Validity::Unknown { reason: "a limit".to_string() };
         let words = in_words(&data).unwrap();
-        assert!(words.ends_with("to the end. 3 acknowledged writes are gone."), "{words}");
+        assert!(words.starts_with("3 acknowledged writes were lost. The nodes still"), "{words}");
     }
 }

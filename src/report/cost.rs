@@ -1,4 +1,4 @@
-//! What consistency costs: the short answer for a terminal, and the rows of the page.
+//! The latency cost of consistency: the terminal summary and the rows of the page.
 
 use splitbrain_checkers::history::Function;
 
@@ -9,7 +9,7 @@ use crate::screen::{Screen, wrap};
 use crate::text;
 
 /// Columns of a row's name, and of each round trip.
-const NAME: usize = 24;
+const NAME: usize = 26;
 const STEP: usize = 12;
 
 /// A kind of operation at a node.
@@ -43,11 +43,11 @@ pub fn wait_rows(cost: &Cost) -> Vec<WaitRow> {
     cost.waits.iter().map(row).collect()
 }
 
-/// At each distance `none of 61`, or `7 of 111, by 25 ms`.
+/// At each distance `0 of 61`, or `7 of 111 (≤ 25 ms)`.
 pub fn stale_row(cost: &Cost) -> Vec<String> {
     let cell = |Step { reads, stale, stale_by_ms, .. }: &Step| match stale {
-        0 => format!("none of {reads}"),
-        _ => format!("{stale} of {reads}, by {}", milliseconds(*stale_by_ms)),
+        0 => format!("0 of {reads}"),
+        _ => format!("{stale} of {reads} (≤ {})", milliseconds(*stale_by_ms)),
     };
     cost.steps.iter().map(cell).collect()
 }
@@ -67,9 +67,7 @@ pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
     let line = |name: &str, cells: &[String]| text::row((name, NAME), cells, STEP, screen.columns);
     let mut lines = header(&Overview::of(data), screen);
     lines.push(String::new());
-    lines.extend(wrap(&text::plain(&data.verdict.details_in_words()), screen.columns));
-    lines.push(String::new());
-    lines.push(screen.soft(&line("round trip", &distances(cost))));
+    lines.push(screen.soft(&line("round-trip time", &distances(cost))));
     let mut kinds: Vec<&Function> = cost.waits.iter().map(|wait| &wait.operation).collect();
     kinds.dedup();
     for kind in kinds {
@@ -77,7 +75,7 @@ pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
         let slowest = |step| of_kind().map(|wait| wait.median_ms[step]).fold(0.0, f64::max);
         let cells: Vec<String> =
             (0..cost.steps.len()).map(|step| milliseconds(slowest(step))).collect();
-        lines.push(line(&format!("{kind}, slowest node"), &cells));
+        lines.push(line(&format!("{kind} p50, slowest node"), &cells));
     }
     let stale = |step: &Step| match step.reads {
         0 => "-".into(),
@@ -85,7 +83,9 @@ pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
     };
     lines.push(line("stale reads", &cost.steps.iter().map(stale).collect::<Vec<_>>()));
     let by = cost.steps.iter().map(|step| milliseconds(step.stale_by_ms));
-    lines.push(line("stale by at most", &by.collect::<Vec<_>>()));
+    lines.push(line("maximum staleness", &by.collect::<Vec<_>>()));
+    lines.push(String::new());
+    lines.extend(wrap(&text::plain(&data.verdict.details_in_words()), screen.columns));
     lines.push(String::new());
     lines.extend(where_and_again(data, screen));
     text::ended(&lines)
@@ -112,14 +112,16 @@ mod tests {
             let line = told.lines().find(|line| line.starts_with(name)).expect(name);
             line[NAME..].split_whitespace().collect::<Vec<_>>().join(" ")
         };
-        assert_eq!(row("round trip"), "0 ms 10 ms 40 ms");
-        assert_eq!(row("write, slowest node"), "1.0 ms 11 ms 41 ms");
+        assert_eq!(row("round-trip time"), "0 ms 10 ms 40 ms");
+        assert_eq!(row("write p50, slowest node"), "1.0 ms 11 ms 41 ms");
         assert_eq!(row("stale reads"), "0 % 100 % 100 %");
     }
 
     #[test]
-    fn the_page_has_a_section_only_where_it_was_measured() {
-        let has = |data: &RunData| html(data).unwrap().contains("<section id=\"cost\">");
-        assert!(has(&synthetic::distant()) && !has(&synthetic::consistent()));
+    fn the_page_leads_with_the_cost_table_where_it_was_measured() {
+        let page = html(&synthetic::distant()).unwrap();
+        let place = |part: &str| page.find(part).expect(part);
+        assert!(place("<table class=\"cost\"") < place("<table class=\"checks\""));
+        assert!(!html(&synthetic::consistent()).unwrap().contains("<table class=\"cost\""));
     }
 }

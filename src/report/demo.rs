@@ -45,7 +45,8 @@ fn in_words(side: &Side) -> String {
     format!("{}/{}", share(side.reads), share(side.writes))
 }
 
-const HEADS: [&str; 7] = ["mode", "expected", "verdict", "violated", "larger", "smaller", "back"];
+const HEADS: [&str; 7] =
+    ["mode", "expected", "verdict", "violated", "larger", "smaller", "recovery"];
 
 /// The table: a row per mode, and one line that explains the columns. Where there is not enough room
 /// the last columns are left out.
@@ -92,11 +93,11 @@ fn cells(row: &DemoRow) -> [String; 7] {
     ]
 }
 
-/// When everything was answered again, in words.
+/// The recovery time after the heal.
 fn back(recovery: FirstSuccess) -> String {
     match recovery {
         FirstSuccess::After { time } => text::duration(time),
-        FirstSuccess::Never { .. } => "never".to_string(),
+        FirstSuccess::Never { .. } => "failed".to_string(),
         FirstSuccess::NotExercised => "-".to_string(),
     }
 }
@@ -122,8 +123,8 @@ fn widths(cells: &[[String; 7]], screen: Screen) -> Vec<usize> {
 fn summary(rows: &[DemoRow]) -> String {
     let right = rows.iter().filter(|row| row.as_expected()).count();
     format!(
-        "{right} of {} as expected. larger, smaller: percent of reads/writes answered on either \
-         side of the cuts; back: from the heal until all is answered again.",
+        "{right} of {} as expected. Larger, smaller: percentage of reads/writes served on that \
+         side of the partitions. Recovery: time from the heal until all nodes serve again.",
         text::count(rows.len(), "mode", "modes")
     )
 }
@@ -159,7 +160,7 @@ pub fn page(rows: &[DemoRow], date: &str) -> Result<String, HtmlError> {
 fn page_row(row: &DemoRow) -> PageRow<'_> {
     let percent = |share: Option<f64>| match share {
         Some(share) => format!("{} %", text::percent(share)),
-        None => "not asked".to_string(),
+        None => "no requests".to_string(),
     };
     let sides = row
         .sides

@@ -1,7 +1,8 @@
-//! The table of what every node had at the end, of the keys that did not converge as they should.
+//! The table of final values, for keys that diverged or lost a write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::convergence::{Convergence, KeyState, KeyStatus, Lost};
 use splitbrain_checkers::history::{Name, Value};
 
@@ -10,8 +11,8 @@ use crate::text;
 
 /// A key at the end of the run.
 pub struct FinalRow {
-    pub key: Name,
-    /// How many acknowledged writes of it are gone, and their values.
+    pub key: String,
+    /// How many of its acknowledged writes were lost, and their values.
     pub lost: String,
     /// Where and when these were acknowledged.
     pub acknowledged: String,
@@ -52,10 +53,10 @@ fn row(key: &KeyState, convergence: &Convergence, nodes: &[Name]) -> FinalRow {
     let most = most(values.values().copied());
     let shown = |node: &Name| match values.get(node) {
         Some(value) => (value_in_words(*value), Some(*value) != most),
-        None => ("holds no copy".to_string(), false),
+        None => ("no replica".to_string(), false),
     };
     FinalRow {
-        key: key.key.clone(),
+        key: text::plain(&abbreviate::name(&key.key)),
         lost: lost_values(&lost),
         acknowledged: acknowledged(&lost),
         values: nodes.iter().map(shown).collect(),
@@ -74,17 +75,17 @@ fn most<'a>(values: impl ExactSizeIterator<Item = Option<&'a Value>>) -> Option<
 
 fn value_in_words(value: Option<&Value>) -> String {
     match value {
-        Some(value) => text::fit(&text::plain(&value.to_string()), 40),
-        None => "no answer".to_string(),
+        Some(value) => text::fit(&text::plain(&format!("{value:#}")), 40),
+        None => "no response".to_string(),
     }
 }
 
-/// `3: 27, 35, 37`.
+/// `3 (27, 35, 37)`.
 fn lost_values(lost: &[&Lost]) -> String {
-    let values: Vec<String> = lost.iter().map(|lost| lost.value.to_string()).collect();
+    let values: Vec<String> = lost.iter().map(|lost| format!("{:#}", lost.value)).collect();
     match values.len() {
         0 => String::new(),
-        count => text::fit(&text::plain(&format!("{count}: {}", values.join(", "))), 60),
+        count => format!("{count} ({})", text::fit(&text::plain(&values.join(", ")), 60)),
     }
 }
 
@@ -134,8 +135,8 @@ mod tests {
         let values = |row: &FinalRow| -> Vec<String> {
             row.values.iter().map(|(value, _)| value.clone()).collect()
         };
-        assert_eq!(values(&rows[0]), ["5", "holds no copy", "5"]);
-        assert_eq!(values(&rows[1]), ["holds no copy", "7", "8"]);
+        assert_eq!(values(&rows[0]), ["5", "no replica", "5"]);
+        assert_eq!(values(&rows[1]), ["no replica", "7", "8"]);
     }
 
     #[test]
@@ -152,7 +153,7 @@ mod tests {
         let other = synthetic::disagreed("y", &[("n1", Some(6))]);
         let gone = vec![lost("x", 3, "n2", 2_000), lost("x", 4, "n1", 1_500)];
         let rows = shown(vec![agreed.clone(), other], gone);
-        assert_eq!(rows[0].lost, "2: 3, 4");
+        assert_eq!(rows[0].lost, "2 (3, 4)");
         assert_eq!(rows[0].acknowledged, "n1 n2, 1.500 s to 2.000 s");
         assert_eq!((rows[1].lost.as_str(), rows[1].acknowledged.as_str()), ("", ""));
         assert!(shown(vec![agreed], Vec::new()).is_empty());

@@ -1,10 +1,10 @@
-//! `report.html`: one file, no network. What counts is text in the page itself; the script only
+//! `report.html`: a single file that loads nothing. All results are in its HTML; the script only
 //! draws the timeline.
 
 use askama::Template;
 use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
 use splitbrain_checkers::convergence::Convergence;
-use splitbrain_checkers::finding::{Finding, Relation, Witness};
+use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::Name;
 
 use super::available::{
@@ -13,19 +13,18 @@ use super::available::{
 use super::chart::{self, Facts};
 use super::converged;
 use super::cost::{self, WaitRow};
+use super::counterexamples::{self, Counterexample};
 use super::downtime::{self, DowntimeRow};
 use super::finals::{self, FinalRow};
 use super::isolation;
 use super::labels::{self, State};
+use super::overview::Overview;
 use super::promises::{self, FreshRow, StepView};
 use super::regions::{self, RegionRow};
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
-use super::witness;
 use crate::check::Promises;
-use crate::judge::{
-    LimitView, PhaseSpan, RunData, Scope, VerdictView, distances, longest_use, stale,
-};
+use crate::judge::{PhaseSpan, RunData, Scope, Status, distances, stale};
 use crate::text;
 use crate::text::direction;
 
@@ -41,43 +40,21 @@ const CHART_SCRIPT: &str = include_str!("vendor/uPlot.iife.min.js");
 /// Why a report could not be written.
 #[derive(Debug, thiserror::Error)]
 pub enum HtmlError {
-    #[error("the timeline's data cannot be written as JSON: {0}")]
+    #[error("the timeline's data could not be serialised: {0}")]
     Json(#[from] serde_json::Error),
-    #[error("the page cannot be written: {0}")]
+    #[error("the page could not be rendered: {0}")]
     Template(#[from] askama::Error),
-}
-
-/// A check on its chip, or a limit.
-struct CheckChip {
-    check: String,
-    state: State,
-    /// Class of the style sheet.
-    style: &'static str,
-    summary: String,
-}
-
-/// A refuted finding with its drawing.
-struct Refuted<'a> {
-    id: String,
-    finding: &'a Finding,
-    /// Empty if no operations prove it.
-    svg: String,
-    sentence: &'a str,
-    instead: Option<&'a str>,
-    keys: String,
-    /// The key of the witness.
-    key: Option<&'a str>,
-    /// Those of its arrows, for the legend.
-    relations: Vec<Relation>,
 }
 
 #[derive(Template)]
 #[template(path = "report.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    /// The verdict in a word, and what that stands for.
-    chip: &'a str,
-    meaning: &'a str,
-    /// `cut`, or `fault` where something was done to nodes.
+    data: &'a RunData,
+    overview: Overview,
+    /// `PASS`, and its class in the style sheet.
+    status: String,
+    status_style: &'a str,
+    /// `partition`, or `fault` if the run had other faults.
     stretch: &'a str,
     cuts_links: bool,
     hits_nodes: bool,
@@ -90,16 +67,13 @@ struct Page<'a> {
     title: String,
     scope: &'a Scope,
     scope_line: Vec<(&'static str, String)>,
-    verdict: &'a VerdictView,
-    details: String,
-    checks: Vec<CheckChip>,
     ladder: Vec<StepView>,
     facts: Facts,
     phases: &'a [PhaseSpan],
     has_links: bool,
-    /// Whether a cut was begun that has no record, as the run ended first.
+    /// Whether a partition was started but has no record, because the run ended first.
     cut_short: bool,
-    refuted: Vec<Refuted<'a>>,
+    counterexamples: Vec<Counterexample<'a>>,
     /// What consistency costs; all three empty if that was not measured.
     distances: Vec<String>,
     waits: Vec<WaitRow>,
@@ -108,8 +82,6 @@ struct Page<'a> {
     regions: Vec<RegionRow>,
     region_distances: String,
     stale: String,
-    /// What no read can be older than.
-    oldest_key: String,
     fresh: Vec<FreshRow>,
     /// How soon a write is seen at each node; empty if no read was stale.
     spread_svg: String,
@@ -151,6 +123,9 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
     let measured = data.promises.as_ref().and_then(Promises::measured);
     let cost = data.cost.as_ref();
     let spread = spread::of(data);
+    let overview = Overview::of(data);
+    let status = overview.status.as_str().to_uppercase();
+    let title = format!("{status} {}: {} · splitbrain", overview.subject, overview.headline);
     let page = Page {
         distances: cost.map(cost::distances).unwrap_or_default(),
         waits: cost.map(cost::wait_rows).unwrap_or_default(),
@@ -162,18 +137,21 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         script: SCRIPT,
         chart_style: CHART_STYLE,
         chart_script: CHART_SCRIPT,
-        chip: data.chip(),
-        meaning: data.meaning(),
         stretch: data.stretch(),
-        cuts_links: data.faults.is_empty() || data.is_cut(),
+        cuts_links: data.is_cut(),
         hits_nodes: !data.faults.is_empty(),
         json,
-        title: title(data),
+        title: text::plain(&text::fit(&title, 200)),
+        status,
+        status_style: state_style(match overview.status {
+            Status::Pass => State::Valid,
+            Status::Unknown => State::Unknown,
+            Status::Fail => State::Refuted,
+        }),
+        overview,
+        data,
         scope: &data.scope,
         scope_line: scope_line(&data.scope),
-        verdict: &data.verdict,
-        details: data.verdict.details_in_words(),
-        checks: check_chips(data),
         ladder: match &data.isolation {
             Some(isolation) => isolation::steps(isolation),
             None => promises::steps(data),
@@ -182,9 +160,8 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         phases: &data.phases,
         has_links: !data.links.is_empty(),
         cut_short: data.phases.iter().any(|phase| phase.name == "partition"),
-        refuted: refuted(data),
+        counterexamples: counterexamples::of(data),
         stale: measured.and_then(|measured| stale(measured, None)).unwrap_or_default(),
-        oldest_key: text::duration(longest_use(&data.history)),
         fresh: promises::fresh(data),
         spread_svg: spread::svg(&spread),
         spread_heads: spread::heads(),
@@ -215,13 +192,19 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
     Ok(direction::visible(&page.render()?))
 }
 
-fn title(data: &RunData) -> String {
-    let target = text::plain(&data.scope.target_and_version());
-    format!("{target}: {} · splitbrain", data.chip())
+impl Page<'_> {
+    /// Text from a checker or a server as HTML, bounded in length.
+    fn prose(text: &str) -> String {
+        direction::isolated(&text::fit(text, labels::LONGEST_SENTENCE))
+    }
+
+    fn style(state: &State) -> &'static str {
+        state_style(*state)
+    }
 }
 
-/// What the verdict holds for, as names and values.
-pub fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
+/// The configuration of a run, as names and values.
+fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
     let or_none = |words: String| if words.is_empty() { "none".to_string() } else { words };
     vec![
         ("target", scope.target_and_version()),
@@ -245,107 +228,23 @@ pub fn state_style(state: State) -> &'static str {
     }
 }
 
-fn check_chips(data: &RunData) -> Vec<CheckChip> {
-    let chip = |(check, state): (String, State)| {
-        let finding = data.findings.iter().find(|finding| finding.check == check);
-        CheckChip {
-            state,
-            style: state_style(state),
-            summary: match finding {
-                Some(finding) => summary(finding),
-                None => "the workload does not ask for it".to_string(),
-            },
-            check,
-        }
-    };
-    let limit = |limit: &LimitView| {
-        let state = State::of_limit(limit);
-        CheckChip {
-            state,
-            style: state_style(state),
-            summary: limit.measured.clone(),
-            check: limit.limit.clone(),
-        }
-    };
-    labels::checks(data).into_iter().map(chip).chain(data.limits.iter().map(limit)).collect()
-}
-
-/// What was checked, or why there is no answer.
-fn summary(finding: &Finding) -> String {
-    use splitbrain_checkers::finding::Validity;
-    match &finding.validity {
-        Validity::Unknown { reason } => reason.clone(),
-        Validity::Valid | Validity::Invalid { .. } => finding.summary.clone(),
-    }
-}
-
-fn refuted(data: &RunData) -> Vec<Refuted<'_>> {
-    let mut out = Vec::new();
-    for (position, finding) in data.refuted().into_iter().enumerate() {
-        let Some(witness) = finding.validity.witness() else { continue };
-        let id = chart::anchor(position);
-        let keys: Vec<String> =
-            finding.keys.iter().take(tables::TOP).map(|key| text::plain(key)).collect();
-        let more = finding.keys.len() - keys.len();
-        let mut keys = keys.join(", ");
-        if more > 0 {
-            keys.push_str(&format!(" and {more} more"));
-        }
-        let has =
-            |relation: &Relation| witness.arrows.iter().any(|arrow| arrow.relation == *relation);
-        out.push(Refuted {
-            svg: match witness.operations.is_empty() {
-                true => String::new(),
-                false => witness::svg(data, witness, &id),
-            },
-            id,
-            finding,
-            sentence: &witness.sentence,
-            instead: witness.instead.as_deref(),
-            key: if finding.keys.is_empty() { None } else { key(witness) },
-            relations: Relation::ALL.into_iter().filter(has).collect(),
-            keys,
-        });
-    }
-    out
-}
-
-/// The key that a witness is about, if it is about one.
-fn key(witness: &Witness) -> Option<&str> {
-    let first = witness.operations.first()?;
-    let is_only = witness.operations.iter().all(|operation| operation.key == first.key);
-    first.key.as_deref().filter(|_| is_only)
-}
-
-/// Everything that the run leaves open, each a sentence.
+/// A sentence on everything that the run could not determine.
 fn unknowns(data: &RunData) -> Vec<String> {
-    use splitbrain_checkers::finding::Validity;
-    use splitbrain_checkers::partition::Proof;
-    let mut unknowns = Vec::new();
-    for (position, partition) in data.partitions.iter().enumerate() {
-        if let Proof::Missing { reason } = &partition.proof {
-            unknowns.push(format!(
-                "{} {} ({}) is not proven: {reason}",
-                data.stretch(),
-                position + 1,
-                partition.name
-            ));
-        }
-    }
+    let mut unknowns = data.unverified.clone();
     for finding in &data.findings {
         if let Validity::Unknown { reason } = &finding.validity {
             unknowns.push(format!("{} is unknown: {reason}", finding.check));
         }
     }
-    let unknown = data.limits.iter().filter(|limit| State::of_limit(limit) == State::Unknown);
-    unknowns.extend(unknown.map(|limit| format!("{} is {}", limit.limit, limit.measured)));
+    let limits = data.limits.iter().filter(|limit| State::of_limit(limit) == State::Unknown);
+    unknowns.extend(limits.map(|limit| format!("{}: {}", limit.limit, limit.measured)));
     for (check, state) in labels::checks(data) {
         if state == State::NotExercised {
-            unknowns.push(format!("{check} was not exercised: the workload does not ask for it"));
+            unknowns.push(format!("{check} was not checked: the workload does not request it"));
         }
     }
     if let Some(Err(reason)) = data.promises.as_ref().map(|promises| &promises.staleness) {
-        unknowns.push(format!("how stale reads were is unknown: {reason}"));
+        unknowns.push(format!("staleness is unknown: {reason}"));
     }
     unknowns.extend(data.verdict.not_exercised.iter().cloned());
     unknowns

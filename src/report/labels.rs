@@ -1,5 +1,5 @@
-//! What things are called in every output: the state of a check, the side of a cut, the class
-//! of an operation.
+//! Names shared by all outputs: the state of a check, the side of a partition, the class of an
+//! operation.
 
 use splitbrain_checkers::availability::{Class, Level, Period, Row};
 use splitbrain_checkers::finding::{Finding, Validity};
@@ -8,7 +8,10 @@ use splitbrain_checkers::partition::Partition;
 
 use crate::judge::{Held, LimitView, RunData, USUAL_CHECKS};
 
-/// What is known of a check after a run.
+/// A checker's sentence is cut off after this many columns, whatever values it quotes.
+pub const LONGEST_SENTENCE: usize = 2_000;
+
+/// The result of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum State {
     Refuted,
@@ -37,10 +40,10 @@ impl State {
 
     pub fn as_str(self) -> &'static str {
         match self {
-            State::Refuted => "refuted",
+            State::Refuted => "violated",
             State::Unknown => "unknown",
-            State::Valid => "valid",
-            State::NotExercised => "not exercised",
+            State::Valid => "holds",
+            State::NotExercised => "not checked",
         }
     }
 
@@ -69,7 +72,7 @@ pub fn checks(data: &RunData) -> Vec<(String, State)> {
     usual.chain(others.map(|finding| (finding.check.clone(), State::of(finding)))).collect()
 }
 
-/// `healthy`, `cut 1`, `after 1`; where nothing was cut `fault 1`.
+/// `healthy`, `partition 1` or `fault 1`, `after 1`.
 pub fn period(data: &RunData, period: Period) -> String {
     match period {
         Period::Cut { partition } => format!("{} {}", data.stretch(), partition + 1),
@@ -132,11 +135,6 @@ pub fn class_name(class: Class) -> &'static str {
 /// Whether there were too few operations for what the verdict asks: it asks about cuts only.
 pub fn is_doubtful(row: &Row) -> bool {
     row.level == Level::TooFew && matches!(row.period, Period::Cut { .. })
-}
-
-/// Whether something was not available, or may not have been.
-pub fn is_trouble(row: &Row) -> bool {
-    matches!(row.level, Level::Partial | Level::Unavailable) || is_doubtful(row)
 }
 
 /// The class of an operation of a client; `None` for what the harness reads while the cluster

@@ -1,11 +1,12 @@
-// What is drawn in each lane of the timeline, and how. The page's other script, report.js, makes
-// the charts and moves them. All of the data is in the page; times are in seconds.
+// Draws the lanes of the timeline. report.js creates the charts and handles zoom and pan.
+// All data is embedded in the page. Times are in seconds.
 "use strict";
 
 const run = JSON.parse(document.getElementById("data").textContent);
 const byId = (id) => document.getElementById(id);
 
 const ENDINGS = ["answered", "failed", "indeterminate"];
+const ENDING_NAMES = ["served", "failed", "indeterminate"];
 let colours = {};
 let patterns = {};
 let view = { min: run.begin, max: run.end };

@@ -21,6 +21,7 @@ mod chart;
 pub mod compare;
 mod converged;
 pub mod cost;
+mod counterexamples;
 pub mod demo;
 pub mod downtime;
 mod finals;

@@ -1,6 +1,6 @@
-//! The ladder and the staleness of a run, in words and rows.
+//! The consistency hierarchy and the staleness of a run, as text and table rows.
 
-use splitbrain_checkers::ladder::{Ladder, Standing, Step};
+use splitbrain_checkers::ladder::{Standing, Step};
 use splitbrain_checkers::staleness::Fresh;
 
 use super::labels::State;
@@ -8,17 +8,15 @@ use crate::check::Promises;
 use crate::judge::RunData;
 use crate::text;
 
-/// A step of the ladder.
+/// A model of the consistency hierarchy.
 pub struct StepView {
     pub model: &'static str,
-    /// Only its mark and its colour: nothing that was checked so is more than not refuted.
     pub state: State,
-    pub standing: &'static str,
-    /// What the check said, or from which other answer this one follows.
+    /// The summary of its check, or the model whose result implies it.
     pub why: String,
 }
 
-/// How fresh reads were so long after a write was done.
+/// The share of fresh reads at some time after a write.
 pub struct FreshRow {
     pub after: String,
     pub percent: String,
@@ -43,31 +41,12 @@ pub fn steps(data: &RunData) -> Vec<StepView> {
 }
 
 fn step(step: &Step) -> StepView {
-    let standing = step.standing.as_str();
     let why = match (&step.follows_from, &step.finding) {
-        (Some(other), _) => format!("follows from {}, {standing}", other.name()),
+        (Some(other), _) => format!("implied by the result for {}", other.name()),
         (None, Some(finding)) => finding.summary.clone(),
         (None, None) => String::new(),
     };
-    StepView { model: step.model.name(), state: state(step.standing), standing, why }
-}
-
-/// The ladder in one line, each standing apart: `✗ linearizable`, `✓ sequential and 7 more`. Of
-/// what was refuted the weakest is named, of all else the strongest.
-pub fn groups(ladder: &Ladder) -> Vec<(State, String)> {
-    let group = |standing| {
-        let models: Vec<&str> = ladder.standing(standing).map(|model| model.name()).collect();
-        let named = if standing == Standing::Refuted { models.last() } else { models.first() };
-        let state = state(standing);
-        Some((
-            state,
-            match models.len() {
-                1 => format!("{} {}", state.mark(), named?),
-                more => format!("{} {} and {} more", state.mark(), named?, more - 1),
-            },
-        ))
-    };
-    Standing::ALL.into_iter().filter_map(group).collect()
+    StepView { model: step.model.name(), state: state(step.standing), why }
 }
 
 /// By time after a write, for a run that had stale reads.
@@ -96,26 +75,20 @@ mod tests {
     use crate::judge::{stale, synthetic};
 
     #[test]
-    fn each_standing_is_named_once_with_its_number() {
-        let data = synthetic::stale_reads();
-        let ladder = &data.promises.as_ref().unwrap().ladder;
-        let groups = groups(ladder);
-        let steps = steps(&data);
-        assert_eq!(steps.len(), 9);
-        let refuted = steps.iter().filter(|step| step.state == State::Refuted).count();
-        assert!(refuted > 0 && groups[0].1.starts_with("✗ "), "{}", groups[0].1);
-        if refuted > 1 {
-            assert!(groups[0].1.ends_with(&format!("and {} more", refuted - 1)));
-        }
+    fn every_model_is_listed_with_its_result() {
+        let steps = steps(&synthetic::stale_reads());
+        assert_eq!((steps.len(), steps[0].model), (9, "linearizable"));
+        assert_eq!(steps[0].state, State::Refuted);
     }
 
     #[test]
     fn only_a_run_with_stale_reads_says_how_stale() {
         let measured = |data: &RunData| data.promises.clone().unwrap().staleness.unwrap();
         let data = synthetic::stale_reads();
-        assert!(stale(&measured(&data), None).unwrap().contains("versions behind"));
-        let limited = stale(&measured(&data), Some(Duration::from_secs(2))).unwrap();
-        assert!(limited.contains("(no key was in use for longer than 2.00 s)"), "{limited}");
+        assert!(stale(&measured(&data), None).unwrap().contains("reads were stale, by up to"));
+        let limited = |limit| stale(&measured(&data), Some(limit)).unwrap();
+        assert!(limited(Duration::from_secs(20)).contains("(keys were in use for at most 20.0 s)"));
+        assert!(!limited(Duration::from_millis(1)).contains("at most"), "the age exceeds it");
         let rows = fresh(&data);
         assert!(!rows.is_empty() && rows[0].percent != "100 %");
         let data = synthetic::consistent();

@@ -1,4 +1,4 @@
-//! What users of each region see: the table of the terminal and of the page.
+//! Latency by region: the table for the terminal and the page.
 
 use super::cost::milliseconds;
 use super::terminal::where_and_again;
@@ -23,13 +23,13 @@ pub struct RegionRow {
 pub fn rows(data: &RunData) -> Vec<RegionRow> {
     let row = |region: Region| RegionRow {
         node: if region.leads {
-            format!("{} (leads)", region.node)
+            format!("{} (leader)", region.node)
         } else {
             region.node.to_string()
         },
         region: region.region,
         operation: region.operation.to_string(),
-        p50: region.p50_ms.map_or("no answer".into(), milliseconds),
+        p50: region.p50_ms.map_or("no response".into(), milliseconds),
         p99: region.p99_ms.map_or("-".into(), milliseconds),
         operations: text::thousands(region.operations as u64),
     };
@@ -43,7 +43,7 @@ pub fn table(data: &RunData, room: usize, screen: Screen) -> Vec<String> {
     if rows.is_empty() {
         return Vec::new();
     }
-    let mut lines = vec![screen.soft(&line("", ["", "half within", "99 % within"]))];
+    let mut lines = vec![screen.soft(&line("", ["", "p50", "p99"]))];
     for RegionRow { region, node, operation, p50, p99, .. } in &rows {
         lines.push(line(&format!("{}, at {node}", text::plain(region)), [operation, p50, p99]));
     }
@@ -58,15 +58,15 @@ pub fn table(data: &RunData, room: usize, screen: Screen) -> Vec<String> {
 /// All of the table, with where its distances come from. Every line ends with a line break.
 pub fn terminal(data: &RunData, screen: Screen) -> String {
     let target = text::plain(&data.scope.target_and_version());
-    let about = format!("{target}: what users of each region wait for");
+    let about = format!("{target}: latency by region");
     let mut lines = wrap(&about, screen.columns);
     lines.push(String::new());
     lines.extend(table(data, usize::MAX, screen));
     lines.push(String::new());
     let measured = data.promises.as_ref().and_then(|promises| promises.measured());
     let stale = measured.and_then(|measured| stale(measured, None));
-    let stale = stale.unwrap_or_else(|| "No read was surely stale".into());
-    lines.extend(wrap(&format!("{stale}. Distances: {}.", distances(data)), screen.columns));
+    let stale = stale.unwrap_or_else(|| "No stale read was found".into());
+    lines.extend(wrap(&format!("{stale}. Round-trip times: {}.", distances(data)), screen.columns));
     lines.push(String::new());
     lines.extend(where_and_again(data, screen));
     text::ended(&lines)
@@ -81,7 +81,7 @@ mod tests {
     fn every_region_has_its_rows() {
         let told = terminal(&synthetic::regional(), Screen { colours: false, columns: 80 });
         assert!(told.lines().all(|line| text::columns(line) <= 80), "{told}");
-        let frankfurt = told.lines().filter(|line| line.starts_with("frankfurt, at n1 (leads)"));
+        let frankfurt = told.lines().filter(|line| line.starts_with("frankfurt, at n1 (leader)"));
         assert_eq!(frankfurt.count(), 3, "{told}");
         assert!(told.contains("Azure"), "{told}");
         let short = table(&synthetic::regional(), 4, Screen { colours: false, columns: 80 });

@@ -3,13 +3,13 @@
 "use strict";
 
 const hero = byId("hero");
-const readouts = byId("readouts");
 const readout = byId("readout");
 const charts = [];
 const LABELS = 92; // px left of every lane, so that all lanes share one axis
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
 const LINK_LANE = 13;
 const LABEL_ROW = 17;
+const MARK_WIDTH = 16;
 // Every lane draws itself; the chart only needs an axis.
 const NO_DATA = [[run.begin, run.end], [null, null]];
 let current = -1; // the violation that was gone to
@@ -175,7 +175,7 @@ function rowOf(i) {
 }
 
 function placeMarks(u) {
-  u.over.querySelectorAll(".band-label, .violation-mark").forEach((old) => old.remove());
+  u.over.querySelectorAll(".band-label, .violation-marks").forEach((old) => old.remove());
   const width = u.over.clientWidth || u.bbox.width / devicePixelRatio;
   const place = (time) => Math.max(0, Math.min(width, u.valToPos(time, "x")));
   const band = (from, to, text, detail, style, row) => {
@@ -187,8 +187,8 @@ function placeMarks(u) {
     label.style.left = place(from) + "px";
     label.style.width = room + "px";
     label.title = text + " " + detail;
-    // Where there is no room for `cut 12`, its number has to do.
-    label.append(room < 54 ? text.replace(/^(cut|fault) /, "") : text + " ");
+    // A narrow band shows only its number.
+    label.append(room < 7 * text.length + 10 ? text.replace(/^(partition|fault) /, "") : text + " ");
     const small = document.createElement("small");
     small.textContent = room < 100 ? "" : detail;
     label.append(small);
@@ -204,16 +204,25 @@ function placeMarks(u) {
       band(phase.from, phase.to, phase.name, "", " phase", 0);
     }
   }
-  run.violations.forEach((item, i) => {
-    if (item.to < view.min || item.to > view.max) return;
+  // Markers that would overlap share one pointer.
+  const visible = run.violations.filter((item) => view.min <= item.to && item.to <= view.max);
+  let group = null;
+  let last = -Infinity;
+  for (const item of visible.sort((a, b) => a.to - b.to)) {
+    const x = place(item.to);
+    if (!group || x - last > MARK_WIDTH * (group.children.length + 1) / 2 + MARK_WIDTH / 2) {
+      group = document.createElement("span");
+      group.className = "violation-marks";
+      group.style.left = x + "px";
+      u.over.append(group);
+      last = x;
+    }
     const mark = document.createElement("a");
-    mark.className = "violation-mark";
     mark.href = "#" + item.id;
-    mark.style.left = place(item.to) + "px";
     mark.title = item.check + ": " + item.sentence;
-    mark.textContent = i + 1;
-    u.over.append(mark);
-  });
+    mark.textContent = item.number;
+    group.append(mark);
+  }
 }
 
 // ---- Zoom and pan: one view for all lanes
@@ -252,11 +261,11 @@ function goTo(step) {
   const sentence = document.createElement("bdi");
   sentence.textContent = item.sentence;
   line.replaceChildren(
-    "Violation " + (current + 1) + " of " + count + ", " + item.check + ": ", sentence, " ");
+    "Counterexample " + item.number + ", " + item.check + ": ", sentence, " ");
   line.hidden = false;
   const link = document.createElement("a");
   link.href = "#" + item.id;
-  link.textContent = "its witness";
+  link.textContent = "Details";
   line.append(link);
   if (hero.getBoundingClientRect().bottom < 0 || hero.getBoundingClientRect().top > innerHeight) {
     byId("timeline").scrollIntoView();
@@ -285,8 +294,9 @@ document.addEventListener("keydown", (event) => {
   KEYS[event.key]();
 });
 
+hero.addEventListener("mouseleave", () => { readout.hidden = true; });
 hero.addEventListener("pointerdown", () => hero.focus({ preventScroll: true }));
-for (const button of readouts.querySelectorAll("button")) {
+for (const button of byId("controls").querySelectorAll("button")) {
   button.addEventListener("click", () => KEYS[button.dataset.key]());
 }
 
@@ -294,7 +304,8 @@ for (const button of readouts.querySelectorAll("button")) {
 
 function showValues(u) {
   const left = u.cursor.left;
-  if (left === undefined || left < 0 || u.cursor.event === null) return;
+  // The cursors of the other lanes follow the pointer's, without an event.
+  if (left === undefined || left < 0 || !u.cursor.event) return;
   const time = u.posToVal(left, "x");
   if (!(time >= run.begin && time <= run.end)) return;
   const bin = Math.min(Math.floor(time / run.bin), run.answered[0] ? run.answered[0].length - 1 : 0);
@@ -307,10 +318,13 @@ function showValues(u) {
     time.toFixed(3) + " s" + clockWords(time) + (where ? " · " + where : ""),
     nodeWords(bin),
     latencyWords("reads", run.reads, time) + " · " + latencyWords("writes", run.writes, time) +
-      (down.length ? " · down: " + down.join(", ") : ""),
+      (down.length ? " · links down: " + down.join(", ") : ""),
   ];
   const dot = nearestDot(u, left, u.cursor.top);
   if (dot) lines[0] += " · " + dot;
+  // Keep it in the half of the window that the pointer is not in.
+  readout.classList.toggle("top", u.cursor.event.clientY > innerHeight / 2);
+  readout.hidden = false;
   readout.replaceChildren();
   lines.forEach((line, i) => {
     if (i > 0) readout.append(document.createElement("br"));
@@ -318,10 +332,10 @@ function showValues(u) {
   });
 }
 
-// What the logs call this time.
+// The wall-clock time, as in the servers' own log timestamps.
 function clockWords(time) {
   if (run.clock === null) return "";
-  return " = " + new Date(run.clock + time * 1000).toISOString().slice(11, 23) + " in the logs";
+  return " = " + new Date(run.clock + time * 1000).toISOString().slice(11, 23) + " wall clock";
 }
 
 // What each node did in a bin. Of many nodes those that answered everything are summed up.
@@ -332,12 +346,12 @@ function nodeWords(bin) {
   const isFolded = run.nodes.length > 5 && fine.length > 1;
   const words = run.nodes.flatMap((name, node) => {
     if (isFolded && isFine(counts[node])) return [];
-    const parts = ENDINGS.map((ending, i) => counts[node][i] + " " + ending);
+    const parts = ENDING_NAMES.map((name, i) => counts[node][i] + " " + name);
     return [name + ": " + (parts.filter((_, i) => counts[node][i] > 0).join(", ") || "idle")];
   });
   if (isFolded) {
     const answered = counts.filter(isFine).reduce((sum, [count]) => sum + count, 0);
-    words.unshift(fine.join(" ") + ": " + answered + " answered");
+    words.unshift(fine.join(" ") + ": " + answered + " served");
   }
   return words.join(" · ");
 }
@@ -345,7 +359,7 @@ function nodeWords(bin) {
 function latencyWords(name, latencies, time) {
   const at = Math.floor(time / run.window);
   const p50 = latencies.p50[at];
-  if (p50 === null || p50 === undefined) return name + ": none answered";
+  if (p50 === null || p50 === undefined) return name + ": none served";
   return name + " p50 " + milliseconds(p50) + ", p99 " + milliseconds(latencies.p99[at]);
 }
 
@@ -367,8 +381,8 @@ function nearestDot(u, left, top) {
     }
   }
   if (best === null) return null;
-  return "this dot: " + run.nodes[latencies.node[best]] + ", " + latencies.at[best].toFixed(3) +
-    " s, " + milliseconds(latencies.latency[best]) + ", " + ENDINGS[latencies.ending[best]];
+  return "operation: " + run.nodes[latencies.node[best]] + ", " + latencies.at[best].toFixed(3) +
+    " s, " + milliseconds(latencies.latency[best]) + ", " + ENDING_NAMES[latencies.ending[best]];
 }
 
 // ---- The page changes its size, its colours, or goes to paper

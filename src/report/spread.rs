@@ -1,7 +1,6 @@
-//! How soon a write is seen at each node, as a curve and as a table.
+//! Write visibility at each node, as a chart and as a table.
 
 use std::fmt::Write;
-use std::time::Duration;
 
 use splitbrain_checkers::availability::Answered;
 
@@ -23,13 +22,13 @@ pub struct SpreadRow {
     pub seen: Vec<String>,
 }
 
-/// What the columns are called: `0 s`, `1.00 ms`.
+/// The column headings: `1 to 5 ms`, `100 ms or more`.
 pub fn heads() -> Vec<String> {
-    let name = |after: &Duration| match after.as_millis() {
-        100.. => format!("{} ms and later", after.as_millis()),
-        milliseconds => format!("from {milliseconds} ms"),
+    let name = |row: usize| match (AFTER[row].as_millis(), AFTER.get(row + 1)) {
+        (from, Some(to)) => format!("{from} to {} ms", to.as_millis()),
+        (from, None) => format!("{from} ms or more"),
     };
-    AFTER.iter().map(name).collect()
+    (0..AFTER.len()).map(name).collect()
 }
 
 pub fn rows(all: &[Spread]) -> Vec<SpreadRow> {
@@ -63,7 +62,7 @@ pub fn svg(all: &[Spread]) -> String {
     let width = legend + 150.0;
     let mut svg = format!(
         "<svg class=\"spread\" width=\"{width}\" height=\"{HEIGHT}\" role=\"img\" aria-label=\"share of reads \
-         that saw the last write, by time after it\">"
+         that returned the latest write, by time since that write\">"
     );
     // Writing to a text cannot fail.
     for share in [0.0, 0.5, 1.0] {

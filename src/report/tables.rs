@@ -1,7 +1,8 @@
-//! The tables of the page on what was cut and what was counted.
+//! The tables of the page on fault verification, operation counts and client errors.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::{Partition, Proof};
 
@@ -12,7 +13,7 @@ use crate::text;
 /// Error texts and keys beyond this many are counted, not listed.
 pub const TOP: usize = 20;
 
-/// A partition with its proof.
+/// A fault window and its verification.
 pub struct ProofRow {
     pub number: usize,
     pub name: String,
@@ -26,7 +27,7 @@ pub struct ProofRow {
     pub proof: String,
 }
 
-/// What one node was asked in one class over the whole run.
+/// The operations of one kind at one node over the whole run.
 pub struct CountRow {
     pub node: Name,
     pub class: String,
@@ -53,7 +54,9 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
             commanded: partition.commanded.to_string(),
             began: partition.began.to_string(),
             heal_commanded: partition.heal_commanded.to_string(),
-            healed: partition.healed.map_or("not seen".to_string(), |healed| healed.to_string()),
+            healed: partition
+                .healed
+                .map_or("not observed".to_string(), |healed| healed.to_string()),
             dropped: if dropped.is_empty() { "none".to_string() } else { dropped.join(" · ") },
             confirmed,
             proof: match &partition.proof {
@@ -65,20 +68,20 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
     data.partitions.iter().enumerate().map(proof).collect()
 }
 
-/// What was seen of all that was wrong in a stretch. On machines of others there are no probers.
+/// The evidence for the faults of a window. An attached cluster has no probers.
 fn confirmed_by(data: &RunData, stretch: &Partition) -> String {
     let cut = match data.plan.target.is_attached() {
         true => {
-            "no cut pair of nodes could connect, all other pairs could, and the rule counters moved"
+            "partitioned nodes could not connect, all others could, and the firewall dropped packets"
         }
         false => {
-            "no probe crossed a cut link, all other links went on, and the rule counters moved"
+            "no probe crossed the partition, all other links stayed up, and the firewall dropped packets"
         }
     };
     let faults = faults_of(&data.faults, stretch).map(|fault| fault.seen.clone());
-    let cut = (stretch.components.len() > 1).then(|| cut.to_string());
+    let cut = (!stretch.cut.is_empty()).then(|| cut.to_string());
     let seen: Vec<String> = cut.into_iter().chain(faults).filter(|seen| !seen.is_empty()).collect();
-    if seen.is_empty() { "seen by the system".into() } else { seen.join("; ") }
+    if seen.is_empty() { "confirmed by the operating system".into() } else { seen.join("; ") }
 }
 
 pub fn counts(data: &RunData) -> Vec<CountRow> {
@@ -101,12 +104,11 @@ pub fn counts(data: &RunData) -> Vec<CountRow> {
     counts.into_iter().map(row).collect()
 }
 
-/// Error texts with how often and where they came, the most frequent first; and how many others
-/// there are.
+/// The most frequent error messages with their counts and nodes, and the number of further ones.
 pub fn errors(data: &RunData) -> (Vec<(String, String, String)>, usize) {
     let mut errors: BTreeMap<&str, (u64, BTreeSet<&str>)> = BTreeMap::new();
     for operation in data.history.operations.iter().filter(|operation| !operation.answered()) {
-        let text = operation.error.as_deref().unwrap_or("no answer until the run ended");
+        let text = operation.error.as_deref().unwrap_or("no response before the run ended");
         let entry = errors.entry(text).or_default();
         entry.0 += 1;
         entry.1.extend(operation.node.as_deref());
@@ -117,7 +119,7 @@ pub fn errors(data: &RunData) -> (Vec<(String, String, String)>, usize) {
     errors.truncate(TOP);
     let row = |(text, (count, nodes)): (&str, (u64, BTreeSet<&str>))| {
         let nodes: Vec<&str> = nodes.into_iter().collect();
-        (text::plain(text), text::thousands(count), nodes.join(" "))
+        (text::plain(&abbreviate::message(text)), text::thousands(count), nodes.join(" "))
     };
     (errors.into_iter().map(row).collect(), others)
 }

@@ -1,8 +1,8 @@
-//! A witness as a drawing: intervals on lanes by process, with arrows, as SVG text.
+//! A counterexample as an SVG diagram: one lane per process, one bar per operation, and arrows.
 //!
-//! Time runs from left to right but not to scale: a witness often spans microseconds and seconds
-//! at once. The order of all instants is kept, every bar has its times in it, and a long
-//! stretch has its length written below.
+//! Time runs from left to right but not to scale, because a counterexample often spans both
+//! microseconds and seconds. The order of events is kept, each bar shows its times, and long gaps
+//! show their length.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -14,19 +14,23 @@ use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
 use super::labels;
 use crate::judge::RunData;
 use crate::text::{self, escape};
-use words::{Words, times, title};
+use words::{times, title};
 
 mod words;
 
-const GUTTER: f64 = 168.0;
-const LANE: f64 = 62.0;
+const GUTTER: f64 = 150.0;
+/// Height of a bar with one line of text, of each further line, and of the gap between two bars.
 const BAR: f64 = 38.0;
+const LINE: f64 = 16.0;
+const GAP: f64 = 28.0;
+/// A drawing that is wider than the page shrinks to this scale before it scrolls.
+const SMALLEST_SCALE: f64 = 0.7;
 /// Height of a row with the name of a cut.
 const ROW: f64 = 16.0;
 const TOP: f64 = 14.0;
 const BOTTOM: f64 = 32.0;
 /// Room on the right for what has no end.
-const OPEN_END: f64 = 54.0;
+const OPEN_END: f64 = 80.0;
 /// A stretch narrower than this has no room for its length.
 const WIDE_ENOUGH: f64 = 58.0;
 
@@ -41,7 +45,10 @@ pub fn svg(data: &RunData, witness: &Witness, id: &str) -> String {
 struct Drawing<'a> {
     data: &'a RunData,
     witness: &'a Witness,
-    words: Words,
+    /// The text of each operation.
+    labels: Vec<Vec<String>>,
+    /// The height of every bar.
+    bar_height: f64,
     /// Processes by node, then in the order of their first operation.
     lanes: Vec<u64>,
     /// Every instant that matters, with its place.
@@ -61,28 +68,34 @@ impl<'a> Drawing<'a> {
                 lanes.push(operation.process);
             }
         }
-        let words = Words::of(&witness.operations);
-        let places = places(data, &witness.operations, &words);
+        let labels = words::labels(&witness.operations);
+        let lines = labels.iter().map(Vec::len).fold(1, usize::max);
+        let bar_height = BAR + LINE * (lines - 1) as f64;
+        let operations = witness.operations.iter().zip(&labels);
+        let widths: Vec<(&Operation, f64)> =
+            operations.map(|(it, label)| (it, words::width(it, label))).collect();
+        let places = places(data, &widths);
         let last = places.values().copied().fold(GUTTER, f64::max);
-        let ends = witness.operations.iter().map(|operation| match end(operation) {
+        let ends = widths.iter().map(|(operation, width)| match end(operation) {
             Some(_) => last + 8.0,
-            None => (places[&operation.invoke] + words.width(operation)).max(last) + OPEN_END,
+            None => (places[&operation.invoke] + width).max(last) + OPEN_END,
         });
         let cuts = cuts(data, &places);
         let named = cuts
             .iter()
             .map(|&cut| GUTTER + 20.0 + 6.9 * text::columns(&cut_name(data, cut)).min(60) as f64);
         let right = ends.chain(named).fold(last, f64::max);
-        Drawing { data, witness, words, lanes, places, right, cuts }
+        Drawing { data, witness, labels, bar_height, lanes, places, right, cuts }
     }
 
     fn write(&self, out: &mut String, id: &str) -> std::fmt::Result {
-        let height = self.top() + LANE * self.lanes.len() as f64 + BOTTOM;
+        let height = self.top() + (self.bar_height + GAP) * self.lanes.len() as f64 + BOTTOM;
         write!(
             out,
-            r#"<svg class="witness" viewBox="0 0 {right:.0} {height:.0}" width="{right:.0}" height="{height:.0}" role="img" aria-labelledby="{id}-title"><title id="{id}-title">{sentence}</title>"#,
+            r#"<svg class="witness" viewBox="0 0 {right:.0} {height:.0}" width="{right:.0}" height="{height:.0}" style="min-width:{smallest:.0}px" role="img" aria-labelledby="{id}-title"><title id="{id}-title">{sentence}</title>"#,
             right = self.right + 4.0,
-            sentence = escape(&self.witness.sentence),
+            smallest = self.right * SMALLEST_SCALE,
+            sentence = escape(&text::fit(&self.witness.sentence, labels::LONGEST_SENTENCE)),
         )?;
         for name in Relation::ALL.map(Relation::name) {
             write!(
@@ -93,8 +106,8 @@ impl<'a> Drawing<'a> {
         self.write_cuts(out, height)?;
         self.write_lanes(out)?;
         self.write_arrows(out, id)?;
-        for operation in &self.witness.operations {
-            self.write_bar(out, operation)?;
+        for (operation, label) in self.witness.operations.iter().zip(&self.labels) {
+            self.write_bar(out, operation, label)?;
         }
         self.write_stretches(out, height)?;
         out.write_str("</svg>")
@@ -144,7 +157,7 @@ impl<'a> Drawing<'a> {
 
     /// The node of a lane, and its side if one cut was in force at some time of the drawing.
     fn place(&self, node: Option<&str>) -> String {
-        let Some(node) = node else { return "node unknown".to_string() };
+        let Some(node) = node else { return "unknown node".to_string() };
         // With several cuts in the drawing, a node may have been on either side.
         let [cut] = self.cuts[..] else { return node.to_string() };
         match labels::side(&self.data.partitions[cut], node) {
@@ -153,10 +166,16 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    fn write_bar(&self, out: &mut String, operation: &Operation) -> std::fmt::Result {
+    fn write_bar(
+        &self,
+        out: &mut String,
+        operation: &Operation,
+        label: &[String],
+    ) -> std::fmt::Result {
         let (left, right) = self.bar(operation);
         let middle = self.middle(self.lane(operation));
-        let top = middle - BAR / 2.0;
+        let height = self.bar_height;
+        let top = middle - height / 2.0;
         let class = match operation.f {
             Function::Read | Function::ReplicaRead => "read",
             _ => "write",
@@ -167,26 +186,24 @@ impl<'a> Drawing<'a> {
             let width = right - left;
             write!(
                 out,
-                r#"<rect x="{left:.1}" y="{top:.1}" width="{width:.1}" height="{BAR}" rx="3"/>"#
+                r#"<rect x="{left:.1}" y="{top:.1}" width="{width:.1}" height="{height}" rx="3"/>"#
             )?;
         } else {
-            let bottom = top + BAR;
+            let bottom = top + height;
             write!(
                 out,
-                r#"<path d="M{right:.1} {top:.1}H{left:.1}V{bottom:.1}H{right:.1}"/><text class="times" x="{x:.1}" y="{y:.1}">no end</text>"#,
-                x = right - 42.0,
+                r#"<path d="M{right:.1} {top:.1}H{left:.1}V{bottom:.1}H{right:.1}"/><text class="times" x="{x:.1}" y="{y:.1}">no response</text>"#,
+                x = right - 72.0,
                 y = middle + 4.0,
             )?;
         }
-        write!(
-            out,
-            r#"<text class="value" x="{x:.1}" y="{y:.1}">{label}</text><text class="times" x="{x:.1}" y="{below:.1}">{times}</text></g>"#,
-            x = left + 8.0,
-            y = middle - 2.5,
-            label = escape(&self.words.label(operation)),
-            below = middle + 12.5,
-            times = times(operation),
-        )
+        let x = left + 8.0;
+        for (row, line) in label.iter().enumerate() {
+            let y = top + 16.5 + LINE * row as f64;
+            write!(out, r#"<text class="value" x="{x:.1}" y="{y:.1}">{}</text>"#, escape(line))?;
+        }
+        let y = top + height - 6.5;
+        write!(out, r#"<text class="times" x="{x:.1}" y="{y:.1}">{}</text></g>"#, times(operation))
     }
 
     fn write_arrows(&self, out: &mut String, id: &str) -> std::fmt::Result {
@@ -229,7 +246,7 @@ impl<'a> Drawing<'a> {
         let (x1, x2) = (right1.min(left1 + 110.0) - 16.0, (left2 + 18.0).min(right2));
         let (lane1, lane2) = (self.lane(from), self.lane(to));
         let (y1, y2) = (self.middle(lane1), self.middle(lane2));
-        let half = BAR / 2.0;
+        let half = self.bar_height / 2.0;
         let (y1, y2, bend) = match lane1.cmp(&lane2) {
             std::cmp::Ordering::Less => (y1 + half, y2 - half - 1.0, (y2 - y1) / 2.0),
             std::cmp::Ordering::Greater => (y1 - half, y2 + half + 1.0, (y2 - y1) / 2.0),
@@ -287,11 +304,11 @@ impl<'a> Drawing<'a> {
     }
 
     fn middle(&self, lane: usize) -> f64 {
-        self.top() + LANE * lane as f64 + LANE / 2.0 - 2.0
+        self.top() + (self.bar_height + GAP) * (lane as f64 + 0.5) - 2.0
     }
 }
 
-/// `cut 1: isolate n1`.
+/// `partition 1: isolate n1`.
 fn cut_name(data: &RunData, position: usize) -> String {
     format!("{} {}: {}", data.stretch(), position + 1, data.partitions[position].name)
 }
@@ -307,9 +324,9 @@ fn cuts(data: &RunData, places: &BTreeMap<Time, f64>) -> Vec<usize> {
 
 /// Every instant with its place: in order, further apart the more time is between, and far
 /// enough for what is written in the bars.
-fn places(data: &RunData, operations: &[Operation], words: &Words) -> BTreeMap<Time, f64> {
-    let mut instants: Vec<Time> = operations.iter().map(|operation| operation.invoke).collect();
-    instants.extend(operations.iter().filter_map(end));
+fn places(data: &RunData, bars: &[(&Operation, f64)]) -> BTreeMap<Time, f64> {
+    let mut instants: Vec<Time> = bars.iter().map(|(operation, _)| operation.invoke).collect();
+    instants.extend(bars.iter().filter_map(|(operation, _)| end(operation)));
     instants.sort_unstable();
     let (Some(&first), Some(&last)) = (instants.first(), instants.last()) else {
         return BTreeMap::new();
@@ -327,9 +344,9 @@ fn places(data: &RunData, operations: &[Operation], words: &Words) -> BTreeMap<T
         if let Some((before, at)) = previous {
             place = at + distance(instant.since(before));
         }
-        for operation in operations.iter().filter(|operation| end(operation) == Some(instant)) {
+        for (operation, width) in bars.iter().filter(|(it, _)| end(it) == Some(instant)) {
             if let Some(left) = places.get(&operation.invoke) {
-                place = place.max(left + words.width(operation));
+                place = place.max(left + width);
             }
         }
         places.insert(instant, place);

@@ -52,9 +52,21 @@ addEventListener("load", () => setTimeout(() => {
         const key = { key: "ArrowRight", bubbles: true, cancelable: true };
         return !element.dispatchEvent(new KeyboardEvent("keydown", key));
       };
-      const { top, bottom } = document.getElementById("readout").getBoundingClientRect();
+      const readout = document.getElementById("readout");
+      const wasHidden = readout.hidden;
+      const lane = document.getElementById("nodes-over");
+      lane.scrollIntoView({ block: "end" });
+      const nodes = lane.getBoundingClientRect();
+      const pointer = { clientX: nodes.left + 200, clientY: nodes.top + 5, bubbles: true };
+      for (const type of ["mouseenter", "mousemove"]) lane.dispatchEvent(new MouseEvent(type, pointer));
+      const { top, bottom } = readout.getBoundingClientRect();
+      const marks = [...document.querySelectorAll(".violation-marks a")]
+        .map((mark) => mark.getBoundingClientRect()).sort((a, b) => a.left - b.left);
       document.body.append(
-        "readout in view: " + (top >= 0 && bottom <= innerHeight) + "; " +
+        "readout hidden at first: " + wasHidden + ", " +
+        "in view: " + (!readout.hidden && top >= 0 && bottom <= innerHeight) + ", " +
+        "covers the nodes: " + (top < nodes.bottom && bottom > nodes.top) + "; " +
+        "markers overlap: " + marks.some((mark, i) => i > 0 && mark.left < marks[i - 1].right - 1) + "; " +
         "arrows are for the timeline: " + presses(hero) + ", " +
         "in a table: " + presses(document.querySelector(".scroll")) + "; ");
     }
@@ -117,8 +129,6 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     let seen = open(&watched);
     assert_eq!(seen.console, Vec::<String>::new());
     assert!(seen.document.contains(POLICY) && seen.document.contains("loads: none"));
-    let sentence = run.verdict["sentence"].as_str().unwrap();
-    assert!(seen.document.contains(&format!("<h1>{sentence}</h1>")), "{sentence}");
     for chart in ["nodes", "links", "reads", "writes", "rate"] {
         let colours = seen.document.split(&format!("chart {chart}: ")).nth(1);
         let colours = colours.and_then(|rest| rest.split_once(' ')?.0.parse::<usize>().ok());
@@ -126,10 +136,13 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     }
     for text in [
         "<b>healthy</b>",
-        "cut 1 <small>isolate n3",
-        "Violation 1 of",
+        ">FAIL</span> <h1>reference (mode=majority-local-reads): ",
+        "partition 1 <small>isolate n3",
+        "Counterexample 1, ",
         "chart marks: ",
-        "readout in view: true; arrows are for the timeline: true, in a table: false;",
+        "readout hidden at first: true, in view: true, covers the nodes: false;",
+        "markers overlap: false;",
+        "arrows are for the timeline: true, in a table: false;",
     ] {
         assert!(seen.document.contains(text), "{text} is missing in\n{}", seen.document);
     }

@@ -35,7 +35,7 @@ fn a_run_keeps_to_limits_and_is_compared_with_another() {
     assert_eq!(say(&["report", &folder]).0, 0);
 
     let (exit, said) = say(&["compare", &folder, &folder]);
-    assert!(exit == 0 && said.starts_with("CP both times, with the same inputs"), "{said}");
+    assert!(exit == 0 && said.contains("CAP: CP in both runs. Same inputs."), "{said}");
     let (exit, said) = say(&["compare", &folder, &folder, "--json"]);
     let said: Value = serde_json::from_str(&said).unwrap();
     assert_eq!((exit, &said["verdicts"][1]), (0, &"CP".into()), "{said:#}");

@@ -1,12 +1,12 @@
-//! What a system chooses while nothing is cut, latency or consistency. Pure.
+//! The PACELC verdict: whether a system prefers latency or consistency without partitions. Pure.
 //!
 //! Abadi ("Consistency Tradeoffs in Modern Distributed Database System Design", IEEE Computer 45(2), 2012)
-//! classes designs: else (E), a system gives up latency for consistency (EC) or consistency for latency
-//! (EL). Measured, that takes a definition:
+//! classifies systems as EC (they give up latency for consistency) or EL (the reverse). As measured here:
 //!
-//! - it is consistent if the whole history, at every round trip, is linearizable;
-//! - a class of operations waits if at every node it takes half a round trip or more. That a node has to
-//!   ask the one that leads is its distance, not a wait for agreement.
+//! - A system is consistent if the whole history, at every delay, is linearizable.
+//! - A consistent system is EC if some operation at any node takes at least half a round trip.
+//! - For an inconsistent system, a class of operations waits only if it does so at every node. Forwarding
+//!   to the leader is not coordination.
 
 use serde::{Deserialize, Serialize};
 
@@ -42,12 +42,10 @@ impl Choice {
     /// What that stands for, for readers who meet the word for the first time.
     pub fn meaning(self) -> &'static str {
         match self {
-            Choice::EC => "else consistency: while nothing is cut it waits rather than being stale",
-            Choice::EL => "else latency: while nothing is cut it is stale rather than waiting",
-            Choice::ByClass => {
-                "while nothing is cut writes wait, and reads are stale rather than waiting"
-            }
-            Choice::Neither => "while nothing is cut reads wait, and are stale all the same",
+            Choice::EC => "without partitions it prefers consistency to low latency",
+            Choice::EL => "without partitions it prefers low latency to consistency",
+            Choice::ByClass => "writes wait for other nodes; reads do not and can be stale",
+            Choice::Neither => "reads wait for other nodes but can still be stale",
         }
     }
 }
@@ -75,8 +73,10 @@ pub fn choice(
         let all = || reads.iter().chain(writes).map(waits);
         return match () {
             () if all().any(|waits| waits == Some(true)) => Ok(Choice::EC),
-            () if all().any(|waits| waits.is_none()) => Err("who waits is not known"),
-            () => Err("nothing waited, and nothing was stale: one copy, or too little was read"),
+            () if all().any(|waits| waits.is_none()) => Err("the number of round trips is unknown"),
+            () => {
+                Err("no operation waited and no read was stale (a single copy, or too few reads)")
+            }
         };
     }
     let everywhere = |class: &[Option<f64>]| match () {
@@ -84,7 +84,7 @@ pub fn choice(
             Ok(false)
         }
         () if class.iter().all(|trips| waits(trips) == Some(true)) => Ok(true),
-        () => Err("who waits is not known"),
+        () => Err("the number of round trips is unknown"),
     };
     Ok(match (everywhere(reads)?, everywhere(writes)?) {
         (true, _) => Choice::Neither,

@@ -1,10 +1,9 @@
-//! How many round trips between nodes an operation waits for: the slope of a line through what it takes
-//! at each round trip. Pure.
+//! The number of round trips that an operation waits for: the slope of its latency over the round-trip
+//! time. Pure.
 //!
-//! Operations also meet others that were there before them, a busy machine, and messages that leave only
-//! when the ones before them have been answered. All of that makes them slower and none of it faster. So
-//! the line leads through what the fastest twentieth keeps to, not through the middle. Only where the middle
-//! waits for a round trip more than these it counts: then some ask another node and others need not.
+//! Queueing, batching and a busy host only ever add latency, so the line is fitted to the 5th
+//! percentile. The median is used instead if its slope is about one round trip larger: then only some
+//! operations contact another node.
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -59,14 +58,14 @@ pub struct NoFit {
 pub fn fit(all: &[Answers], seed: u64) -> Result<Fit, NoFit> {
     if let Some(few) = all.iter().find(|answers| answers.latencies_ms.len() < ENOUGH) {
         let (count, at) = (few.latencies_ms.len(), few.round_trip_ms);
-        let why = format!("{count} answers at a round trip of {at:.0} ms are too few");
+        let why = format!("only {count} responses at a round-trip time of {at:.0} ms");
         return Err(NoFit { why, between: slopes(all) });
     }
     let longest = all.iter().map(|answers| answers.round_trip_ms).fold(0.0, f64::max);
     let (points, slope, base_ms) = best_line(all);
     let is_off = |(x, y): &&(f64, f64)| (y - base_ms - slope * x).abs() > FARTHEST * longest;
     if let Some((x, y)) = points.iter().find(is_off) {
-        let why = format!("no line leads through {y:.0} ms at a round trip of {x:.0} ms");
+        let why = format!("latency is not linear ({y:.0} ms at a round-trip time of {x:.0} ms)");
         return Err(NoFit { why, between: slopes(all) });
     }
     let mut random = ChaCha8Rng::seed_from_u64(seed);
@@ -74,7 +73,7 @@ pub fn fit(all: &[Answers], seed: u64) -> Result<Fit, NoFit> {
     slopes.sort_by(f64::total_cmp);
     let (low, high) = (slopes[DRAWS / 40], slopes[DRAWS - 1 - DRAWS / 40]);
     if high - low > WIDEST {
-        let why = format!("it may be {low:.1} to {high:.1} round trips");
+        let why = format!("the interval is too wide ({low:.1} to {high:.1} round trips)");
         return Err(NoFit { why, between: Some((low, high)) });
     }
     Ok(Fit { round_trips: slope, low, high, base_ms })

@@ -1,7 +1,7 @@
-//! What consistency costs while nothing is cut: for how many round trips between nodes operations wait,
-//! and how stale reads are, at each distance.
+//! The latency cost of consistency: how many round trips between nodes each operation waits for, and
+//! how stale reads are at each delay.
 //!
-//! Said of runs in which all links were slow for a while, by several delays, and nothing else was wrong.
+//! It is computed for runs whose only faults are several different delays on all links.
 
 mod choice;
 mod fit;
@@ -96,10 +96,10 @@ struct Slow {
 /// Why no such run can be made with these nodes, if so.
 pub fn obstacle(target: &Target) -> Option<String> {
     if target.is_attached() {
-        return Some("links are made slow between nodes that splitbrain starts, not yours".into());
+        return Some("link delays are not supported on an existing cluster".into());
     }
     let is_alone = target.nodes.len() < 2;
-    is_alone.then(|| format!("{} has one node: there is nobody to wait for", target.name))
+    is_alone.then(|| format!("{} has only one node, so there are no links to delay", target.name))
 }
 
 /// What a run at these nodes says of it, in which no link was cut; nothing if it was another kind of run.
@@ -240,7 +240,7 @@ fn chosen(waits: &[Wait], linearizable: Option<&Finding>) -> Result<Choice, Stri
         Some(Validity::Valid) => true,
         Some(Validity::Invalid { .. }) => false,
         Some(Validity::Unknown { reason }) => {
-            return Err(format!("it is not known whether it was linearizable: {reason}"));
+            return Err(format!("linearizability is unknown: {reason}"));
         }
         None => return Err("the workload does not check `linearizable`".into()),
     };
@@ -253,7 +253,7 @@ fn chosen(waits: &[Wait], linearizable: Option<&Finding>) -> Result<Choice, Stri
         let open = unknown.find_map(|wait| Some((wait, wait.open.as_ref()?)));
         match open {
             Some((Wait { operation, node, .. }, open)) => {
-                format!("{why}: for a {operation} at {node} {open}")
+                format!("{why} for {operation} at {node}: {open}")
             }
             None => why.into(),
         }

@@ -1,8 +1,9 @@
-//! What consistency costs, in words.
+//! Sentences on the latency cost of consistency.
 
 use splitbrain_checkers::history::{Function, Name};
 
 use super::{Choice, Cost, Wait};
+use crate::text;
 
 /// Nodes whose round trips differ by no more are told together.
 const ALIKE: f64 = 0.25;
@@ -10,13 +11,15 @@ const ALIKE: f64 = 0.25;
 /// What a system did, as the predicate of a sentence.
 pub fn sentence(cost: &Cost) -> String {
     match (cost.choice, &cost.open) {
-        (Some(Choice::EC), _) => "waited for consistency, and was linearizable at every distance",
-        (Some(Choice::EL), _) => "did not wait for consistency, and was not linearizable",
-        (Some(Choice::ByClass), _) => "waited with writes only, and reads were stale",
-        (Some(Choice::Neither), _) => "waited with reads, and was not linearizable all the same",
+        (Some(Choice::EC), _) => {
+            "chose consistency over latency: it was linearizable at every delay"
+        }
+        (Some(Choice::EL), _) => "chose latency over consistency: it was not linearizable",
+        (Some(Choice::ByClass), _) => "waited for other nodes on writes only, and reads were stale",
+        (Some(Choice::Neither), _) => "waited for other nodes on reads, but was not linearizable",
         (None, open) => {
             let why = open.as_deref().unwrap_or("it was not measured");
-            return format!("showed no choice between latency and consistency: {why}");
+            return format!("has no PACELC verdict: {why}");
         }
     }
     .into()
@@ -34,6 +37,7 @@ pub fn waits_in_words(cost: &Cost) -> Vec<String> {
 
 fn kind_in_words(cost: &Cost, kind: &Function) -> String {
     let told = |(number, (trips, place)): (usize, (f64, String))| match (trips < ALIKE, number) {
+        (true, 0) => format!("for no round trip{place}"),
         (true, _) => format!("for none{place}"),
         (false, 0) => format!("for {trips:.1} round trips{place}"),
         (false, _) => format!("for {trips:.1}{place}"),
@@ -74,17 +78,9 @@ fn groups(cost: &Cost, kind: &Function, at_leader: fn(&str) -> String) -> Vec<(f
             names if names.len() == all => String::new(),
             [one] if Some(*one) == cost.leader.as_deref() => at_leader(one),
             _ if is_last => " elsewhere".into(),
-            names => format!(" at {}", listed(names)),
+            names => format!(" at {}", text::list(names)),
         };
         (mean, place)
     };
     groups.iter().enumerate().map(placed).collect()
-}
-
-/// `n1, n2 and n3`.
-fn listed(names: &[&str]) -> String {
-    match names {
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-        _ => names.concat(),
-    }
 }

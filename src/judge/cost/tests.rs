@@ -91,7 +91,7 @@ fn waits_and_stale_reads_are_told_by_distance() {
     assert_eq!(stale, [0, 10, 10]);
     assert!((cost.steps[2].stale_by_ms - 4.0).abs() < 0.01, "{:?}", cost.steps);
     let told = waits_in_words(&cost);
-    assert_eq!(told, ["a read waits for none", "a write waits for 1.0 round trips"]);
+    assert_eq!(told, ["a read waits for no round trip", "a write waits for 1.0 round trips"]);
 }
 
 #[test]
@@ -127,5 +127,5 @@ fn nodes_are_told_by_who_leads() {
     let partly = told(&[n1, n2, unknown]);
     assert_eq!(partly, "a write waits for 1.0 round trips at the leader (n1), for 2.0 at n2");
     let far = told(&[at("n1", 0.02), at("n2", 1.0), at("n3", 1.0)]);
-    assert_eq!(far, "a write waits for none at the leader (n1), for 1.0 elsewhere");
+    assert_eq!(far, "a write waits for no round trip at the leader (n1), for 1.0 elsewhere");
 }

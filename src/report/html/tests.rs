@@ -1,6 +1,7 @@
 //! Tests of the page: what it says, that it is whole, and that it loads nothing.
 
 use splitbrain_checkers::convergence::Agreement;
+use splitbrain_checkers::history::Value;
 
 use super::*;
 use crate::judge::synthetic;
@@ -54,7 +55,7 @@ fn every_page_is_well_formed_and_says_its_verdict_in_text() {
     for data in all() {
         let page = html(&data).unwrap();
         assert_eq!(ill_formed(&page), None);
-        assert!(markup(&page).contains(&direction::isolated(&data.verdict.sentence)));
+        assert!(markup(&page).contains(&Page::prose(&data.outcome.headline)));
     }
 }
 
@@ -126,17 +127,17 @@ fn what_is_missing_is_said() {
     data.convergence = None;
     data.links.clear();
     data.partitions.clear();
-    assert!(html(&data).unwrap().contains("the run ended before that was proven"));
+    assert!(html(&data).unwrap().contains("the run ended before it was verified"));
     data.phases.retain(|phase| phase.name != "partition");
     data.availability = Default::default();
     data.findings.clear();
     let page = html(&data).unwrap();
     for text in [
-        "the workload has no settle phase",
+        "Final values were not compared",
         "No probes were recorded",
-        "Nothing was done to the cluster",
-        "Availability was not counted",
-        "linearizable was not exercised",
+        "No faults were injected",
+        "Availability was not measured",
+        "linearizable was not checked",
     ] {
         assert!(page.contains(text), "{text}");
     }
@@ -148,6 +149,63 @@ fn not_known_is_neither_agreed_nor_refuted() {
     let reason = "n2 was never read".to_string();
     data.convergence.as_mut().unwrap().agreement = Agreement::Unknown { reason };
     let page = html(&data).unwrap();
-    assert!(page.contains("It is not known whether they agreed: n2 was never read."));
-    assert!(!page.contains("All nodes agreed") && !page.contains("did not agree"));
+    assert!(page.contains("Convergence is unknown: n2 was never read."));
+    assert!(!page.contains("All nodes agreed") && !page.contains("still disagreed"));
+}
+
+#[test]
+fn the_page_begins_like_the_terminal_summary() {
+    let page = markup(&html(&synthetic::lost_writes()).unwrap());
+    let parts =
+        ["class=\"status", "class=\"cap", "class=\"checks", "class=\"faults", "class=\"steps"];
+    let places = parts.map(|part| page.find(part).expect(part));
+    assert!(places.is_sorted() && places[4] < page.find("id=\"timeline").unwrap(), "{places:?}");
+}
+
+#[test]
+fn outcomes_differ_in_words_and_in_colour() {
+    for (status, expected) in [
+        (Status::Pass, "status valid\">PASS<"),
+        (Status::Fail, "status refuted\">FAIL<"),
+        (Status::Unknown, "status unknown\">UNKNOWN<"),
+    ] {
+        let mut data = synthetic::consistent();
+        data.outcome.status = status;
+        assert!(html(&data).unwrap().contains(expected), "{expected}");
+    }
+}
+
+#[test]
+fn huge_values_keys_and_errors_are_abbreviated() {
+    let mut data = synthetic::lost_writes();
+    let before = html(&data).unwrap().len();
+    let huge = "x".repeat(1_000_000);
+    let value = Value::Text(huge.as_str().into());
+    for finding in &mut data.findings {
+        let Validity::Invalid { witness } = &mut finding.validity else { continue };
+        finding.keys[0] = huge.as_str().into();
+        (witness.sentence, witness.instead) = (huge.clone(), Some(huge.clone()));
+        for operation in &mut witness.operations {
+            (operation.input, operation.output) = (value.clone(), value.clone());
+            operation.key = Some(huge.as_str().into());
+        }
+    }
+    let convergence = data.convergence.as_mut().unwrap();
+    convergence.phantoms[0].value = value.clone();
+    convergence.keys[0].key = huge.as_str().into();
+    convergence.lost[0].value = value;
+    let mut failed = data.history.operations.iter_mut().filter(|it| !it.answered());
+    failed.next().unwrap().error = Some(huge.as_str().into());
+    let after = html(&data).unwrap().len();
+    assert!(after < before + 50_000, "{before} bytes became {after}");
+}
+
+#[test]
+fn a_run_without_operations_has_a_page() {
+    let mut data = synthetic::consistent();
+    data.history = Default::default();
+    data.availability = Default::default();
+    data.partitions.clear();
+    data.phases.clear();
+    assert_eq!(ill_formed(&html(&data).unwrap()), None);
 }

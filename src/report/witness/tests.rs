@@ -28,9 +28,9 @@ fn bars_keep_the_order_of_time_and_room_for_their_text() {
     let drawing = Drawing::new(&data, witness);
     let places: Vec<f64> = drawing.places.values().copied().collect();
     assert!(places.windows(2).all(|pair| pair[0] < pair[1]));
-    for operation in &witness.operations {
+    for (operation, label) in witness.operations.iter().zip(&drawing.labels) {
         let (left, right) = drawing.bar(operation);
-        assert!(right - left > drawing.words.width(operation) - 0.001);
+        assert!(right - left > words::width(operation, label) - 0.001);
     }
 }
 
@@ -40,7 +40,7 @@ fn what_may_still_happen_has_no_end() {
     let mut witness = data.findings[0].validity.witness().unwrap().clone();
     witness.operations[0].outcome = Outcome::Info;
     let svg = svg(&data, &witness, "w1");
-    assert!(svg.contains(" open\"") && svg.contains("no end"));
+    assert!(svg.contains(" open\"") && svg.contains(">no response<"));
 }
 
 #[test]

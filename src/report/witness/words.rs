@@ -1,38 +1,48 @@
-//! What is written in the bars of a witness, and how much room that takes.
+//! The text in the bars of a counterexample, and the space that it needs.
 
+use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::end;
+use crate::screen::wrap;
 use crate::text;
 
-const LONGEST_LABEL: usize = 28;
+/// Columns of a line, and lines of a bar.
+const WIDTH: usize = 40;
+const LINES: usize = 16;
 
-/// The words of one drawing.
-pub struct Words {
-    /// Whether each operation says its key: it does where they are of several.
-    keys: bool,
+/// The lines in the bar of each operation. Transactions are numbered as in the checker's sentence,
+/// by position.
+pub fn labels(operations: &[Operation]) -> Vec<Vec<String>> {
+    let has_keys = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
+    let label = |(position, operation): (usize, &Operation)| {
+        let shown = text::plain(&operation.to_string());
+        let steps = shown.strip_prefix("T(").and_then(|steps| steps.strip_suffix(')'));
+        let parts = match (steps.filter(|_| operation.f.as_str() == "txn"), &operation.key) {
+            (Some(steps), _) => {
+                let steps = steps.split(", ").map(str::to_string);
+                [format!("T{}", position + 1)].into_iter().chain(steps).collect()
+            }
+            (None, Some(key)) if has_keys => {
+                vec![format!("{}: {shown}", text::plain(&abbreviate::name(key)))]
+            }
+            (None, _) => vec![shown.clone()],
+        };
+        let mut lines: Vec<String> = parts.iter().flat_map(|part| wrap(part, WIDTH)).collect();
+        if lines.len() > LINES {
+            let more = lines.split_off(LINES - 1).len();
+            lines.push(format!("… {} more lines", text::thousands(more as u64)));
+        }
+        lines
+    };
+    operations.iter().enumerate().map(label).collect()
 }
 
-impl Words {
-    pub fn of(operations: &[Operation]) -> Words {
-        Words { keys: operations.windows(2).any(|pair| pair[0].key != pair[1].key) }
-    }
-
-    /// `w(7)`, or `k1: w(7)`.
-    pub fn label(&self, operation: &Operation) -> String {
-        let label = match &operation.key {
-            Some(key) if self.keys => format!("{key}: {operation}"),
-            _ => operation.to_string(),
-        };
-        text::fit(&label, LONGEST_LABEL)
-    }
-
-    /// How wide the operation's bar has to be.
-    pub fn width(&self, operation: &Operation) -> f64 {
-        let value = 18.0 + 7.6 * text::columns(&self.label(operation)) as f64;
-        let times = 18.0 + 5.8 * text::columns(&times(operation)) as f64;
-        value.max(times)
-    }
+/// The minimum width of the bar, in pixels.
+pub fn width(operation: &Operation, label: &[String]) -> f64 {
+    let columns = label.iter().map(|line| text::columns(line)).max().unwrap_or(0);
+    let times = text::columns(&times(operation));
+    18.0 + (7.9 * columns as f64).max(6.4 * times as f64)
 }
 
 pub fn times(operation: &Operation) -> String {
@@ -44,17 +54,17 @@ pub fn times(operation: &Operation) -> String {
     }
 }
 
-/// All of an operation, for who points at its bar.
+/// The tooltip of a bar.
 pub fn title(operation: &Operation) -> String {
-    let key = operation.key.as_deref().unwrap_or("-");
-    let outcome = match (operation.outcome, &operation.error) {
-        (Outcome::Ok, _) => "ok".to_string(),
-        (Outcome::Fail, error) => format!("failed: {}", error.as_deref().unwrap_or("no reason")),
-        (Outcome::Info, error) => {
-            format!("indeterminate: {}", error.as_deref().unwrap_or("no answer"))
-        }
+    let key = operation.key.as_deref().map(|key| format!(" on key {}", abbreviate::name(key)));
+    let error = |none| abbreviate::message(operation.error.as_deref().unwrap_or(none));
+    let outcome = match operation.outcome {
+        Outcome::Ok => "ok".to_string(),
+        Outcome::Fail => format!("failed: {}", error("no error message")),
+        Outcome::Info => format!("indeterminate: {}", error("no response")),
     };
-    format!("{operation} on key {key}, event {}, {}, {outcome}", operation.index, times(operation))
+    let (key, times) = (key.unwrap_or_default(), times(operation));
+    format!("{operation}{key}, event {}, {times}, {outcome}", operation.index)
 }
 
 #[cfg(test)]
@@ -63,14 +73,23 @@ mod tests {
 
     use super::*;
 
+    fn of(lines: &str) -> Vec<Vec<String>> {
+        labels(&notation::history(lines).operations)
+    }
+
     #[test]
-    fn keys_are_said_where_there_are_several() {
-        let labels = |lines: &str| -> Vec<String> {
-            let operations = notation::history(lines).operations;
-            let words = Words::of(&operations);
-            operations.iter().map(|operation| words.label(operation)).collect()
-        };
-        assert_eq!(labels("0 write@x 1 0..10\n1 read@x -> 1 20..30"), ["w(1)", "r -> 1"]);
-        assert_eq!(labels("0 write@x 1 0..10\n1 read@y -> 1 20..30"), ["x: w(1)", "y: r -> 1"]);
+    fn keys_are_shown_where_there_are_several() {
+        assert_eq!(of("0 write@x 1 0..10\n1 read@x -> 1 20..30"), [["w(1)"], ["r -> 1"]]);
+        assert_eq!(of("0 write@x 1 0..10\n1 read@y -> 1 20..30"), [["x: w(1)"], ["y: r -> 1"]]);
+    }
+
+    #[test]
+    fn transactions_are_numbered_and_complete() {
+        let labels = of(
+            "0 txn [[r x nil] [append y 1] [append z 2]] -> [[r x [7 8]] [append y 1] [append z 2]] 0..9
+             1 txn [[append x 1]] -> [[append x 1]] 1..9",
+        );
+        assert_eq!(labels[0], ["T1", "r x -> [7 8]", "append y 1", "append z 2"]);
+        assert_eq!(labels[1], ["T2", "append x 1"]);
     }
 }

@@ -1,0 +1,126 @@
+//! The counterexamples of a run, each once, for the page and its timeline.
+
+use splitbrain_checkers::abbreviate;
+use splitbrain_checkers::finding::{Finding, Relation, Witness};
+use splitbrain_checkers::history::Time;
+
+use super::tables::TOP;
+use crate::judge::RunData;
+use crate::text;
+
+/// A counterexample and the checks that it violates.
+pub struct Counterexample<'a> {
+    /// Its anchor on the page.
+    pub id: String,
+    /// At least one, the most severe first.
+    pub findings: Vec<&'a Finding>,
+    pub witness: &'a Witness,
+}
+
+/// The counterexamples of the safety checks, the most severe first. Checks that are violated by the
+/// same operations share one. Availability has its own section.
+pub fn of(data: &RunData) -> Vec<Counterexample<'_>> {
+    let mut all: Vec<Counterexample<'_>> = Vec::new();
+    for finding in data.refuted().into_iter().filter(|finding| finding.check != "available") {
+        let Some(witness) = finding.validity.witness() else { continue };
+        match all.iter_mut().find(|other| is_same(other.witness, witness)) {
+            Some(other) => other.findings.push(finding),
+            None => {
+                let id = format!("finding-{}", all.len() + 1);
+                all.push(Counterexample { id, findings: vec![finding], witness });
+            }
+        }
+    }
+    all
+}
+
+fn is_same(one: &Witness, other: &Witness) -> bool {
+    let indices = |witness: &Witness| {
+        let mut indices: Vec<u64> = witness.operations.iter().map(|it| it.index).collect();
+        indices.sort_unstable();
+        indices
+    };
+    match one.operations.is_empty() {
+        true => one == other,
+        false => indices(one) == indices(other),
+    }
+}
+
+impl Counterexample<'_> {
+    /// `durable, convergent`.
+    pub fn checks(&self) -> String {
+        self.findings.iter().map(|finding| &*finding.check).collect::<Vec<_>>().join(", ")
+    }
+
+    /// From the first invocation to the last completion; `None` without operations.
+    pub fn interval(&self) -> Option<(Time, Time)> {
+        let operations = self.witness.operations.iter();
+        let ends = operations.clone().map(|it| it.complete.unwrap_or(it.invoke));
+        operations.map(|it| it.invoke).min().zip(ends.max())
+    }
+
+    /// The key of its operations, if they all have the same.
+    pub fn key(&self) -> Option<String> {
+        let first = self.witness.operations.first()?;
+        let is_only = self.witness.operations.iter().all(|operation| operation.key == first.key);
+        let key = first.key.as_deref().filter(|_| is_only && !self.findings[0].keys.is_empty())?;
+        Some(text::plain(&abbreviate::name(key)))
+    }
+
+    /// `41 violations on 3 keys: k3, k7, k1`, for the most severe check. Empty if it names no keys.
+    pub fn extent(&self) -> String {
+        let Finding { keys, violations, .. } = self.findings[0];
+        if keys.is_empty() {
+            return String::new();
+        }
+        let names = keys.iter().take(TOP).map(|key| text::plain(&abbreviate::name(key)));
+        let more = match keys.len().saturating_sub(TOP) {
+            0 => String::new(),
+            more => format!(" and {} more", text::thousands(more as u64)),
+        };
+        format!(
+            "{} on {}: {}{more}",
+            text::count(*violations, "violation", "violations"),
+            text::count(keys.len(), "key", "keys"),
+            names.collect::<Vec<_>>().join(", "),
+        )
+    }
+
+    /// The kinds of its arrows, for the legend.
+    pub fn relations(&self) -> Vec<Relation> {
+        let arrows = &self.witness.arrows;
+        let is_drawn = |relation: &Relation| arrows.iter().any(|it| it.relation == *relation);
+        Relation::ALL.into_iter().filter(is_drawn).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::judge::synthetic;
+
+    fn checks(data: &RunData) -> Vec<String> {
+        of(data).iter().map(Counterexample::checks).collect()
+    }
+
+    #[test]
+    fn checks_with_the_same_counterexample_share_it() {
+        let mut data = synthetic::lost_writes();
+        assert_eq!(checks(&data), ["convergent", "linearizable"]);
+        let convergent = data.findings.iter().find(|it| it.check == "convergent").unwrap();
+        data.findings.push(Finding { check: "durable".into(), ..convergent.clone() });
+        assert_eq!(checks(&data), ["durable, convergent", "linearizable"]);
+    }
+
+    #[test]
+    fn unavailability_does_not_displace_a_safety_violation() {
+        let mut data = synthetic::stale_reads();
+        data.promises = None;
+        let violation = data.findings[0].clone();
+        data.findings = vec![
+            Finding { check: "available".into(), violations: 9_999, ..violation.clone() },
+            Finding { check: "bank".into(), ..violation },
+        ];
+        assert_eq!(checks(&data), ["bank"]);
+    }
+}
