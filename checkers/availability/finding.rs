@@ -1,17 +1,19 @@
 //! The finding `available`: a statement of fact about every live node in every partition.
 
 use std::cmp::Reverse;
+use std::time::Duration;
 
 use super::wilson::{ENOUGH_FOR_AVAILABLE, ENOUGH_FOR_UNAVAILABLE};
-use super::{
-    Answered, Availability, Class, Level, Period, Row, Window, answered_within, bound, was_busy,
-};
+use super::{Answered, Availability, Class, Level, Period, Row, answered_within, bound, was_busy};
 use crate::finding::{Finding, Validity, Witness};
 use crate::history::{History, Name, Operation, Time};
 use crate::partition::{Partition, Proof};
 use crate::words::list;
 
 const CHECK: &str = "available";
+
+/// With less time than this to measure, too few operations are blamed on the partition's length.
+const SHORTEST_MEASUREMENT: Duration = Duration::from_millis(500);
 
 pub(super) fn finding(
     history: &History,
@@ -101,24 +103,26 @@ fn unknown(
 
 /// Why a row has too few operations to be rated. `busy` describes host overload, if there was any.
 pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<String>) -> String {
-    let window = availability.window(row.period);
-    // However fast the answers are.
-    let long_enough = |window: &Window| {
-        window.to.since(window.from) > availability.failover_allowance + bound::LEAST
-    };
-    if let (Some(busy), true) = (busy, window.is_some_and(long_enough)) {
-        return format!(
-            "{} answered {} {}: too few to tell, and the machine was too busy for more: {busy}",
-            row.node, row.answered, row.class
-        );
-    }
-    if window.is_some_and(|window| window.judged_from == window.judged_to) {
-        return format!(
-            "the partition was too short to be judged: it must last longer than the failover \
-             allowance ({:.3} s) plus the latency bound ({:.3} s)",
-            availability.failover_allowance.as_secs_f64(),
-            availability.latency_bound.as_secs_f64()
-        );
+    let Availability { failover_allowance, latency_bound, .. } = *availability;
+    if let Some(window) = availability.window(row.period) {
+        let length = window.to.since(window.from);
+        let measured = window.judged_to.since(window.judged_from);
+        // Overload raises the latency bound. It is the cause only if the lowest bound would leave time.
+        let is_long_enough = length >= failover_allowance + bound::LEAST + SHORTEST_MEASUREMENT;
+        if let Some(busy) = busy.filter(|_| is_long_enough) {
+            return format!(
+                "{} answered {} {}: too few to tell, and the host was overloaded: {busy}",
+                row.node, row.answered, row.class
+            );
+        }
+        if measured < SHORTEST_MEASUREMENT {
+            let [failover, bound, measured] =
+                [failover_allowance, latency_bound, measured].map(|time| time.as_secs_f64());
+            return format!(
+                "the partition was too short to be judged: the failover allowance ({failover:.3} s) \
+                 and the latency bound ({bound:.3} s) leave {measured:.3} s to measure"
+            );
+        }
     }
     format!(
         "{} answered {} {}: too few to tell (available requires at least {ENOUGH_FOR_AVAILABLE} \

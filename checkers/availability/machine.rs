@@ -1,5 +1,4 @@
-//! What a machine without time to spare did to a run: the first thing to say where it decides
-//! nothing, since no longer cut helps there.
+//! Describes host overload. A longer partition does not help there, so it is reported first.
 
 use std::time::Duration;
 
@@ -7,11 +6,10 @@ use super::bound::healthy_latencies;
 use crate::history::History;
 use crate::partition::Partition;
 
-/// Answers that take longer are worth a word.
+/// A higher latency without faults is reported.
 const SLOW: Duration = Duration::from_millis(200);
 
-/// What the machine was short of in this partition, if it was busy: `it had 0 % of its processors' time
-/// left, and before the first cut answers took up to 1.5 s; run again when it is idle`
+/// The signs of overload during this partition, if there were any, and what to do about it.
 pub(crate) fn was_busy(
     partition: &Partition,
     history: &History,
@@ -20,7 +18,7 @@ pub(crate) fn was_busy(
     let pulse = partition.pulse.filter(|pulse| pulse.is_busy())?;
     let slowest = healthy_latencies(history, partitions).into_iter().max();
     let slow = slowest.filter(|&slowest| slowest > SLOW).map_or(String::new(), |slowest| {
-        format!(", and before the first cut answers took up to {:.1} s", slowest.as_secs_f64())
+        format!(", and latency before the first partition reached {:.1} s", slowest.as_secs_f64())
     });
-    Some(format!("{pulse}{slow}; run again when it is idle"))
+    Some(format!("{pulse}{slow}; rerun on an idle host"))
 }

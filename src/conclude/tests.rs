@@ -155,6 +155,8 @@ impl Recording {
         assert_eq!(conclusion.exit(), status.into(), "{said}");
         assert!(said.starts_with(&word.to_uppercase()), "{said}");
         assert!(file("badge.svg").contains(word), "{said}");
+        let status_and_headline = format!(">{}</span> <h1>", word.to_uppercase());
+        assert!(file("report.html").contains(&status_and_headline), "{said}");
         for name in [SUMMARY, "verdict.json"] {
             assert_eq!(
                 folder.read_json::<Value>(name).unwrap()["outcome"]["status"],

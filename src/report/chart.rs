@@ -11,6 +11,7 @@ use splitbrain_checkers::partition::{Partition, Proof};
 
 use super::counterexamples::{self, Counterexample};
 use super::labels::{self, Ending};
+use super::leaders::{self, LeaderRow};
 use super::links::{self, LinkStrip};
 use super::sample;
 use crate::judge::RunData;
@@ -44,6 +45,9 @@ pub struct Timeline {
     faults: Vec<Fault>,
     phases: Vec<Phase>,
     links: Vec<LinkStrip>,
+    leaders: Vec<LeaderRow>,
+    /// The node and the time of each crash.
+    crashes: Vec<(Name, f64)>,
     violations: Vec<Violation>,
     /// For the captions, which are text of the page.
     #[serde(skip)]
@@ -161,6 +165,13 @@ pub fn chart(data: &RunData) -> Timeline {
             .collect(),
         phases: data.phases.iter().map(phase).collect(),
         links: links.strips,
+        leaders: leaders::rows(&data.diagnosis.leaders, &nodes),
+        crashes: data
+            .diagnosis
+            .crashes
+            .iter()
+            .map(|(node, at)| (node.clone(), at.as_secs_f64()))
+            .collect(),
         violations,
         nodes,
         facts,

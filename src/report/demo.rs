@@ -45,8 +45,7 @@ fn in_words(side: &Side) -> String {
     format!("{}/{}", share(side.reads), share(side.writes))
 }
 
-const HEADS: [&str; 7] =
-    ["mode", "expected", "verdict", "violated", "larger", "smaller", "recovery"];
+const HEADS: [&str; 7] = ["mode", "expected", "verdict", "violated", "major", "minor", "recov."];
 
 /// The table: a row per mode, and one line that explains the columns. Where there is not enough room
 /// the last columns are left out.
@@ -123,8 +122,8 @@ fn widths(cells: &[[String; 7]], screen: Screen) -> Vec<usize> {
 fn summary(rows: &[DemoRow]) -> String {
     let right = rows.iter().filter(|row| row.as_expected()).count();
     format!(
-        "{right} of {} as expected. Larger, smaller: percentage of reads/writes served on that \
-         side of the partitions. Recovery: time from the heal until all nodes serve again.",
+        "{right} of {} as expected. Major, minor: percentage of reads/writes served on the majority \
+         and minority side. Recov.: time from the heal until all nodes serve again.",
         text::count(rows.len(), "mode", "modes")
     )
 }

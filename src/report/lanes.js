@@ -16,7 +16,7 @@ let view = { min: run.begin, max: run.end };
 function readColours() {
   const style = getComputedStyle(document.documentElement);
   for (const name of ["ink", "soft", "faint", "rule", "answered", "failed",
-    "indeterminate", "pattern", "fault", "read-dot", "line", "bad"]) {
+    "indeterminate", "pattern", "fault", "read-dot", "line", "bad", "good", "page"]) {
     colours[name] = style.getPropertyValue("--" + name).trim();
   }
   patterns = {
@@ -178,6 +178,39 @@ function drawNodes(u) {
           below -= height;
         });
       });
+    });
+    for (const [node, time] of run.crashes) {
+      drawCrash(ctx, xOf(u, time), yOf(u, run.nodes.indexOf(node) + 0.5));
+    }
+  });
+}
+
+// A cross with an outline, so that it shows on every pattern.
+function drawCrash(ctx, x, y) {
+  const size = px(5);
+  ctx.beginPath();
+  for (const side of [-size, size]) {
+    ctx.moveTo(x - size, y - side);
+    ctx.lineTo(x + size, y + side);
+  }
+  for (const [colour, width] of [[colours.page, 5], [colours.ink, 2]]) {
+    ctx.strokeStyle = colour;
+    ctx.lineWidth = px(width);
+    ctx.stroke();
+  }
+}
+
+function drawLeaders(u) {
+  clip(u, (ctx) => {
+    run.leaders.forEach((row, lane) => {
+      const top = yOf(u, lane + 0.15);
+      const height = yOf(u, lane + 0.85) - top;
+      for (const [spans, fill] of [[row.spans, colours.good], [row.contested, patterns.failed]]) {
+        ctx.fillStyle = fill;
+        for (const [from, to] of spans) {
+          ctx.fillRect(xOf(u, from), top, Math.max(px(2), xOf(u, to) - xOf(u, from)), height);
+        }
+      }
     });
   });
 }

@@ -30,6 +30,7 @@ mod isolation;
 pub mod json;
 pub mod junit;
 pub(crate) mod labels;
+mod leaders;
 mod links;
 pub(crate) mod logs;
 mod overview;

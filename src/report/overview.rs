@@ -7,6 +7,7 @@ use splitbrain_checkers::ladder::Standing;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
+use super::downtime;
 use super::labels::{self, State};
 use crate::faults::FaultRecord;
 use crate::judge::{Level, RunData, Source, Status, baseline, faults_of};
@@ -168,11 +169,7 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
         down,
         notes: faults_of(&data.faults, window).flat_map(FaultRecord::notes).collect(),
     };
-    data.partitions
-        .iter()
-        .zip(data.partitions.iter().map(|_| Default::default()))
-        .map(row)
-        .collect()
+    data.partitions.iter().zip(downtime::cluster(data)).map(row).collect()
 }
 
 /// A partition into sides is named by its sides, the smallest first.
@@ -214,17 +211,22 @@ fn counterexample(data: &RunData) -> Option<Counterexample> {
         Some(key) if !is_transaction => format!("Counterexample, key {}", text::fit(key, 40)),
         _ => "Counterexample".into(),
     };
-    let operations = operations.iter().map(|it| operation_row(it, key.is_none())).collect();
+    let operations = operations
+        .iter()
+        .zip(1..)
+        .map(|(it, number)| operation_row(it, number, key.is_none()))
+        .collect();
     Some(Counterexample { title, operations, explanation: sentence.clone() })
 }
 
-fn operation_row(operation: &Operation, with_key: bool) -> OperationRow {
+/// The checker's sentence names a transaction by its `number`.
+fn operation_row(operation: &Operation, number: usize, with_key: bool) -> OperationRow {
     let Operation { f, input, output, .. } = operation;
     let key = operation.key.as_ref().filter(|_| with_key);
     let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
     let is_transaction = f.as_str() == "txn";
     let request = match (f, input.as_pair()) {
-        _ if is_transaction => operation.to_string(),
+        _ if is_transaction => operation.to_string().replacen('T', &format!("T{number}"), 1),
         (Function::ReplicaRead, _) => format!("final read{key}"),
         (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
         _ if *input == Default::default() => format!("{f}{key}"),

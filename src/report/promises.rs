@@ -85,7 +85,7 @@ mod tests {
     fn only_a_run_with_stale_reads_says_how_stale() {
         let measured = |data: &RunData| data.promises.clone().unwrap().staleness.unwrap();
         let data = synthetic::stale_reads();
-        assert!(stale(&measured(&data), None).unwrap().contains("reads were stale, by up to"));
+        assert!(stale(&measured(&data), None).unwrap().contains(" stale, by up to "));
         let limited = |limit| stale(&measured(&data), Some(limit)).unwrap();
         assert!(limited(Duration::from_secs(20)).contains("(keys were in use for at most 20.0 s)"));
         assert!(!limited(Duration::from_millis(1)).contains("at most"), "the age exceeds it");

@@ -7,6 +7,7 @@ const readout = byId("readout");
 const charts = [];
 const LABELS = 92; // px left of every lane, so that all lanes share one axis
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
+const LEADER_LANE = 15;
 const LINK_LANE = 13;
 const LABEL_ROW = 17;
 const MARK_WIDTH = 16;
@@ -151,6 +152,8 @@ function build() {
     { ...plain, grid: { show: false } }, placeMarks);
   chart("nodes", run.nodes.length * NODE_LANE, false, lanes(run.nodes.length),
     lanesAxis(run.nodes), drawNodes);
+  chart("leaders", run.leaders.length * LEADER_LANE, false, lanes(run.leaders.length),
+    lanesAxis(run.leaders.map((row) => row.node)), drawLeaders);
   chart("links", run.links.length * LINK_LANE, false, lanes(run.links.length),
     lanesAxis(run.links.map((link) => link.name)), drawLinks);
   const range = latencyRange();
@@ -315,7 +318,7 @@ function showValues(u) {
     .join("; ") || (phase ? phase.name : "");
   const down = run.links.filter((l) => l.down.some(([a, b]) => a <= time && time < b)).map((l) => l.name);
   const lines = [
-    time.toFixed(3) + " s" + clockWords(time) + (where ? " · " + where : ""),
+    time.toFixed(3) + " s" + clockWords(time) + (where ? " · " + where : "") + leaderWords(time),
     nodeWords(bin),
     latencyWords("reads", run.reads, time) + " · " + latencyWords("writes", run.writes, time) +
       (down.length ? " · links down: " + down.join(", ") : ""),
@@ -336,6 +339,12 @@ function showValues(u) {
 function clockWords(time) {
   if (run.clock === null) return "";
   return " = " + new Date(run.clock + time * 1000).toISOString().slice(11, 23) + " wall clock";
+}
+
+function leaderWords(time) {
+  if (run.leaders.length === 0) return "";
+  const leaders = run.leaders.filter((row) => row.spans.some(([a, b]) => a <= time && time <= b));
+  return " · leader: " + (leaders.map((row) => row.node).join(" and ") || "none seen");
 }
 
 // What each node did in a bin. Of many nodes those that answered everything are summed up.

@@ -46,7 +46,10 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
             .iter()
             .map(|(node, packets)| format!("{node}:\u{a0}{}", text::thousands(*packets)))
             .collect();
-        let confirmed = partition.proof == Proof::Confirmed;
+        let unverified = match &partition.proof {
+            Proof::Missing { reason } => Some(reason.clone()),
+            Proof::Confirmed => faults_of(&data.faults, partition).find_map(|it| it.unverified()),
+        };
         ProofRow {
             number: position + 1,
             name: partition.name.clone(),
@@ -58,11 +61,8 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
                 .healed
                 .map_or("not observed".to_string(), |healed| healed.to_string()),
             dropped: if dropped.is_empty() { "none".to_string() } else { dropped.join(" · ") },
-            confirmed,
-            proof: match &partition.proof {
-                Proof::Confirmed => confirmed_by(data, partition),
-                Proof::Missing { reason } => reason.clone(),
-            },
+            confirmed: unverified.is_none(),
+            proof: unverified.unwrap_or_else(|| confirmed_by(data, partition)),
         }
     };
     data.partitions.iter().enumerate().map(proof).collect()
@@ -137,6 +137,15 @@ mod tests {
             .map(|row| row.attempted.replace(',', "").parse::<usize>().unwrap())
             .sum();
         assert_eq!(sum, data.history.operations.len());
+    }
+
+    #[test]
+    fn a_fault_without_effect_is_not_shown_as_verified() {
+        let mut data = synthetic::regional();
+        (data.faults[0].fault, data.faults[0].seen) = ("disk".into(), "0 calls failed".into());
+        data.partitions = vec![data.faults[0].stretch(&data.availability.nodes)];
+        let row = proofs(&data).remove(0);
+        assert_eq!((row.confirmed, Some(row.proof)), (false, data.faults[0].unverified()));
     }
 
     #[test]

@@ -129,7 +129,7 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     let seen = open(&watched);
     assert_eq!(seen.console, Vec::<String>::new());
     assert!(seen.document.contains(POLICY) && seen.document.contains("loads: none"));
-    for chart in ["nodes", "links", "reads", "writes", "rate"] {
+    for chart in ["nodes", "leaders", "links", "reads", "writes", "rate"] {
         let colours = seen.document.split(&format!("chart {chart}: ")).nth(1);
         let colours = colours.and_then(|rest| rest.split_once(' ')?.0.parse::<usize>().ok());
         assert!(colours.is_some_and(|colours| colours > 3), "{chart} has {colours:?} colours");

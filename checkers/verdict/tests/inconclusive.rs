@@ -206,12 +206,12 @@ fn too_few_operations_on_a_busy_machine_are_the_machines_fault() {
         run.partitions[0].pulse = Some(Pulse { wanted: 800, kept: 800, idle_percent });
         run
     };
-    let verdict = inconclusive(run(12000, 0), "the machine was too busy for more: 0 of 800");
-    let cause = "the CPUs were 0 % idle, and before the first cut answers took up to \
-                 1.5 s; run again when it is idle";
+    let verdict = inconclusive(run(12000, 0), "the host was overloaded: 0 of 800");
+    let cause = "the CPUs were 0 % idle, and latency before the first partition reached \
+                 1.5 s; rerun on an idle host";
     assert!(verdict.sentence.contains(cause), "{}", verdict.sentence);
     let verdict = inconclusive(run(12000, 50), "too few to tell");
-    assert!(!verdict.sentence.contains("busy"), "{}", verdict.sentence);
+    assert!(!verdict.sentence.contains("overloaded"), "{}", verdict.sentence);
     // No machine is idle enough for a cut that ends before anything can be judged.
     inconclusive(run(5900, 0), "too short to be judged");
 }

@@ -176,11 +176,11 @@ mod tests {
     fn what_is_no_line_is_not_called_one() {
         let mut few = made_up(|_| 1.0);
         few[2].latencies_ms.truncate(3);
-        assert_eq!(fit(&few, 1).unwrap_err().why, "3 answers at a round trip of 20 ms are too few");
+        assert_eq!(fit(&few, 1).unwrap_err().why, "only 3 responses at a round-trip time of 20 ms");
         let mut bent = made_up(|_| 1.0);
         bent[3].latencies_ms.iter_mut().for_each(|latency| *latency += 300.0);
         let bent = fit(&bent, 1).unwrap_err();
-        assert!(bent.why.starts_with("no line leads through"));
+        assert!(bent.why.starts_with("latency is not linear"));
         let (low, high) = bent.between.expect("three slopes");
         assert!((low - 1.0).abs() < 0.1 && high > 8.0, "{low} {high}");
         let undecided = made_up(|random| 2.0 * f64::from(random.random_range(0..2_u8)));

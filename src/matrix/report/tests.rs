@@ -69,7 +69,7 @@ fn the_pictures_stand_alone() {
         assert!(picture.contains("--page: #") && picture.contains("--cp: #"), "{picture}");
     }
     let [cuts, uncut] = pictures;
-    for part in ["claimed CP", "read=serializable", "mixed</tspan> reads"] {
+    for part in ["claimed CP", "read=serializable", "mixed</tspan> stale reads"] {
         assert!(cuts.contains(part), "{part}\n{cuts}");
     }
     let place = |trips: f64| 178.0 + (1.0 - trips / 2.0) * 900.0;
