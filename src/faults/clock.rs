@@ -13,7 +13,7 @@ use crate::{duration, text};
 
 pub const CLOCK: Fault = Fault {
     name: "clock",
-    about: "skew the wall clock: `jump: -30s`, `strobe: 1s` (back and forth) or `drift: 500ppm`",
+    about: "skews the wall clock: `jump: -30s`, `strobe: 1s` (back and forth) or `drift: 500ppm`",
     example: "{ node: one, jump: -30s }",
     done: "under clock skew",
     options: &[("jump", "-30s"), ("strobe", "1s"), ("every", "100ms"), ("drift", "500ppm")],

@@ -11,7 +11,7 @@ use crate::{duration, text};
 
 pub const DISK: Fault = Fault {
     name: "disk",
-    about: "inject a disk fault: `full: true`, `slow: 50ms`, I/O errors (`errors: fsync`) or bit flips \
+    about: "injects a disk fault: `full: true`, `slow: 50ms`, I/O errors (`errors: fsync`) or bit flips \
             (`flip`)",
     example: "{ node: one, full: true }",
     done: "on a faulty disk",

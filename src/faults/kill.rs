@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
 
 pub const KILL: Fault = Fault {
     name: "kill",
-    about: "crash the node (SIGKILL) and restart it on the same data when the fault ends",
+    about: "kills the node (SIGKILL) and restarts it on the same data when the fault ends",
     example: "primary",
     done: "down",
     options: &[],

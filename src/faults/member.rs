@@ -12,7 +12,7 @@ use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfi
 
 pub const MEMBER: Fault = Fault {
     name: "member",
-    about: "change membership: remove the node, then add it back without data when the fault ends \
+    about: "changes membership: removes the node, then adds it back without data when the fault ends \
             (`remove: n3`) or immediately (`add: n3`)",
     example: "{ remove: n3 }",
     done: "removed from the cluster",

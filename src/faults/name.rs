@@ -10,7 +10,7 @@ use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfi
 
 pub const NAME: Fault = Fault {
     name: "name",
-    about: "break name resolution: the name in `of` resolves to `nothing` or to another node's address",
+    about: "breaks name resolution: the name in `of` resolves to `nothing` or to another node's address",
     example: "{ of: n2, answers: nothing }",
     done: "resolving a name wrongly",
     options: &[("of", "n2"), ("answers", "nothing")],

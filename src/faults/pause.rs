@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
 
 pub const PAUSE: Fault = Fault {
     name: "pause",
-    about: "pause the node (SIGSTOP) and resume it when the fault ends",
+    about: "pauses the node (SIGSTOP) and resumes it when the fault ends",
     example: "one",
     done: "paused",
     options: &[],

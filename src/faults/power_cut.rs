@@ -12,8 +12,8 @@ use crate::text;
 
 pub const POWER_CUT: Fault = Fault {
     name: "power-cut",
-    about: "simulate power loss: kill the node, discard its unsynced writes (`keep: 50%` keeps half) and \
-            restart it when the fault ends",
+    about: "simulates power loss: kills the node, discards its unsynced writes (`keep: 50%` keeps half) and \
+            restarts it when the fault ends",
     example: "all",
     done: "without power",
     options: &[("keep", "50%")],

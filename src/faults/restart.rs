@@ -9,7 +9,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Options};
 
 pub const RESTART: Fault = Fault {
     name: "restart",
-    about: "shut the node down (SIGTERM) and restart it immediately; add `rolling: 5s` for a rolling restart",
+    about: "shuts the node down (SIGTERM) and restarts it immediately; add `rolling: 5s` for a rolling restart",
     example: "all",
     done: "down for a restart",
     options: &[],

@@ -9,7 +9,7 @@ use crate::text;
 
 pub const RUN: Fault = Fault {
     name: "run",
-    about: "run a shell command on the node, and the `undo` command when the fault ends",
+    about: "runs a shell command on the node, and the `undo` command when the fault ends",
     example: "{ command: \"touch {data}/full\", undo: \"rm {data}/full\", node: one }",
     done: "under a custom fault",
     options: &[("command", "\"touch {data}/full\""), ("undo", "\"rm {data}/full\"")],

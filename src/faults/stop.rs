@@ -10,7 +10,7 @@ use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing};
 
 pub const STOP: Fault = Fault {
     name: "stop",
-    about: "shut the node down (SIGTERM) and restart it on the same data when the fault ends",
+    about: "shuts the node down (SIGTERM) and restarts it on the same data when the fault ends",
     example: "primary",
     done: "stopped",
     options: &[],

@@ -19,7 +19,7 @@ const LEAST: Duration = Duration::from_millis(10);
 
 pub const STUTTER: Fault = Fault {
     name: "stutter",
-    about: "pause the node repeatedly: for `still: 300ms` out of `every: 1s`",
+    about: "pauses the node repeatedly: for `still: 300ms` out of `every: 1s`",
     example: "{ node: one, still: 300ms, every: 1s }",
     done: "stuttering",
     options: &[STILL, EVERY],

@@ -23,7 +23,7 @@ pub use regions::Regions;
 
 pub const LINK: Fault = Fault {
     name: "link",
-    about: "degrade the network between nodes: one-way `delay`, `jitter`, packet `loss`, a `rate` limit \
+    about: "degrades the network between nodes: one-way `delay`, `jitter`, packet `loss`, a `rate` limit \
             and more",
     example: "{ delay: 50ms, jitter: 5ms, loss: 1% }",
     done: "on degraded links",

@@ -19,7 +19,7 @@ use crate::text;
 
 pub const LOAD: Fault = Fault {
     name: "load",
-    about: "add a noisy neighbour that takes the node's CPU (`processor: 90%`) or memory (`memory: 80%`)",
+    about: "adds a noisy neighbour that takes the node's CPU (`processor: 90%`) or memory (`memory: 80%`)",
     example: "{ node: one, processor: 90% }",
     done: "under load",
     options: &[("processor", "90%"), ("memory", "80%")],
