@@ -13,6 +13,7 @@ mod diagnosis;
 mod downtime;
 mod durable;
 mod faults;
+mod invented;
 pub mod isolation;
 pub mod limits;
 mod little;
@@ -219,7 +220,10 @@ fn judge(recorded: &Recorded) -> Judged {
             _ => continue,
         };
         let options = Options { isolation, initial: (data_type.beginning)(), ..options.clone() };
-        let finding = checker.map(|it| check::run(it, reading, &options, Duration::MAX));
+        let mut finding = checker.map(|it| check::run(it, reading, &options, Duration::MAX));
+        if data_type.name == "causal" && !reading.has_gaps() {
+            finding = finding.map(|finding| invented::reject(finding, history));
+        }
         findings.extend(finding.map(whole_run));
     }
     let convergence = (wants(Check::Convergent) || wants(Check::Durable))
