@@ -127,7 +127,7 @@ fn mistakes_of_a_first_request_are_found() {
     };
     type Change = fn(&mut Json);
     let cases: [(&str, Change, &str); 10] = [
-        ("write", |write| write["first"]["take"] = json!({}), "write.first.take: `{}` does not"),
+        ("write", |write| write["first"]["take"] = json!({}), "write.first.take: invalid value"),
         ("write", |write| write["first"]["take"] = json!({"key": "/a"}), "write.first.take.key: "),
         ("write", |write| write["first"]["take"]["tag"] = json!("_rev"), "write.first.take.tag: "),
         ("write", |write| write["first"]["taek"] = json!(1), "write.first.taek: unknown field"),
