@@ -215,6 +215,15 @@ pub trait Driver: Send + Sync {
         Ok(())
     }
 
+    /// Creates the objects of the initial keys before the workload starts, where that is too slow to be part
+    /// of an operation. Called from outside the nodes. The caller limits the time.
+    ///
+    /// # Errors
+    /// The database rejects them.
+    async fn prepare_keys(&self, _cluster: &Cluster, _keys: &[Name]) -> Result<(), String> {
+        Ok(())
+    }
+
     /// The most connections that a run may open to each server of an existing cluster.
     fn max_connections(&self) -> usize {
         // Below the common limit of 1,024 file descriptors.

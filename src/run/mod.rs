@@ -397,6 +397,12 @@ impl Run<'_> {
         }
         self.first_answers(&clients).await?;
         self.monitor.cluster_is_ready();
+        let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
+        let prepared = self.driver.prepare_keys(&shared.cluster, &keys);
+        // After a timeout, the operations report what is missing.
+        if let Ok(Err(error)) = tokio::time::timeout(FIRST_ANSWER, prepared).await {
+            return Err(HarnessFault::Sandbox(error));
+        }
         self.warm_up(&clients).await?;
         Ok((shared, clients))
     }

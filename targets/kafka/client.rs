@@ -180,10 +180,8 @@ impl KafkaClient {
                 if !is_send && !self.driver.topics.was_requested(topic) {
                     return Ok(Route::NoTopic);
                 }
-                if self.driver.topics.claim(topic, &self.own, std::time::Instant::now())
-                    && let Err(why) = self.create(topic, broker, &metadata).await
-                {
-                    return Ok(Route::Rejected(why));
+                if self.driver.topics.claim(topic, &self.own, std::time::Instant::now()) {
+                    return self.create(std::slice::from_ref(topic), broker, &metadata).await;
                 }
                 return Ok(Route::Pending);
             }
@@ -220,29 +218,59 @@ impl KafkaClient {
         }
     }
 
-    /// Creates a topic unless it exists.
+    /// Creates topics unless they exist. An error may be transient, unlike [`Route::Rejected`].
     async fn create(
         &mut self,
-        topic: &str,
+        topics: &[Name],
         broker: Node,
         metadata: &MetadataResponse,
-    ) -> Result<(), String> {
+    ) -> Result<Route, String> {
         let controllers = self.controllers(broker, metadata).await;
         let replicas = self.driver.brokers.replication_factor();
-        let request = requests::create(topic, replicas, self.timeout_ms());
+        let request = requests::create(topics, replicas, self.timeout_ms());
         for node in controllers {
             let answer = self.ask(&node, &request, requests::CREATE_VERSION).await?;
-            let result = answer.topics.first().ok_or("CreateTopics returned no result")?;
-            match ResponseError::try_from_code(result.error_code) {
-                None | Some(ResponseError::TopicAlreadyExists) => return Ok(()),
-                Some(ResponseError::NotController) => {}
-                Some(error) => {
-                    let detail = result.error_message.as_deref().unwrap_or_default();
-                    return Err(format!("cannot create the topic: {error} {detail}"));
+            let failure = answer.topics.iter().find_map(|result| {
+                let error = ResponseError::try_from_code(result.error_code)?;
+                let detail = result.error_message.as_deref().unwrap_or_default();
+                let text = format!("cannot create a Kafka topic: {error} {detail}");
+                (error != ResponseError::TopicAlreadyExists).then_some((error, text))
+            });
+            match failure {
+                None => {
+                    let now = std::time::Instant::now();
+                    topics
+                        .iter()
+                        .for_each(|topic| self.driver.topics.confirm(topic, &self.own, now));
+                    return Ok(Route::Pending);
+                }
+                Some((ResponseError::NotController, _)) => {}
+                Some((error, text)) if error.is_retriable() => return Err(text),
+                Some((_, text)) => return Ok(Route::Rejected(text)),
+            }
+        }
+        Err("cannot create a Kafka topic: the controller is not reachable".to_string())
+    }
+
+    /// Creates topics in one request, and waits until their leaders are ready.
+    pub async fn prepare(&mut self, topics: &[Name]) -> Result<(), String> {
+        if let Ok((broker, metadata)) = self.metadata(&[]).await
+            && let Ok(Route::Rejected(why)) = self.create(topics, broker, &metadata).await
+        {
+            return Err(why);
+        }
+        for topic in topics {
+            let send =
+                Request { f: Function::from_name("send"), key: topic.clone(), value: Value::Nil };
+            loop {
+                match self.route(&send).await {
+                    Ok(Route::Leader(_)) => break,
+                    Ok(Route::Rejected(why)) => return Err(why),
+                    _ => sleep(PAUSE).await,
                 }
             }
         }
-        Err("cannot create the topic: the controller is not reachable".to_string())
+        Ok(())
     }
 
     async fn carry_out(&mut self, leader: &Node, request: &Request) -> Outcome {

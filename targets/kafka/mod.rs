@@ -114,6 +114,11 @@ impl Driver for KafkaDriver {
         Ok(())
     }
 
+    async fn prepare_keys(&self, cluster: &Cluster, keys: &[Name]) -> Result<(), String> {
+        let Some(node) = cluster.nodes.first() else { return Ok(()) };
+        KafkaClient::new(self.clone(), cluster.clone(), node.name.clone()).prepare(keys).await
+    }
+
     fn types(&self) -> Vec<&str> {
         vec!["log"]
     }

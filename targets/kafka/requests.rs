@@ -19,7 +19,7 @@ use kafka_protocol::records::{
     Compression, NO_PARTITION_LEADER_EPOCH, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, Record,
     RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions, TimestampType,
 };
-use splitbrain_checkers::history::Value;
+use splitbrain_checkers::history::{Name, Value};
 
 use crate::text::text_value;
 
@@ -52,10 +52,13 @@ pub fn leaders(answer: &MetadataResponse) -> impl Iterator<Item = BrokerId> {
     answer.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.leader_id)
 }
 
-/// Creates a topic with one partition.
-pub fn create(topic: &str, replicas: i16, timeout_ms: i32) -> CreateTopicsRequest {
-    let topic = CreatableTopic::default().with_name(topic_name(topic)).with_num_partitions(1);
-    let topics = vec![topic.with_replication_factor(replicas)];
+/// Creates topics with one partition each.
+pub fn create(topics: &[Name], replicas: i16, timeout_ms: i32) -> CreateTopicsRequest {
+    let topic = |name: &Name| {
+        let topic = CreatableTopic::default().with_name(topic_name(name));
+        topic.with_num_partitions(1).with_replication_factor(replicas)
+    };
+    let topics = topics.iter().map(topic).collect();
     CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(timeout_ms)
 }
 

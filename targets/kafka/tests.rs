@@ -160,3 +160,11 @@ async fn a_broker_that_is_no_node_is_rejected() {
     let error = driver.check(&cluster).await.unwrap_err();
     assert!(error.contains("broker 3 advertises 127.0.0.1:"), "{error}");
 }
+
+#[tokio::test]
+async fn initial_topics_are_created_without_a_message() {
+    let (driver, cluster, state) = start().await;
+    assert_eq!(driver.prepare_keys(&cluster, &["k".into()]).await, Ok(()));
+    let state = state.lock().unwrap();
+    assert_eq!((state.topic, state.produced.len()), (Some((1, 3)), 0));
+}

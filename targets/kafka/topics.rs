@@ -13,6 +13,8 @@ use splitbrain_checkers::history::Name;
 const OTHER_NODE_AFTER: Duration = Duration::from_secs(1);
 /// The pause before the clients of the same node try again.
 const SAME_NODE_AFTER: Duration = Duration::from_secs(3);
+/// The extra pause once the controller has confirmed a topic. Brokers learn about it with a delay.
+const CONFIRMED_FOR: Duration = Duration::from_secs(10);
 
 /// By topic and node, when a client last tried to create it.
 type Attempts = HashMap<Name, HashMap<Name, Instant>>;
@@ -39,6 +41,11 @@ impl Topics {
         is_due
     }
 
+    /// Records that the controller has the topic.
+    pub fn confirm(&self, topic: &Name, node: &Name, now: Instant) {
+        self.lock().entry(topic.clone()).or_default().insert(node.clone(), now + CONFIRMED_FOR);
+    }
+
     fn lock(&self) -> MutexGuard<'_, Attempts> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -60,5 +67,7 @@ mod tests {
         assert!(!claim("a", "n1", 10) && !claim("a", "n2", 10));
         assert!(!claim("a", "n1", 1000) && claim("a", "n2", 1000));
         assert!(claim("a", "n1", 3000));
+        topics.confirm(&"b".into(), &"n1".into(), start);
+        assert!(!claim("b", "n2", 5000) && claim("b", "n2", 11_000));
     }
 }
