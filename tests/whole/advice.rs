@@ -49,7 +49,7 @@ fn a_missing_driver_section_is_named() {
     let scene = Scene::new();
     for (target, cause) in [
         ("driver: http\nnodes: 3\nstart: exec store\n", "requires the section `http:`"),
-        ("driver: http\nnodes: 3\nstart: exec store\nhttp:\n", "the `http:` section is empty"),
+        ("driver: http\nnodes: 3\nstart: exec store\nhttp:\n", "requires the section `http:`"),
         ("driver: external\nnodes: 3\nstart: exec store\n", "requires the section `external:`"),
         ("driver: http\naccess: local\nnodes: { n1: 127.0.0.1:1 }\n", "the section `http:`"),
     ] {

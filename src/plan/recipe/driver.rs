@@ -114,8 +114,6 @@ impl Recipe {
                 }
             }
             Err(mistakes) => {
-                let missing = self.missing_section(&mistakes, registry, settings);
-                let mistakes = missing.map_or(mistakes, |missing| vec![missing]);
                 for SectionMistake { mut path, message, accepted } in mistakes {
                     path.insert(0, self.driver.clone());
                     match whole.unquoted(&path, &message) {
@@ -125,36 +123,5 @@ impl Recipe {
                 }
             }
         }
-    }
-
-    /// The error to report instead of the driver's `mistakes` if their cause is that its section is
-    /// missing or empty, which is the case if the driver says something else about an empty map.
-    fn missing_section(
-        &self,
-        mistakes: &[SectionMistake],
-        registry: &Registry,
-        settings: &BTreeMap<String, String>,
-    ) -> Option<SectionMistake> {
-        let driver = &self.driver;
-        if !self.section().is_null() {
-            return None;
-        }
-        let of_empty = (registry.check_section)(driver, &serde_json::json!({}), settings);
-        let of_empty = of_empty.err().unwrap_or_default();
-        if of_empty == mistakes {
-            return None;
-        }
-        let message = match self.section {
-            Some(_) => format!("the `{driver}:` section is empty"),
-            None => {
-                format!("`driver: {driver}` requires the section `{driver}:`, which is missing")
-            }
-        };
-        let options: Vec<&str> = of_empty.iter().map(|mistake| &*mistake.accepted).collect();
-        let accepted = match options.is_empty() {
-            true => format!("add `{driver}: {{}}`"),
-            false => format!("add the driver's options under `{driver}:` ({})", options.join(", ")),
-        };
-        Some(SectionMistake { path: Vec::new(), message, accepted })
     }
 }
