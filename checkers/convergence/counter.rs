@@ -89,7 +89,7 @@ pub(super) fn bounds_witness(state: &KeyState, key: &KeyOperations) -> Witness {
         count(acknowledged, "acknowledged update"),
         returned(state),
     );
-    draft.witness(sentence, Some(format!("a sum from {least} to {most} at every node")))
+    draft.witness(sentence, Some(format!("every node would hold a sum from {least} to {most}")))
 }
 
 /// Of the acknowledged updates of that sign so many, the largest first, that they exceed a sum.

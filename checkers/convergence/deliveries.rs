@@ -74,5 +74,8 @@ pub(super) fn witness(state: &KeyState, key: &KeyOperations, reads: [u64; 2]) ->
         node(other),
         other.complete.unwrap_or(other.invoke),
     );
-    Some(draft.witness(sentence, Some("one state for one set of delivered updates".into())))
+    Some(
+        draft
+            .witness(sentence, Some("the same delivered updates would give the same state".into())),
+    )
 }

@@ -167,7 +167,8 @@ pub(super) fn loss_witness(
             draft.arrow(writer_at, read_at, Relation::ReadsFrom);
         }
     }
-    let instead = format!("{:#}, or the value of a concurrent or later write", lost.value);
+    let instead =
+        format!("the final value would be {:#} or that of a concurrent or later write", lost.value);
     draft.witness(loss_sentence(lost, write, state), Some(instead))
 }
 

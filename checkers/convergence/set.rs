@@ -98,7 +98,7 @@ pub(super) fn loss_witness(
         lost.value,
     );
     undone(add, removed, &lost.value, state, key)
-        .witness(sentence, Some(format!("a set with {:#} at every node", lost.value)))
+        .witness(sentence, Some(format!("the set would contain {:#} at every node", lost.value)))
 }
 
 /// A remove for nothing, what was added before it, and the last reads.
@@ -116,7 +116,7 @@ pub(super) fn resurrection_witness(
         state.key,
     );
     undone(remove, added, value, state, key)
-        .witness(sentence, Some(format!("a set without {value:#} at every node")))
+        .witness(sentence, Some(format!("no node's set would contain {value:#}")))
 }
 
 /// An update, all of the other kind on the same element, and the last reads.

@@ -174,7 +174,7 @@ pub(super) fn loss_witness(
         returned(state),
         lost.value,
     );
-    draft.witness(sentence, Some(format!("{} among the siblings", lost.value)))
+    draft.witness(sentence, Some(format!("{:#} would be among the siblings", lost.value)))
 }
 
 /// A value that was replaced and is there: the writes that replaced it, and the last reads.
@@ -210,5 +210,5 @@ pub(super) fn resurrection_witness(
         state.key,
         finish(last),
     );
-    Some(draft.witness(sentence, Some(format!("no {value} among the siblings"))))
+    Some(draft.witness(sentence, Some(format!("{value:#} would not be among the siblings"))))
 }

@@ -124,5 +124,5 @@ pub(super) fn disagreement(
         second.value,
         second.since,
     );
-    Some(draft.witness(sentence, Some("the same value at every node".into())))
+    Some(draft.witness(sentence, Some("every node would hold the same value".into())))
 }

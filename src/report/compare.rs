@@ -292,7 +292,7 @@ mod tests {
             "seed".into(),
             "strongest model ".into(),
             "stale ".into(),
-            "lost 0 → ≥ 3".into(),
+            "made-up 0 → ≥ 1".into(),
         ] {
             assert!(comparison.sentence.contains(&part), "{part}: {}", comparison.sentence);
         }

@@ -33,6 +33,17 @@ pub fn in_words(data: &RunData) -> Option<String> {
             format!("Convergence is unknown: {reason}.")
         }
     };
+    // `durable` also sees loss that the final values hide, so it has the last word.
+    let durable = data.findings.iter().find(|finding| finding.check == "durable");
+    match durable.map(|finding| (&finding.validity, &finding.summary)) {
+        Some((Validity::Invalid { .. }, summary)) => {
+            return Some(format!("Durability is violated: {summary}. {agreement}"));
+        }
+        Some((Validity::Unknown { reason }, _)) if view.lost.is_empty() => {
+            return Some(format!("{agreement} Durability is unknown: {reason}."));
+        }
+        _ => {}
+    }
     // Loss comes first: agreement on data with writes missing is no good news.
     Some(match view.lost.is_empty() {
         true => format!("{agreement} {}", kept(view, is_judged)),
@@ -94,6 +105,17 @@ mod tests {
         let expected = "Convergence is unknown: the run was killed; no key was read. \
                         It is unknown whether acknowledged writes were lost.";
         assert_eq!(words, expected);
+    }
+
+    #[test]
+    fn intact_final_values_do_not_contradict_the_durability_check() {
+        let mut data = synthetic::consistent();
+        let violation = synthetic::stale_reads().findings.remove(0);
+        let summary = "2 of 9 writes lost".to_string();
+        data.findings.push(Finding { check: "durable".into(), summary, ..violation });
+        let words = in_words(&data).unwrap();
+        assert!(words.starts_with("Durability is violated: 2 of 9 writes lost."), "{words}");
+        assert!(!words.contains("No loss"), "{words}");
     }
 
     #[test]

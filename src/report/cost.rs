@@ -33,14 +33,19 @@ pub fn wait_rows(cost: &Cost) -> Vec<WaitRow> {
     let row = |wait: &Wait| WaitRow {
         node: wait.node.to_string(),
         operation: wait.operation.to_string(),
-        round_trips: wait.fit.map_or("?".into(), |fit| format!("{:.2}", fit.round_trips)),
+        round_trips: wait.fit.map_or("?".into(), |fit| hundredths(fit.round_trips)),
         interval: match wait.fit {
-            Some(fit) => format!("{:.2} to {:.2}", fit.low, fit.high),
+            Some(fit) => format!("{} to {}", hundredths(fit.low), hundredths(fit.high)),
             None => wait.open.clone().unwrap_or_default(),
         },
         medians: wait.median_ms.iter().map(|median| milliseconds(*median)).collect(),
     };
     cost.waits.iter().map(row).collect()
+}
+
+/// Two decimals, and never `-0.00`.
+fn hundredths(number: f64) -> String {
+    format!("{:.2}", if number.abs() < 0.005 { 0.0 } else { number })
 }
 
 /// At each distance `0 of 61`, or `7 of 111 (≤ 25 ms)`.

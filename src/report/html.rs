@@ -193,9 +193,22 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
 }
 
 impl Page<'_> {
-    /// Text from a checker or a server as HTML, bounded in length.
+    /// Text that may quote data as HTML, bounded in length.
     fn prose(text: &str) -> String {
         direction::isolated(&text::fit(text, labels::LONGEST_SENTENCE))
+    }
+
+    /// The same for a message that names settings in backticks.
+    fn message(text: &str) -> String {
+        let html = Self::prose(text);
+        if !html.matches('`').count().is_multiple_of(2) || html.contains("<bdi>") {
+            return html;
+        }
+        let part = |(position, part): (usize, &str)| match position % 2 {
+            0 => part.to_string(),
+            _ => format!("<code>{part}</code>"),
+        };
+        html.split('`').enumerate().map(part).collect()
     }
 
     fn style(state: &State) -> &'static str {

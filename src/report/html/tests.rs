@@ -55,7 +55,7 @@ fn every_page_is_well_formed_and_says_its_verdict_in_text() {
     for data in all() {
         let page = html(&data).unwrap();
         assert_eq!(ill_formed(&page), None);
-        assert!(markup(&page).contains(&Page::prose(&data.outcome.headline)));
+        assert!(markup(&page).contains(&Page::message(&data.outcome.headline)));
     }
 }
 
@@ -198,6 +198,12 @@ fn huge_values_keys_and_errors_are_abbreviated() {
     failed.next().unwrap().error = Some(huge.as_str().into());
     let after = html(&data).unwrap().len();
     assert!(after < before + 50_000, "{before} bytes became {after}");
+}
+
+#[test]
+fn backticks_become_code() {
+    assert_eq!(Page::message("set `a<b`"), "set <code>a&lt;b</code>");
+    assert_eq!(Page::message("one ` alone"), "one ` alone");
 }
 
 #[test]
