@@ -183,9 +183,12 @@ impl Disagreement<'_> {
         };
         let since = match self.quiet {
             Some(quiet) => {
-                format!("No write is known to have taken effect after {}", clock.instant(quiet))
+                format!(
+                    "No write to the key is known to have taken effect after {}",
+                    clock.instant(quiet)
+                )
             }
-            None => "No write is known to have taken effect".to_owned(),
+            None => "No write to the key is known to have taken effect".to_owned(),
         };
         let [older, newer] = self.words;
         Witness {

@@ -119,7 +119,7 @@ impl<'h> Messages<'h> {
                 }
                 return Ok(());
             }
-            other => return Err(refuse(format!("is `{other}`; a log has send, poll and txn"))),
+            _ => return Err(refuse(format!("is `{}`; a log has send, poll and txn", operation.f))),
         }
         let is_ok = operation.outcome == Outcome::Ok;
         let said = if is_ok { &operation.output } else { &operation.input };

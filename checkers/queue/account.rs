@@ -84,8 +84,8 @@ impl Account {
         let name = operation.f.as_str();
         if !TOTAL_QUEUE.functions.contains(&name) {
             return Err(format!(
-                "operation {} is `{name}`; a queue has enqueue, dequeue and drain",
-                operation.index
+                "operation {} is `{}`; a queue has enqueue, dequeue and drain",
+                operation.index, operation.f
             ));
         }
         if operation.outcome == Outcome::Fail {

@@ -283,8 +283,9 @@ fn is_addition(operation: &Operation, words: &Vocabulary) -> Result<bool, String
     }
     let all: Vec<&str> = words.add.iter().chain(words.remove).copied().collect();
     Err(format!(
-        "operation {} is `{name}`; a {} has {}",
+        "operation {} is `{}`; a {} has {}",
         operation.index,
+        operation.f,
         words.object,
         crate::words::list(&all)
     ))
