@@ -170,6 +170,9 @@ mod tests {
             "0 read -> {L1 1, L2 2} 0..1 \n 0 read -> {L1 2, L2 1, L3 1} 2..3",
             "0 txn [[append L L1]] 0..1 fail \n 0 txn [[r L nil]] -> [[r L [L1]]] 2..3",
             "0 txn [[w L L1]] 0..1 fail \n 0 txn [[r L nil]] -> [[r L L1]] 2..3",
+            "0 enqueue@L L1 0..1 \n 0 drain@L -> L 2..3",
+            "0 txn [[send L L1]] 0..1 \n 0 txn [[send L L1]] 2..3",
+            "0 poll@L 0 -> [[0 L1]] 0..1",
             "0 L L 0..1",
         ];
         let mut too_long = Vec::new();

@@ -14,7 +14,7 @@ pub(super) fn explain<'h>(
     clock: Clock,
 ) -> Witness {
     let at = |position: u32| &history.operations[position as usize];
-    let key = |key: u32| &messages.keys[key as usize];
+    let key = |key: u32| crate::abbreviate::name(&messages.keys[key as usize]);
     let value = |message: u32| format!("{:#}", messages.all[message as usize].value);
     let key_of = |message: u32| key(messages.all[message as usize].key);
     let send = |message: u32| messages.all[message as usize].send.map(at);

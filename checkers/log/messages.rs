@@ -218,7 +218,8 @@ impl<'h> Messages<'h> {
         if message.send.is_some() {
             return Err(format!(
                 "operation {} sends {value:#} to {} again; messages must be unique per key",
-                operation.index, self.keys[key as usize]
+                operation.index,
+                crate::abbreviate::name(&self.keys[key as usize])
             ));
         }
         message.send = Some(source);

@@ -124,7 +124,7 @@ impl Account {
             }
             (_, other) => {
                 return Err(format!(
-                    "operation {} is a drain that returned {other}; a drain returns a list",
+                    "operation {} is a drain that returned {other:#}; a drain returns a list",
                     operation.index
                 ));
             }

@@ -91,7 +91,8 @@ pub(super) fn models(operations: &[Operation]) -> Vec<&'static str> {
 /// Whether the values of a history are not those of the model, though it knows the functions.
 pub(super) fn is_unlikely(checker: &Checker, operations: &[Operation]) -> bool {
     let shape = Shape::of(operations);
-    shape.reads_many && !shape.suits(checker)
+    // A long-fork read returns a list of micro-operations, which is not a set of written values.
+    shape.reads_many && checker.name != "long-fork" && !shape.suits(checker)
 }
 
 #[cfg(test)]
@@ -99,6 +100,13 @@ mod tests {
     use splitbrain_checkers::notation;
 
     use super::*;
+
+    #[test]
+    fn a_long_fork_read_is_not_mistaken_for_a_set() {
+        let read = notation::history("0 read -> [[r x 1] [r y nil]] 0..1").operations;
+        assert!(!is_unlikely(registry::find("long-fork").unwrap(), &read));
+        assert!(is_unlikely(registry::find("register").unwrap(), &read));
+    }
 
     #[test]
     fn what_fits_best_is_named_first() {
