@@ -63,7 +63,8 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
 
     let mut audit =
         Audit { acknowledged: writes.len(), is_complete: !finals.is_empty(), ..Audit::default() };
-    audit.verified = survivors().map(|write| Span::to_the_end(finish(write))).collect();
+    // A write that timed out and is in the final reads is evidence too, from its timeout on.
+    audit.verified = survivors().filter_map(|write| write.complete).map(Span::to_the_end).collect();
     let is_overwritten = |write: &&&Operation| !survivors().any(|it| it.index == write.index);
     audit.hidden_since = writes.iter().find(is_overwritten).map(|write| finish(write));
     if let Some((read, value)) = finals.last() {

@@ -58,6 +58,8 @@ const BEFORE: &str = "0 write@a 1 0..1 \n 0 write@a 2 2..3";
 #[test]
 fn data_that_is_never_overwritten_decides() {
     assert!(judged(BEFORE, &[("a", 2.into())], None).validity.is_valid());
+    let timed_out = format!("{BEFORE} \n 1 write@a 3 4..30 info");
+    assert!(judged(&timed_out, &[("a", 3.into())], None).validity.is_valid());
     let both = format!("{BEFORE} \n 0 write@b 1 4..5");
     let lost = judged(&both, &[("a", Value::Nil), ("b", Value::Nil)], None);
     assert!(lost.validity.is_invalid());
