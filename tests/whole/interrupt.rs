@@ -65,7 +65,7 @@ fn assert_reports(run: &Path) {
     assert_eq!(record["ended"], "interrupted", "{record:#}");
     let findings: Value = serde_json::from_str(&text(&run.join("findings.json"))).unwrap();
     let findings = findings.as_array().unwrap();
-    assert_eq!(findings.len(), 2);
+    assert_eq!(findings.len(), 3, "linearizable, convergent and error-free");
     for finding in findings {
         assert_eq!(finding["result"], "unknown", "{finding:#}");
     }
@@ -89,11 +89,11 @@ fn a_second_interrupt_ends_at_once() {
         .unwrap();
     kill(Pid::from_raw(hanging), Signal::SIGSTOP).unwrap();
     run.signal(Signal::SIGINT);
-    run.until("the answer to the first", |run| run.stderr().contains("once more ends at once"));
+    run.until("the answer to the first", |run| run.stderr().contains("Press Ctrl-C again"));
     run.until_nemesis("healed");
     run.signal(Signal::SIGINT);
     assert_eq!(run.end(), 2, "{}", run.stderr());
-    assert!(run.stderr().contains("ended at once"), "{}", run.stderr());
+    assert!(run.stderr().contains("aborted; the partial recording"), "{}", run.stderr());
     assert!(run.stderr().contains(&*run.run().to_string_lossy()), "{}", run.stderr());
     assert_eq!(run.verdict(), "none");
     assert!(!run.run().join("running.json").exists());

@@ -25,11 +25,9 @@ fn processes_beside_a_server_are_started_again_and_nodes_in_turn() {
     let mut run = scene.start(&["run", &workload, "--target", &target]);
     assert_eq!(run.end(), 1, "{}", run.stderr());
     let said = run.stdout();
-    assert!(
-        said.contains("✗ error-free refuted") && said.contains("n2 wrote \"n2 began\""),
-        "{said}"
-    );
-    assert!(said.contains("✓ linearizable valid   ✓ convergent valid"), "{said}");
+    assert!(said.contains("✗ error-free ") && said.contains("n2 wrote \"n2 began\""), "{said}");
+    assert!(said.contains("✓ linearizable") && said.contains("✓ convergent"), "{said}");
+    assert!(said.contains("and was restarted") && !said.contains("crash-free"), "{said}");
     for node in ["n1", "n2", "n3"] {
         let file = |name: &str| text(&run.run().join("nodes").join(node).join(name));
         assert!(file("agent.log").matches(&format!("{node} began")).count() > 1, "{node}");
