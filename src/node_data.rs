@@ -1,8 +1,8 @@
 //! Keeps the data directories of the nodes when a run fails.
 //!
-//! They are on the sandbox's tmpfs, and the outcome is known only after the sandbox has ended. So
-//! the controller passes a descriptor of that tmpfs to the supervisor, which keeps it alive. A run
-//! that passes copies nothing.
+//! They are on tmpfs in the sandbox, and the outcome is known only after the sandbox has ended. So
+//! the controller passes a descriptor of each directory to the supervisor, which keeps its file
+//! system alive. A run that passes copies nothing.
 
 use std::fs::{self, File};
 use std::io::{self, IoSlice, IoSliceMut, Read};
@@ -18,8 +18,8 @@ use splitbrain_checkers::history::Name;
 use crate::cluster;
 use crate::store::RunFolder;
 
-/// The sandbox's tmpfs.
-const TMPFS: &str = "/run";
+/// The most descriptors that Linux passes in one message.
+const MOST_NODES: usize = 253;
 /// Bytes kept per run, shared equally by the nodes. Blocks of zeros are holes and do not count.
 pub const LIMIT: u64 = 100 << 20;
 /// Longer files are not even scanned for zeros.
@@ -47,10 +47,14 @@ impl NodeData {
         UnixDatagram::pair().map(|(inside, outside)| NodeData { inside, outside })
     }
 
-    /// Inside the sandbox: hands its tmpfs to the supervisor.
-    pub fn share(&self) -> io::Result<()> {
-        let tmpfs = File::open(TMPFS)?;
-        let descriptors = [tmpfs.as_raw_fd()];
+    /// Inside the sandbox, after the run: hands the data directories to the supervisor.
+    pub fn share(&self, nodes: &[Name]) -> io::Result<()> {
+        let open = |node: &Name| {
+            let [behind_disk, plain] = cluster::data_directories(node);
+            File::open(behind_disk).or_else(|_| File::open(plain))
+        };
+        let directories: Vec<File> = nodes.iter().map(open).collect::<io::Result<_>>()?;
+        let descriptors: Vec<RawFd> = directories.iter().map(File::as_raw_fd).collect();
         let rights = [ControlMessage::ScmRights(&descriptors)];
         let byte = [IoSlice::new(&[0])];
         sendmsg::<()>(self.inside.as_raw_fd(), &byte, &rights, MsgFlags::empty(), None)?;
@@ -59,18 +63,10 @@ impl NodeData {
 
     /// After the sandbox has ended: copies the data into the results. `None` if there is none.
     pub fn keep(self, nodes: &[Name], folder: &RunFolder) -> io::Result<Option<KeptData>> {
-        let tmpfs = self.receive()?;
-        let root = PathBuf::from(format!("/proc/self/fd/{}", tmpfs.as_raw_fd()));
         let mut kept = KeptData { limit: LIMIT, ..KeptData::default() };
-        for node in nodes {
-            let places = cluster::data_directories(node);
-            let places = places.iter().filter_map(|place| place.strip_prefix(TMPFS).ok());
-            let mut places = places.map(|place| root.join(place));
-            let is_directory =
-                |place: &PathBuf| place.symlink_metadata().is_ok_and(|it| it.is_dir());
-            if let Some(source) = places.find(is_directory) {
-                copy_node(&source, &folder.data(), node, LIMIT / nodes.len() as u64, &mut kept);
-            }
+        for (node, directory) in nodes.iter().zip(self.receive()?) {
+            let source = PathBuf::from(format!("/proc/self/fd/{}", directory.as_raw_fd()));
+            copy_node(&source, &folder.data(), node, LIMIT / nodes.len() as u64, &mut kept);
         }
         if kept.files == 0 && kept.omitted.is_empty() {
             return Ok(None);
@@ -79,18 +75,18 @@ impl NodeData {
         Ok(Some(kept))
     }
 
-    fn receive(&self) -> io::Result<OwnedFd> {
-        let (mut byte, mut space) = ([0], nix::cmsg_space!(RawFd));
+    fn receive(&self) -> io::Result<Vec<OwnedFd>> {
+        let (mut byte, mut space) = ([0], nix::cmsg_space!([RawFd; MOST_NODES]));
         let mut buffers = [IoSliceMut::new(&mut byte)];
         let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_CMSG_CLOEXEC;
         let message =
             recvmsg::<()>(self.outside.as_raw_fd(), &mut buffers, Some(&mut space), flags)?;
         match message.cmsgs()?.next() {
-            Some(ControlMessageOwned::ScmRights(descriptors)) if descriptors.len() == 1 => {
-                // SAFETY: the kernel has just created this descriptor for us.
-                Ok(unsafe { OwnedFd::from_raw_fd(descriptors[0]) })
+            Some(ControlMessageOwned::ScmRights(descriptors)) => {
+                // SAFETY: the kernel has just created these descriptors for us.
+                Ok(descriptors.into_iter().map(|it| unsafe { OwnedFd::from_raw_fd(it) }).collect())
             }
-            _ => Err(io::Error::other("the sandbox did not pass its data directory")),
+            _ => Err(io::Error::other("the sandbox did not pass its data directories")),
         }
     }
 }

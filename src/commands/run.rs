@@ -46,13 +46,13 @@ pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result
     } else {
         match sandbox::enter() {
             Ok(Side::Inside(inside)) => {
-                // If this fails, the supervisor reports it when it needs the data.
-                let _ = node_data.as_ref().map(NodeData::share);
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);
                 }
                 let exit =
                     recording::record(Some(&inside), &folder, arguments.progress_json, verbose);
+                // If this fails, the supervisor reports it when it needs the data.
+                let _ = node_data.as_ref().map(|data| data.share(&plan.target.node_names()));
                 std::process::exit(exit as i32);
             }
             Ok(Side::Outside { exit_code }) => exit_code,
