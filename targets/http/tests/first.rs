@@ -145,7 +145,7 @@ fn mistakes_of_a_first_request_are_found() {
         (
             "write",
             |write| write["url"] = json!("http://{ip}/{key}{tag}"),
-            "write: {revision} has no value",
+            "write: {tag} has no value",
         ),
         (
             "cas",
