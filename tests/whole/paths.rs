@@ -39,7 +39,7 @@ fn a_recipe_finds_its_files_in_a_run_and_in_its_replay() {
     let workload =
         scene.file("w.yaml", "{ type: register, rate: 20/s, phases: [{ healthy: 1s }] }\n");
     let results = scene.results().to_string_lossy().into_owned();
-    let latest = format!("{results}/latest");
+    let latest = format!("{results}/w-store/latest");
     for (from, arguments) in [
         (&*directory, vec!["run", &workload, "--target", "store.yaml", "--results", &results]),
         (Path::new("/"), vec!["run", &latest, "--results", &results]),
