@@ -48,7 +48,7 @@ fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
     if !checks.contains(&Check::Linearizable) {
         reasons.push(": the workload does not check `linearizable`".into());
     }
-    let needed = enough::needed(&plan.workload, plan.target.failover_allowance);
+    let needed = enough::shortest(&plan.workload, plan.target.failover_allowance);
     // If `available` is checked, there is a warning already.
     if !checks.contains(&Check::Available)
         && let Some(short) = partitions.iter().find(|phase| enough::is_too_short(phase, needed))

@@ -45,6 +45,16 @@ pub fn needed(workload: &Workload, failover_allowance: Duration) -> Option<Durat
     Duration::try_from_secs_f64((needed * 10.0).ceil() / 10.0).ok()
 }
 
+/// As [`needed`], for a cluster that responds quickly. A run leaves out only the measured latency bound
+/// before the heal, which is then one second however long the timeout is. No shorter partition suffices.
+pub(crate) fn shortest(workload: &Workload, failover_allowance: Duration) -> Option<Duration> {
+    needed(&responsive(workload), failover_allowance)
+}
+
+fn responsive(workload: &Workload) -> Workload {
+    Workload { timeout: SHORTEST_WAIT, ..workload.clone() }
+}
+
 /// What is not judged: failing over, and the time of the last answers.
 fn margins(workload: &Workload, failover_allowance: Duration) -> Duration {
     failover_allowance + workload.timeout.max(SHORTEST_WAIT)
@@ -85,8 +95,8 @@ fn rarer_share(workload: &Workload) -> f64 {
 /// extended.
 pub fn lengthen(workload: &mut Workload, failover_allowance: Duration) {
     let judges = workload.checks.contains(&Check::Available);
-    let least = needed(workload, failover_allowance);
-    let estimate = least.filter(|_| workload.rate.is_some());
+    let least = shortest(workload, failover_allowance);
+    let estimate = needed(workload, failover_allowance).filter(|_| workload.rate.is_some());
     // A partition that overlaps another fault is not judged.
     let is_judged =
         |phase: &&mut Phase| phase.node_faults().is_empty() && !phase.partitions().is_empty();
@@ -105,7 +115,7 @@ pub fn lengthen(workload: &mut Workload, failover_allowance: Duration) {
 /// The warning for a plan that checks `available` although a partition is too short for it, with the
 /// changes that would help. It is about the shortest partition.
 pub fn warning(plan: &Plan) -> Option<String> {
-    let (workload, allowance) = (&plan.workload, plan.target.failover_allowance);
+    let (workload, allowance) = (&responsive(&plan.workload), plan.target.failover_allowance);
     if !workload.checks.contains(&Check::Available) {
         return None;
     }

@@ -78,5 +78,5 @@ fn set_runs_on_a_single_grow_only_set() {
     );
     let (exit, stderr) = plan(&["set", "--target", &target]);
     assert_eq!(exit, 0, "{stderr}");
-    assert!(stderr.contains("uses no `remove` and a single object"), "{stderr}");
+    assert!(stderr.contains("uses no `remove`, a single object and"), "{stderr}");
 }

@@ -348,7 +348,7 @@ fn a_recorded_run_is_reported_and_run_again() {
     let again = say(&["report", &first.folder.to_string_lossy()]);
     assert_eq!(again.exit, first.exit, "{}", again.stderr);
     let printed = again.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(printed.contains(first.verdict["sentence"].as_str().unwrap()), "{printed}");
+    assert!(printed.contains(first.verdict["outcome"]["headline"].as_str().unwrap()), "{printed}");
     assert_eq!(of(&first.folder), before);
 
     // From elsewhere, by the command that the report names, though the workload's file is gone.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::enough::{needed, warning};
+use super::super::enough::{needed, shortest, warning};
 use super::super::{Check, Phase, stored};
 use super::{TARGET, WORKLOAD, good, with};
 
@@ -65,7 +65,7 @@ fn every_advice_helps() {
                 *changed.get_mut(name).expect("a name of the file") = value.to_string();
             }
             let plan = good(&written(&changed), &target, &[], None);
-            let needed = needed(&plan.workload, plan.target.failover_allowance);
+            let needed = shortest(&plan.workload, plan.target.failover_allowance);
             let length = plan.workload.phases[0].length();
             assert!(needed.is_some_and(|needed| needed <= length), "{way}: {warning}");
         }
@@ -115,9 +115,9 @@ fn a_partition_that_cannot_be_judged_runs_as_written_with_a_warning() {
         ("for: 8s", "for: 2s", "a partition of 2s is too short"),
         ("rate: 50/s", "rate: 2/s", "a partition of 8s is too short"),
         ("read: 5,", "read: 0,", "too few reads"),
-        ("phases:", "expect: CP\ntimeout: 30s\nphases:", "a partition of 8s is too short"),
+        ("rate: 50/s", "rate: 2/s\nexpect: CP", "a partition of 8s is too short"),
     ] {
-        let workload = with(&with(WORKLOAD, "timeout: 1s\n", ""), part, instead);
+        let workload = with(WORKLOAD, part, instead);
         let plan = good(&workload, TARGET, &[], None);
         assert!(plan.workload.checks.contains(&Check::Available));
         let phase = &plan.workload.phases[1];
@@ -128,6 +128,13 @@ fn a_partition_that_cannot_be_judged_runs_as_written_with_a_warning() {
         assert_eq!(warning(&stored.expect("a plan")), Some(told));
     }
     assert_eq!(warning(&good(WORKLOAD, TARGET, &[], None)), None);
+}
+
+#[test]
+fn a_long_timeout_does_not_make_a_partition_too_short() {
+    let plan = good(&with(WORKLOAD, "timeout: 1s", "timeout: 50s"), TARGET, &[], None);
+    assert_eq!(warning(&plan), None);
+    assert_eq!(plan.workload.phases[1].longest(), Duration::from_secs(24));
 }
 
 /// The default rate of an attached cluster lengthens partitions, which must not make `--time` invalid.
