@@ -1,5 +1,5 @@
-//! `splitbrain demo`: the reference cluster in the modes that people argue about most, with `--all` in
-//! every one; one table, one page.
+//! `splitbrain demo`: the reference cluster in eight modes, or in all with `--all`, as one
+//! table and one page.
 //!
 //! Each mode is a `splitbrain run` of its own in a sandbox of its own, several at once where the
 //! cores allow.
@@ -35,99 +35,96 @@ const MODES: &[Mode] = &[
         name: "single",
         workload: "single",
         expected: VerdictKind::SingleCopy,
-        explanation: "One node holds the only copy. There is nothing to partition, so CAP says \
-                      nothing of it.",
+        explanation: "One node holds the only copy. There is nothing to partition, so CAP does not apply.",
     },
     Mode {
         name: "primary-sync",
         workload: "demo",
         expected: VerdictKind::CHalts,
-        explanation: "The primary waits for every replica before it acknowledges. Consistent, \
-                      and any cut stops all writes on both sides.",
+        explanation: "The primary waits for every replica before it acknowledges a write. This is consistent, \
+                      but any partition stops writes on both sides.",
     },
     Mode {
         name: "primary-async",
         workload: "demo",
         expected: VerdictKind::Mixed,
-        explanation: "The primary acknowledges first and replicates later, replicas answer reads. \
-                      Everyone can read, stale; only the primary's side can write.",
+        explanation: "The primary acknowledges first and replicates later. Replicas serve stale reads; only \
+                      the primary's side can write.",
     },
     Mode {
         name: "failover-async",
         workload: "demo",
         expected: VerdictKind::Neither,
-        explanation: "As primary-async, and the majority elects a new primary while the old one \
-                      goes on: two primaries, and acknowledged writes are lost when they meet.",
+        explanation: "Like primary-async, but the majority elects a second primary. Acknowledged writes are \
+                      lost when the partition heals.",
     },
     Mode {
         name: "majority",
         workload: "demo",
         expected: VerdictKind::CP,
-        explanation: "Raft, reads through the leader's read index. The majority works on, the \
-                      minority refuses.",
+        explanation: "Raft with read-index reads. The majority stays available and the minority does not.",
     },
     Mode {
         name: "majority-local-reads",
         workload: "demo",
         expected: VerdictKind::Mixed,
-        explanation: "Raft, reads from each node's own state: readable everywhere, stale on the \
-                      cut side, writable with the majority.",
+        explanation: "Raft with reads from each node's local state. The minority serves stale reads; only \
+                      the majority can write.",
     },
     Mode {
         name: "quorum",
         workload: "demo-without-cas",
         expected: VerdictKind::Neither,
-        explanation: "Two of three replicas for a write, two for a read, no read repair. R + W > N \
-                      and still not linearizable: a write that reached only the cut node appears \
-                      and disappears.",
+        explanation: "Reads and writes use two of three replicas, without read repair. R + W > N is not \
+                      enough for linearizability: a partial write appears and disappears.",
     },
     Mode {
         name: "gossip-lww",
         workload: "demo-without-cas",
         expected: VerdictKind::AP,
-        explanation: "Every node answers everything, the last write wins when they meet again, \
-                      and the others are lost.",
+        explanation: "Every node serves every request. After the heal the last write wins and the others are \
+                      lost.",
     },
     Mode {
         name: "abd",
         workload: "demo-without-cas",
         expected: VerdictKind::CP,
-        explanation: "As quorum, but a write finds out first what it has to follow, and a read writes \
-                      back what it found: linearizable without any leader.",
+        explanation: "Like quorum, but a write first reads the latest version and a read writes back its \
+                      result. This is linearizable without a leader.",
     },
     Mode {
         name: "crdt",
         workload: "demo-without-cas",
         expected: VerdictKind::AP,
-        explanation: "Every node answers everything. Sets and counters are merged and lose nothing; of a \
-                      register, as here, the last write wins.",
+        explanation: "Every node serves every request. Sets and counters merge without loss; for a register, \
+                      as here, the last write wins.",
     },
     Mode {
         name: "siblings",
         workload: "demo-without-cas",
         expected: VerdictKind::AP,
-        explanation: "Every node answers everything. What was written on both sides is kept, for the \
-                      reader to merge.",
+        explanation: "Every node serves every request. Concurrent writes are kept as siblings for the reader \
+                      to merge.",
     },
     Mode {
         name: "causal",
         workload: "demo-without-cas",
         expected: VerdictKind::AP,
-        explanation: "Every node answers everything, and nobody sees an answer without its question.",
+        explanation: "Every node serves every request, and no client sees an effect before its cause.",
     },
     Mode {
         name: "session",
         workload: "demo-without-cas",
         expected: VerdictKind::AP,
-        explanation: "Any replica answers that is new enough for the client: everybody sees his own \
-                      writes, and never goes back.",
+        explanation: "Any replica that is recent enough for the client serves it. Clients read their own \
+                      writes, and reads are monotonic.",
     },
     Mode {
         name: "two-phase-commit",
         workload: "demo-without-cas",
         expected: VerdictKind::SingleCopy,
-        explanation: "Rows are spread over the nodes, and a transaction needs all of them that it \
-                      touches. No side has every row.",
+        explanation: "Rows are sharded over the nodes, and a transaction needs every shard that it touches. \
+                      No side has all rows.",
     },
 ];
 
@@ -164,7 +161,7 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
     if others.is_empty() {
         return conclude(finished, seed, &results, arguments.json);
     }
-    let recorded = format!("what they recorded is in {}", results.join("demo").display());
+    let recorded = format!("their partial recordings are in {}", results.join("demo").display());
     let others = format!("interrupted before {} had finished; {recorded}", others.join(", "));
     if finished.is_empty() {
         say(format!("splitbrain: {others}"));
@@ -188,7 +185,7 @@ fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interru
             if interrupt.came() {
                 return;
             }
-            say(format!("{}: no verdict, because {why}; runs again by itself", run.name));
+            say(format!("{}: no verdict ({why}); retrying it alone", run.name));
             let again = child_runs::play(slice::from_ref(run), 1, interrupt, &|_, _| {}).pop();
             // Interrupted, it leaves what there was.
             *outcome = again.flatten().or(outcome.take());
@@ -201,7 +198,7 @@ fn chosen(names: &[String], all: bool) -> Result<Vec<&'static Mode>, String> {
     for name in names {
         if !MODES.iter().any(|mode| mode.name == name) {
             let known: Vec<&str> = MODES.iter().map(|mode| mode.name).collect();
-            return Err(format!("there is no mode `{name}`; accepted are {}", known.join(", ")));
+            return Err(format!("unknown mode `{name}`; expected one of {}", known.join(", ")));
         }
     }
     if names.is_empty() {
