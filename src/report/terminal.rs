@@ -119,10 +119,10 @@ fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
         [head].into_iter().chain(rows[..shown].iter().map(cells)).collect();
     let mut aligned = align(&table, 0, screen.columns).into_iter();
     let mut lines: Vec<String> =
-        aligned.next().map(|head| screen.soft(&head)).into_iter().collect();
+        aligned.next().into_iter().flatten().map(|head| screen.soft(&head)).collect();
     let mut noted: Vec<&String> = Vec::new();
-    for (row, line) in rows.iter().zip(aligned) {
-        lines.push(line);
+    for (row, cells) in rows.iter().zip(aligned) {
+        lines.extend(cells);
         for note in &row.notes {
             if !noted.contains(&note) {
                 noted.push(note);
@@ -142,8 +142,13 @@ fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
     lines
 }
 
-/// Left-aligned columns. Where the table is too wide, the column `flexible` is narrowed first.
-fn align<const N: usize>(rows: &[[String; N]], flexible: usize, columns: usize) -> Vec<String> {
+/// The lines of each row, in left-aligned columns. Where the table is too wide, the column `flexible`
+/// continues on further lines.
+fn align<const N: usize>(
+    rows: &[[String; N]],
+    flexible: usize,
+    columns: usize,
+) -> Vec<Vec<String>> {
     let widest = |at: usize| rows.iter().map(|row| text::columns(&row[at])).max().unwrap_or(0);
     let mut widths: [usize; N] = std::array::from_fn(|at| widest(at).min(columns / 3));
     let others = widths.iter().sum::<usize>() - widths[flexible] + 2 * (N - 1);
@@ -153,7 +158,18 @@ fn align<const N: usize>(rows: &[[String; N]], flexible: usize, columns: usize) 
             row.iter().zip(widths).map(|(it, width)| text::left(it, width)).collect();
         text::fit(cells.join("  ").trim_end(), columns)
     };
-    rows.iter().map(line).collect()
+    let lines = |row: &[String; N]| {
+        let mut cells = row.clone();
+        let continued = |part| {
+            cells[flexible] = part;
+            line(&std::mem::replace(&mut cells, std::array::from_fn(|_| String::new())))
+        };
+        text::wrap_within(&row[flexible], widths[flexible].max(1), 3)
+            .into_iter()
+            .map(continued)
+            .collect()
+    };
+    rows.iter().map(lines).collect()
 }
 
 fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
@@ -168,10 +184,10 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     }
     let mut table = align(&rows, 2, screen.columns - 2);
     if omitted > 0 {
-        table.insert(OPERATIONS - 1, screen.soft(&format!("({omitted} more in the report)")));
+        table.insert(OPERATIONS - 1, vec![screen.soft(&format!("({omitted} more in the report)"))]);
     }
     let title = screen.bold(&text::fit(&text::plain(&example.title), screen.columns));
-    let table = table.iter().map(|line| format!("  {line}"));
+    let table = table.iter().flatten().map(|line| format!("  {line}"));
     let explanation = paragraph("  ", &example.explanation, SENTENCE, screen);
     [title].into_iter().chain(table).chain(explanation).collect()
 }

@@ -18,8 +18,8 @@ fn minorities_groups_and_majorities_are_cut_off_as_they_were_planned() {
     let workload = scene.workload(&PHASES);
     let arguments = ["run", &workload, "--target", "reference", "--set", "n=5"];
     let mut run = scene.start(&arguments);
-    // So short a cut leads to no verdict.
-    assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
+    // Such short partitions give no CAP verdict, but the workload asks for none.
+    assert_eq!(run.end(), 0, "{}{}", run.stdout(), run.stderr());
     let cuts = cuts(&run.run());
     for (cut, (name, sizes)) in cuts.iter().zip([
         ("minority", &[3, 2][..]),

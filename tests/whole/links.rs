@@ -30,7 +30,10 @@ fn clients_wait_for_slow_links_as_long_as_they_last() {
     assert!(lossy["seen"].as_str().unwrap().contains(" lost"), "{lossy}");
 
     let said = run.stdout().replace('\n', " ");
-    assert!(said.contains("link delay 20ms, between [[n1], [n2, n3]]"), "{said}");
+    assert!(
+        said.contains("link delay 20ms, between [[n1], [n2,") && said.contains("n3]]"),
+        "{said}"
+    );
 
     // Whoever leads, n1 has to ask another node and wait for its answer.
     let history = events(&folder);

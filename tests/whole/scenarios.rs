@@ -15,8 +15,8 @@ fn arguments<'a>(scenario: &'a str, marker: &str) -> Vec<&'a str> {
     named.split(' ').collect()
 }
 
-fn sentence(run: &Run) -> String {
-    run.verdict["sentence"].as_str().unwrap_or_default().to_string()
+fn headline(run: &Run) -> String {
+    run.verdict["outcome"]["headline"].as_str().unwrap_or_default().to_string()
 }
 
 /// Runs it where it holds or breaks, and asserts that it does.
@@ -27,9 +27,14 @@ fn assert_told(name: &str, marker: &str, expected: &str) {
     let results = tempfile::tempdir().unwrap();
     let told = shared::decided(
         || run_as(results.path(), [&[name], &arguments[..]].concat()),
-        |run| Some(sentence(run)).filter(|it| it.contains("is not known") || it.is_empty()),
+        |run| (run.verdict["outcome"]["status"] == "unknown").then(|| headline(run)),
     );
-    assert!(sentence(&told).contains(expected), "{name} {}: {}", arguments.join(" "), told.story());
+    assert!(
+        headline(&told).starts_with(expected),
+        "{name} {}: {}",
+        arguments.join(" "),
+        told.story()
+    );
 }
 
 #[test]
@@ -39,7 +44,7 @@ fn every_scenario_holds_and_breaks_where_its_file_says_so() {
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_str().unwrap();
-        assert_told(name, "Holds: ", "kept its promise that ");
-        assert_told(name, "Breaks: ", "broke its promise that ");
+        assert_told(name, "Holds: ", "invariant holds: ");
+        assert_told(name, "Breaks: ", "invariant violated: ");
     }
 }

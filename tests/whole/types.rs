@@ -60,7 +60,7 @@ fn answers_come_without_their_questions_where_news_takes_another_way() {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_cart_that_is_merged_keeps_everything_and_one_that_is_overwritten_forgets() {
-    for (mode, expected) in [("crdt", "kept: "), ("gossip-lww", "broken: ")] {
+    for (mode, expected) in [("crdt", "PASS "), ("gossip-lww", "FAIL ")] {
         let scene = Scene::new();
         let mode = format!("mode={mode}");
         let mut run = scene.start(&["run", "cart", "--target", "reference", "--set", &mode]);

@@ -103,3 +103,9 @@ fn colours_differ_by_status_and_change_no_word() {
     let plain = coloured.split("\u{1b}[").skip(1).map(|part| part.split_once('m').unwrap().1);
     assert_eq!(plain.collect::<String>(), terminal(&data, Screen::PLAIN));
 }
+
+#[test]
+fn a_long_cell_continues_in_its_column() {
+    let row = ["n1", "one two three four five six", "ok"].map(String::from);
+    assert_eq!(align(&[row], 1, 22), [["n1  one two three   ok", "    four five six"]]);
+}
