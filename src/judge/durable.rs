@@ -10,6 +10,7 @@
 mod tests;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Convergence, KeyStatus};
@@ -18,7 +19,7 @@ use splitbrain_checkers::history::{History, Name, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 
 use crate::data::AUTO_WRITES_PER_KEY;
-use crate::data::audit::{self, Audit};
+use crate::data::audit::{self, Audit, Span};
 use crate::faults::{self, FaultRecord, Leaves};
 use crate::plan::{Check, Phase, Plan};
 use crate::text;
@@ -159,15 +160,30 @@ struct Window<'r> {
     start: Time,
     end: Time,
     ends_nodes: bool,
+    /// Whether all data could vanish at one instant: most nodes restart, or a command runs.
+    can_wipe: bool,
 }
 
 /// Each node fault by itself, then the windows that contain a partition.
 fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
-    let of_nodes = run.faults.iter().map(|fault| Window {
-        name: &fault.name,
-        start: fault.commanded,
-        end: fault.heal_commanded,
-        ends_nodes: faults::fault(&fault.fault).is_some_and(|it| it.leaves == Leaves::Ended),
+    let nodes = run.plan.target.nodes.len();
+    let faults = run.faults;
+    let ends_nodes = |fault: &FaultRecord| {
+        faults::fault(&fault.fault).is_some_and(|it| it.leaves == Leaves::Ended)
+    };
+    let of_nodes = faults.iter().map(move |fault| {
+        let overlaps = |other: &&FaultRecord| {
+            other.commanded <= fault.heal_commanded && fault.commanded <= other.heal_commanded
+        };
+        let concurrent = faults.iter().filter(overlaps).filter(|other| ends_nodes(other));
+        let down: BTreeSet<&Name> = concurrent.flat_map(|other| &other.nodes).collect();
+        Window {
+            name: &fault.name,
+            start: fault.commanded,
+            end: fault.heal_commanded,
+            ends_nodes: ends_nodes(fault),
+            can_wipe: fault.fault == "run" || (ends_nodes(fault) && 2 * down.len() > nodes),
+        }
     });
     let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());
     of_nodes.chain(partitions.map(|window| Window {
@@ -175,14 +191,16 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
         start: window.commanded,
         end: window.heal_commanded,
         ends_nodes: false,
+        can_wipe: false,
     }))
 }
 
 /// Why a loss in this window could have gone unnoticed, if it could.
 ///
 /// The usual evidence is data from before the fault that the final reads found. If all such data was
-/// overwritten, the workload's own reads count instead: some must have carried a value across the start
-/// and the end of the fault, and none may have missed a write since the start.
+/// overwritten, the workload's own reads count instead: none may have missed a write since the fault
+/// began, and some must have succeeded after it. If the fault can wipe the store, one of them must have
+/// returned a value from before its end, as an emptied store that was written again looks the same otherwise.
 fn hidden_by(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<String> {
     let is_auto = run.plan.workload.writes_per_key == Some(AUTO_WRITES_PER_KEY);
     let advice = if is_auto { "" } else { " (set `writes-per-key: auto`)" };
@@ -200,10 +218,11 @@ fn hidden_by(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<St
     let can_hide = audits.iter().any(|it| it.hidden_since.is_some_and(|time| time < window.start));
     let is_verified =
         audits.iter().flat_map(|audit| &audit.verified).any(|span| span.contains(window.start));
-    let was_observed =
-        |time| audits.iter().flat_map(|audit| &audit.observed).any(|span| span.contains(time));
-    let is_observed = was_observed(window.start)
-        && was_observed(window.end)
+    let is_evidence = |span: &Span| match window.can_wipe {
+        true => span.contains(window.end),
+        false => span.read >= window.end,
+    };
+    let is_observed = audits.iter().flat_map(|audit| &audit.observed).any(is_evidence)
         && misses().all(|miss| miss.span.read < window.start);
     (can_hide && !is_verified && !is_observed).then(|| {
         format!("later operations hide whether data from before `{}` survived{advice}", window.name)

@@ -80,9 +80,9 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
 }
 
 /// Fills in `observed` and `misses`. `writes` are the acknowledged ones, by completion.
-fn workload_reads(
-    trail: &Trail<'_>,
-    writers: &Writers<'_>,
+fn workload_reads<'h>(
+    trail: &'h Trail<'h>,
+    writers: &Writers<'h>,
     writes: &[&Operation],
     audit: &mut Audit,
 ) {
@@ -90,13 +90,9 @@ fn workload_reads(
         succeeded(operations).filter_map(|read| Some((read, found(read, &trail.key)?)))
     };
     let mut last_seen: BTreeMap<u64, Span> = BTreeMap::new();
-    for (read, value) in reads(&trail.workload).chain(reads(&trail.finals)) {
-        for write in writers.of(value) {
-            let span = Span { acknowledged: finish(write), read: read.invoke };
-            let seen = last_seen.entry(write.index).or_insert(span);
-            seen.read = seen.read.max(read.invoke);
-        }
-    }
+    note_reads(reads(&trail.workload).collect(), writers, &trail.key, &mut last_seen);
+    audit.observed = last_seen.values().copied().collect();
+    note_reads(reads(&trail.finals).collect(), writers, &trail.key, &mut last_seen);
     for (read, value) in reads(&trail.workload) {
         let before = writes.partition_point(|write| finish(write) < read.invoke);
         if let Some(write) = writes[..before].last().filter(|write| writers.misses(value, write)) {
@@ -105,5 +101,26 @@ fn workload_reads(
             audit.misses.push(Miss { span, last_seen });
         }
     }
-    audit.observed = last_seen.into_values().collect();
+}
+
+/// Extends the span of each write, by its index, to the last of these reads that returned it.
+fn note_reads<'h>(
+    mut reads: Vec<(&'h Operation, &'h Value)>,
+    writers: &Writers<'h>,
+    key: &Name,
+    last_seen: &mut BTreeMap<u64, Span>,
+) {
+    while let Some((read, value)) = reads.pop() {
+        for write in writers.of(value) {
+            // An indeterminate cas whose value was read took effect, so it found its expected value.
+            let is_open_cas = write.f == Function::Cas && write.outcome == Outcome::Info;
+            if is_open_cas && !last_seen.contains_key(&write.index) {
+                reads.extend(found(write, key).map(|expected| (write, expected)));
+            }
+            let acknowledged = write.complete.unwrap_or(Time::MAX);
+            let span = Span { acknowledged, read: read.invoke };
+            let seen = last_seen.entry(write.index).or_insert(span);
+            seen.read = seen.read.max(read.invoke);
+        }
+    }
 }

@@ -8,6 +8,16 @@ use crate::judge::{cost, synthetic};
 
 /// `finals`: the value that every node holds for each key.
 fn judged(lines: &str, finals: &[(&str, Value)], writes_per_key: Option<u32>) -> Finding {
+    after(("kill", 3), lines, finals, writes_per_key)
+}
+
+/// The same with a fault that hits this many of the three nodes.
+fn after(
+    (fault, nodes): (&str, usize),
+    lines: &str,
+    finals: &[(&str, Value)],
+    writes_per_key: Option<u32>,
+) -> Finding {
     let mut plan = synthetic::consistent().plan;
     plan.workload.writes_per_key = writes_per_key;
     let mut history = notation::history(lines);
@@ -40,8 +50,9 @@ fn judged(lines: &str, finals: &[(&str, Value)], writes_per_key: Option<u32>) ->
         error: None,
     });
     let faults = [FaultRecord {
-        fault: "kill".into(),
-        name: "kill n1".into(),
+        fault: fault.into(),
+        name: fault.into(),
+        nodes: plan.target.node_names()[..nodes].to_vec(),
         commanded: Time(40),
         heal_commanded: Time(50),
         ..cost::tests::slow(0, 5)
@@ -95,4 +106,19 @@ fn an_old_key_that_survived_does_not_excuse_a_rollback() {
 fn a_fault_before_any_write_tests_nothing() {
     let finding = judged("0 write@a 1 60..61", &[("a", 1.into())], None);
     assert!(finding.summary.starts_with("no write was acknowledged before"), "{finding:?}");
+}
+
+#[test]
+fn only_a_fault_that_can_wipe_the_store_needs_a_read_of_older_data() {
+    let rewritten = format!("{BEFORE} \n 0 write@a 3 70..71 \n 1 read@a -> 3 72..73");
+    let missed = format!("{rewritten} \n 2 read@a -> 1 45..46");
+    let rank = |fault, lines: &str| after(fault, lines, &[("a", 3.into())], None).validity.rank();
+    for fault in [("pause", 3), ("kill", 1)] {
+        assert_eq!((rank(fault, &rewritten), rank(fault, &missed)), (0, 1), "{fault:?}");
+    }
+    for fault in [("kill", 2), ("power-cut", 3), ("run", 1)] {
+        assert_eq!(rank(fault, &rewritten), 1, "{fault:?}");
+    }
+    let swapped = format!("{BEFORE} \n 0 cas@a [2 3] 60..65 info \n 1 read@a -> 3 72..73");
+    assert_eq!(rank(("power-cut", 3), &swapped), 0);
 }

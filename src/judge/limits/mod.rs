@@ -79,8 +79,6 @@ mod tests {
 
     #[test]
     fn limits_are_compared_with_what_was_measured() {
-        let (held, measured) = judged("lost=0", &synthetic::stale_reads());
-        assert_eq!(held, Held::Unknown, "every key was overwritten: {measured}");
         let run = synthetic::with_a_retired_key(synthetic::stale_reads());
         for (limit, result, part) in [
             ("writes-back<2s", Held::Valid, "231 ms (writes at n1 after partition 1 healed)"),
