@@ -41,7 +41,7 @@
 //!      0 read@x -> 2 2..3
 //!      0 read@x -> 1 4..5",
 //! );
-//! assert!(back.validity.witness().unwrap().sentence.ends_with("process 0 went back to an older value"));
+//! assert!(back.validity.witness().unwrap().sentence.ends_with("an older value after a newer one."));
 //! ```
 
 mod circles;
