@@ -3,7 +3,7 @@
 
 use nix::sys::signal::Signal;
 
-use crate::scene::{Scene, text};
+use crate::scene::{Scene, faults, text};
 
 /// n2 is half a minute behind, while n1 and n2 are asked for the time.
 fn workload(scene: &Scene, length: &str) -> String {
@@ -48,4 +48,18 @@ fn a_hard_kill_leaves_nothing_of_it() {
     run.signal(Signal::SIGKILL);
     run.end();
     scene.assert_nothing_is_left();
+}
+
+#[test]
+fn a_stutter_ends_at_the_heal_and_a_skew_too_small_to_measure_is_no_pass() {
+    let scene = Scene::new();
+    let stutter = "{ stutter: { node: n1, still: 20s, every: 30s }, for: 1s }";
+    let drift = "{ clock: { node: n1, drift: 1ppm }, for: 1s }";
+    let workload = scene.workload(&["healthy: 1s", stutter, drift, "healthy: 1s", "settle: 10s"]);
+    let mut run = scene.start(&["run", &workload, "--target", "reference"]);
+    assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
+    let [stutter, drift] = &faults(&run.run())[..] else { panic!("two faults") };
+    let time = |key: &str| stutter[key].as_u64().unwrap();
+    assert!(time("healed") - time("heal_commanded") < 10_000_000_000, "{stutter}");
+    assert_eq!(drift["effect"]["unverified"]["reason"], "no-clock-change");
 }
