@@ -36,5 +36,6 @@ mod scene;
 #[path = "../shared/mod.rs"]
 mod shared;
 mod support;
+mod tutorial;
 mod types;
 mod user;

@@ -1,0 +1,53 @@
+//! Runs the commands of docs/tutorial.md in order, as a reader would.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::scene::Scene;
+use crate::shared;
+
+const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
+
+/// Each `$ command` of the page, with the first word of the output shown under it.
+fn commands() -> Vec<(&'static str, Option<&'static str>)> {
+    let lines: Vec<&str> = TUTORIAL.lines().collect();
+    let command = |pair: &[&'static str]| {
+        let output = Some(pair[1]).filter(|line| !line.starts_with(['$', '`']));
+        Some((pair[0].strip_prefix("$ ")?, output.and_then(|line| line.split(' ').next())))
+    };
+    lines.windows(2).filter_map(command).collect()
+}
+
+#[test]
+fn the_tutorial_goes_from_a_violation_to_a_pass() {
+    let scene = Scene::new();
+    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples");
+    std::os::unix::fs::symlink(examples, scene.path().join("examples")).unwrap();
+    let programs = shared::binary().parent().unwrap().to_path_buf();
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
+    let mut directory = scene.path().to_path_buf();
+    let mut outcomes = Vec::new();
+    for (command, shown) in commands() {
+        if let Some(name) = command.strip_prefix("cd ") {
+            directory.push(name);
+            continue;
+        }
+        let run = || {
+            let mut shell = Command::new("sh");
+            shell.args(["-c", command]).env("PATH", &path).current_dir(&directory);
+            let output = shell.output().unwrap();
+            let said =
+                String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+            (output.status.code(), said)
+        };
+        let (exit, said) =
+            shared::decided(run, |(exit, said)| (*exit == Some(2)).then(|| said.clone()));
+        assert_eq!(exit, Some(i32::from(shown == Some("FAIL"))), "{command}\n{said}");
+        assert!(said.starts_with(shown.unwrap_or_default()), "{command}\n{said}");
+        outcomes.extend(shown.filter(|word| ["FAIL", "PASS"].contains(word)));
+    }
+    assert_eq!(outcomes, ["FAIL", "PASS"]);
+    // The CI job runs the command that has just passed.
+    let (last, _) = commands().into_iter().rfind(|(_, shown)| *shown == Some("PASS")).unwrap();
+    assert!(TUTORIAL.contains(&format!("- run: {last}\n")));
+}
