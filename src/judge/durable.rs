@@ -216,8 +216,11 @@ fn hidden_by(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<St
         ));
     }
     let can_hide = audits.iter().any(|it| it.hidden_since.is_some_and(|time| time < window.start));
-    let is_verified =
-        audits.iter().flat_map(|audit| &audit.verified).any(|span| span.contains(window.start));
+    // A value that was dequeued while the fault was being injected did not survive a wipe.
+    let queued = audits.iter().flat_map(|audit| &audit.queued);
+    let queued = queued.filter(|span| !window.can_wipe || span.read >= window.end);
+    let mut verified = audits.iter().flat_map(|audit| &audit.verified).chain(queued);
+    let is_verified = verified.any(|span| span.contains(window.start));
     let is_evidence = |span: &Span| match window.can_wipe {
         true => span.contains(window.end),
         false => span.read >= window.end,

@@ -85,6 +85,8 @@ pub struct Audit {
     pub hidden_since: Option<Time>,
     /// Periods in which losing the key's data would have been detected.
     pub verified: Vec<Span>,
+    /// Queues: from the acknowledgement of each value to its dequeue.
+    pub queued: Vec<Span>,
     /// Weaker evidence: writes that were read during the workload and overwritten later.
     pub observed: Vec<Span>,
     pub misses: Vec<Miss>,

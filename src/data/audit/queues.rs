@@ -16,7 +16,7 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
     for enqueue in trail.of("enqueue", Outcome::Ok) {
         audit.acknowledged += 1;
         match dequeued.get(&enqueue.input) {
-            Some(&read) => audit.verified.push(Span { acknowledged: finish(enqueue), read }),
+            Some(&read) => audit.queued.push(Span { acknowledged: finish(enqueue), read }),
             None => missing.push(enqueue),
         }
     }

@@ -122,3 +122,19 @@ fn only_a_fault_that_can_wipe_the_store_needs_a_read_of_older_data() {
     let swapped = format!("{BEFORE} \n 0 cas@a [2 3] 60..65 info \n 1 read@a -> 3 72..73");
     assert_eq!(rank(("power-cut", 3), &swapped), 0);
 }
+
+#[test]
+fn a_queued_value_is_evidence_only_if_it_outlasts_a_wipe() {
+    let data = synthetic::consistent();
+    let run = Run { plan: &data.plan, history: &data.history, windows: &[], faults: &[] };
+    let is_hidden = |can_wipe: bool, dequeued: u64| {
+        let (start, end) = (Time(40), Time(50));
+        let window = Window { name: "kill", start, end, ends_nodes: true, can_wipe };
+        let queued = vec![Span { acknowledged: Time(10), read: Time(dequeued) }];
+        let audit = Audit { hidden_since: Some(Time(20)), queued, ..Audit::default() };
+        hidden_by(&run, &window, &[&audit]).is_some()
+    };
+    assert!(is_hidden(true, 41));
+    assert!(!is_hidden(true, 60));
+    assert!(!is_hidden(false, 41));
+}
