@@ -176,7 +176,7 @@ fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Inter
 /// One line for a run that has ended: the whole may take an hour.
 fn say(run: &ChildRun, outcome: &Outcome) {
     match outcome {
-        Ok(summary) if let Some(failure) = summary.server_failure() => {
+        Ok(summary) if let Some(failure) = summary.other_failure() => {
             eprintln!("{}: FAIL: {}, see {}", run.name, text::plain(failure), summary.report);
         }
         Ok(summary) if let Some(isolation) = &summary.isolation => {

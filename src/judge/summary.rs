@@ -11,7 +11,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{Isolation, LimitView, Outcome, RunData, Scope, SevereLines, Status};
+use super::{Isolation, LimitView, Outcome, RunData, Scope, SevereLines, Source, Status};
 use crate::plan::Behaviour;
 
 /// What a run came to.
@@ -73,7 +73,7 @@ impl Summary {
     /// What it came to in a word.
     pub fn behaviour(&self) -> Behaviour {
         match self.kept {
-            _ if self.server_failure().is_some() => Behaviour::Broken,
+            _ if self.other_failure().is_some() => Behaviour::Broken,
             Some(true) => Behaviour::Kept,
             Some(false) => Behaviour::Broken,
             None => self.kind.into(),
@@ -86,6 +86,16 @@ impl Summary {
         let reason =
             reasons.find(|reason| reason.status == Status::Fail && reason.is_of_server())?;
         Some(&reason.message)
+    }
+
+    /// A failure that `kind` and `kept` do not show: a server failure, or a violated check beside a
+    /// consistent verdict or a kept invariant.
+    pub(crate) fn other_failure(&self) -> Option<&str> {
+        let is_consistent = matches!(self.kind, Kind::CP | Kind::CHalts | Kind::SingleCopy);
+        let outcome = self.outcome.as_ref().filter(|_| self.kept.unwrap_or(is_consistent));
+        let mut reasons = outcome.into_iter().flat_map(|outcome| &outcome.reasons);
+        let violation = reasons.find(|it| it.status == Status::Fail && it.source == Source::Check);
+        self.server_failure().or(violation.map(|reason| reason.message.as_str()))
     }
 
     /// The verdict's sentence without who behaved how.

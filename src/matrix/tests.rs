@@ -190,6 +190,19 @@ fn a_crash_fails_its_row_although_the_run_is_incomplete_and_a_retry_passes() {
 }
 
 #[test]
+fn a_violated_check_fails_a_row_that_expects_consistency() {
+    use crate::judge::{Outcome, Reason, Source, Status};
+    for (kind, standing) in [(Kind::CP, Standing::Another), (Kind::AP, Standing::AsExpected)] {
+        let (name, message, status) = ("convergent".into(), "2 keys".into(), Status::Fail);
+        let reasons = vec![Reason { source: Source::Check, name, status, message }];
+        let mut row = row(&[], &[kind], &[kind]);
+        row.runs[0].outcome = Some(Outcome { status, reasons, ..Outcome::default() });
+        row.judge(1, true);
+        assert_eq!(row.standing, standing, "{kind}");
+    }
+}
+
+#[test]
 fn a_run_with_an_unverified_fault_does_not_count() {
     use crate::judge::{Outcome, Reason, Source, Status};
     let (name, message, status) = ("faults".into(), "not verified".into(), Status::Unknown);

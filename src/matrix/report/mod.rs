@@ -201,7 +201,7 @@ fn remarks(systems: &[System]) -> Vec<String> {
 /// What has to be said of a row beside its verdict; empty if nothing has.
 fn remark(row: &Row) -> String {
     let mut remarks = Vec::new();
-    remarks.extend(row.shown().and_then(|run| run.server_failure()).map(str::to_string));
+    remarks.extend(row.shown().and_then(|run| run.other_failure()).map(str::to_string));
     if row.verdicts.iter().any(|tally| !row.expected.contains(&tally.verdict)) {
         let expected: Vec<&str> = row.expected.iter().map(|kind| kind.as_str()).collect();
         remarks.push(format!("expected {}", expected.join(" or ")));
