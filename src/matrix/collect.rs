@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::{Row, System, UncutRun};
 use crate::judge::{Cost, Summary};
-use crate::plan::{Plan, Target};
+use crate::plan::{Plan, Site, Target};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
 
 /// A run that could be read.
@@ -79,20 +79,37 @@ pub fn collect(
     Ok(left_out)
 }
 
-/// Whether target and workload are the same, wherever the target's file lay, whatever the seed, and
-/// however the version is asked for.
+/// Whether target and workload are the same, apart from what cannot change the measurement: the seed,
+/// the target file's location, required programs, the version query, error patterns and comments.
 fn measures_the_same(one: &Plan, other: &Plan) -> bool {
     let target = |plan: &Plan| {
-        let mut target = Target { folder: None, ..plan.target.clone() };
+        let mut target =
+            Target { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
         // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
         let count = target.nodes.len();
         target.settings.retain(|_, value| value.parse() != Ok(count));
         if let Some(section) = target.driver_config.as_object_mut() {
             section.remove("version");
         }
+        for node in &mut target.nodes {
+            if let Site::Sandbox(server) = &mut node.site {
+                server.errors.clear();
+                server.files.values_mut().for_each(|text| *text = without_comments(text));
+            }
+        }
         target
     };
     one.workload.as_written() == other.workload.as_written() && target(one) == target(other)
+}
+
+/// A configuration file without `#` comments, XML comments and blank lines.
+fn without_comments(text: &str) -> String {
+    let parts =
+        text.split("<!--").map(|part| part.split_once("-->").map_or(part, |(_, rest)| rest));
+    let text: String = parts.collect();
+    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let lines = lines.map(|line| line.split_once(" # ").map_or(line, |(code, _)| code).trim_end());
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
 }
 
 fn read(path: &Path) -> io::Result<Finished> {
@@ -106,4 +123,27 @@ fn read(path: &Path) -> io::Result<Finished> {
         Err(error) => return Err(error),
     };
     Ok(Finished { plan: folder.plan()?, summary, cost })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::stored;
+
+    #[test]
+    fn error_patterns_and_comments_do_not_invalidate_a_stored_run() {
+        let old = include_str!("../plan/tests/stored/reference/plan.yaml");
+        let plan = |errors: &[&str], file: &str| {
+            let mut plan = stored::parse("plan", old).unwrap();
+            let Site::Sandbox(server) = &mut plan.target.nodes[0].site else {
+                panic!("the reference store runs in the sandbox")
+            };
+            server.errors = errors.iter().map(ToString::to_string).collect();
+            server.files.insert("config".into(), file.into());
+            plan
+        };
+        let before = plan(&[], "# old\ncopies: 3   # old\n  <!-- old\n -->\n");
+        assert!(measures_the_same(&before, &plan(&["panicked at"], "# new\ncopies: 3 # new\n")));
+        assert!(!measures_the_same(&before, &plan(&[], "copies: 2\n")));
+    }
 }

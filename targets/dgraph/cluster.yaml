@@ -47,7 +47,7 @@ prepare: >
   for attempt in $(seq 90); do
   for ip in {addresses}; do
   curl -s -m 10 http://$ip:8080/alter -d "$schema" | grep -q Success && exit 0;
-  done; sleep 1; done; echo "cannot create the schema"; exit 1
+  done; sleep 1; done; echo "no schema was made"; exit 1
 # A zero has no vote until it has joined, so an early partition could leave no majority.
 ready:
   command: curl -s -m 5 http://{ip}:6080/state | sed 's/.*"zeros"//' | grep -o ':5080"' | wc -l

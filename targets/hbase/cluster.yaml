@@ -168,7 +168,7 @@ prepare: >
   code=$(curl -s -m 10 -o /dev/null -w '%{{http_code}}' -X PUT -H 'Content-Type: application/json'
   -d '{{"name":"registers","ColumnSchema":[{{"name":"f","VERSIONS":"1"}}]}}'
   http://$1:8080/registers/schema);
-  [ "$code" = 201 ] && exit 0; sleep 1; done; echo "cannot create the table: $code"; exit 1
+  [ "$code" = 201 ] && exit 0; sleep 1; done; echo "no table was made: $code"; exit 1
 version: >
   ls {tools}/lib/hbase-2.6.1 | sed -n 's/^hbase-server-\([0-9.]*\).*\.jar$/\1/p'
 

@@ -50,5 +50,5 @@ prepare: >
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.KV_registers" "${{#bucket}}" "$bucket" >&3;
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.logs" "${{#logs}}" "$logs" >&3;
   [ "$(grep -m 2 -c "\"created\":" <&3)" = 2 ]' streams $ip && exit 0;
-  done; sleep 0.5; done; echo "cannot create the streams"; exit 1
+  done; sleep 0.5; done; echo "no stream was made"; exit 1
 version: nats-server --version | sed 's/.*v//'
