@@ -23,28 +23,62 @@ struct Entry {
     example: Option<&'static str>,
     /// What it is one of, where a list has several kinds.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<&'static str>,
+    kind: Option<Kind>,
+}
+
+/// A group of entries.
+#[derive(Clone, Copy, PartialEq, Serialize)]
+#[serde(transparent)]
+struct Kind {
+    /// The value of `kind` in the JSON output. Scripts match on it, so it must not be reworded.
+    value: &'static str,
+    #[serde(skip)]
+    heading: &'static str,
 }
 
 /// Kinds of targets.
-const READY: &str = "ready to run";
-const MISSING: &str = "not installed (run `splitbrain targets install NAME`)";
-const RUNS_ALREADY: &str = "for existing clusters only (use `driver: NAME` in a target file)";
-const LEFT_OUT: &str = "not in this build (use `cargo build --release --features all-drivers`)";
+const READY: Kind = Kind { value: "ready to run", heading: "ready to run" };
+const MISSING: Kind = Kind {
+    value: "to be installed first, by `splitbrain targets install NAME`",
+    heading: "not installed (run `splitbrain targets install NAME`)",
+};
+const RUNS_ALREADY: Kind = Kind {
+    value: "for a cluster that runs already, by `driver: NAME` in a file with its nodes",
+    heading: "for existing clusters only (use `driver: NAME` in a target file)",
+};
+const LEFT_OUT: Kind = Kind {
+    value: "left out of this build; `cargo build --release --features all-drivers` has it",
+    heading: "not in this build (use `cargo build --release --features all-drivers`)",
+};
 
 /// Kinds of workloads.
-const ANY_TARGET: &str = "general workloads (choose a target with `--target NAME`)";
-const OWN_TARGET: &str =
-    "reproductions of published bugs (`--control` runs the passing configuration)";
+const ANY_TARGET: Kind = Kind {
+    value: "at any target that fits, by `--target NAME`",
+    heading: "general workloads (choose a target with `--target NAME`)",
+};
+const OWN_TARGET: Kind = Kind {
+    value: "published findings, each at its own target; `--control` runs what passes",
+    heading: "reproductions of published bugs (`--control` runs the passing configuration)",
+};
 
 /// Kinds of checkers.
-const WORKLOAD_CHECK: &str = "checks of a run (`check:` in a workload)";
-const MODEL: &str = "models of a recorded history (`splitbrain check --model`)";
+const WORKLOAD_CHECK: Kind = Kind {
+    value: "checks of a run, as `check:` in a workload has them",
+    heading: "checks of a run (`check:` in a workload)",
+};
+const MODEL: Kind = Kind {
+    value: "models of a recorded history, for `splitbrain check --model`",
+    heading: "models of a recorded history (`splitbrain check --model`)",
+};
 
 /// Kinds of figures.
-const OF_A_PART: &str = "metrics of the worst node and operation (narrow them in parentheses to \
-                         a node, majority, minority, reads or writes)";
-const OF_ALL: &str = "metrics of the whole run";
+const OF_A_PART: Kind = Kind {
+    value: "the worst of all nodes and operations, or of those in brackets: n2, majority, minority, reads, \
+            writes",
+    heading: "metrics of the worst node and operation (narrow them in parentheses to \
+              a node, majority, minority, reads or writes)",
+};
+const OF_ALL: Kind = Kind { value: "of the whole run", heading: "metrics of the whole run" };
 
 pub fn list(arguments: &ListArguments) -> Exit {
     let entries = match arguments.what {
@@ -84,7 +118,7 @@ fn lines(entries: &[Entry], columns: usize) -> Vec<String> {
         let (name, Entry { about, kind, .. }) = (shown(entry), entry);
         if *kind != heading {
             lines.extend(heading.map(|_| String::new()));
-            lines.extend(wrap(&format!("{}:", kind.unwrap_or_default()), columns));
+            lines.extend(wrap(&format!("{}:", kind.map_or("", |kind| kind.heading)), columns));
             heading = *kind;
         }
         if width + 2 <= columns * 2 / 3 {

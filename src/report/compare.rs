@@ -18,7 +18,9 @@ const INPUTS_TOLD: usize = 3;
 /// Of longer values the sentence says only that they differ.
 const LONGEST_TOLD: usize = 24;
 
-const NOT_KNOWN: &str = "unknown";
+/// Values of the JSON output. [`Row::shown`] words them for readers.
+const NOT_KNOWN: &str = "not known";
+const NOT_CHECKED: &str = "not asked for";
 
 /// Of each line the sentence tells the first that differs: ladder, availability, coming back, staleness,
 /// losses.
@@ -61,6 +63,15 @@ impl Row {
             (_, name) => name,
         }
     }
+
+    /// The values for readers.
+    fn shown(&self) -> [&str; 2] {
+        self.values.each_ref().map(|value| match value.as_str() {
+            NOT_KNOWN => "unknown",
+            NOT_CHECKED => "not checked",
+            value => value,
+        })
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -92,7 +103,7 @@ pub fn compare(runs: [(&RunData, &Summary); 2]) -> Comparison {
 fn ladder(summary: &Summary) -> String {
     match (summary.strongest_kept(), summary.ladder.is_empty()) {
         (Some(model), _) => model.name().to_string(),
-        (None, true) => "not checked".to_string(),
+        (None, true) => NOT_CHECKED.to_string(),
         (None, false) => "none".to_string(),
     }
 }
@@ -211,7 +222,8 @@ fn sentence(runs: [&RunData; 2], rows: &[Row]) -> String {
 }
 
 fn change(row: &Row) -> String {
-    format!("{} {} → {}", row.label(), row.values[0], row.values[1])
+    let [first, second] = row.shown();
+    format!("{} {first} → {second}", row.label())
 }
 
 fn changed_inputs(rows: &[Row]) -> Vec<String> {
@@ -247,7 +259,8 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
     };
     lines.push(screen.soft(&line(["", names[0], names[1]])));
     for row in &comparison.rows {
-        let line = line([row.label(), &row.values[0], &row.values[1]]);
+        let [first, second] = row.shown();
+        let line = line([row.label(), first, second]);
         lines.push(if row.differs { screen.bold(&line) } else { line });
     }
     text::ended(&lines)

@@ -107,7 +107,7 @@ fn a_plan_shows_the_exact_rules_and_starts_nothing() {
 fn a_plan_fits_80_columns() {
     let mut planned = BTreeSet::new();
     let mut targets = entries(&["list", "targets", "--json"]);
-    targets.retain(|target| !target["kind"].as_str().unwrap().contains("existing clusters"));
+    targets.retain(|target| !target["kind"].as_str().unwrap().contains("runs already"));
     for name in names(&["list", "workloads", "--json"]) {
         for target in targets.iter().map(|target| target["name"].as_str().unwrap()) {
             // More nodes make more of the same lines.
