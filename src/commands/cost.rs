@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::run::played;
+use super::run::played_for;
 use super::{fault, loading, refuse};
 use crate::cli::{CostArguments, PlanArguments, RunArguments};
 use crate::conclude::Conclusion;
@@ -38,7 +38,7 @@ pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {
     let (results, json) = (arguments.results.clone(), arguments.json);
     let run =
         RunArguments { plan, results, yes: false, cuts_per_year: None, json, progress_json: false };
-    match played(&run, Purpose::Measure, verbose) {
+    match played_for(&run, Purpose::Measure, verbose) {
         Ok(Conclusion { data, .. }) if workload == REGIONS => say_regions(&data, json),
         Ok(Conclusion { data, .. }) => say_cost(&data, json),
         Err(exit) => exit,

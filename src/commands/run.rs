@@ -18,14 +18,23 @@ use crate::screen::{self, Screen};
 use crate::store::RunFolder;
 
 pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
-    match played(arguments, Purpose::Test, verbose) {
+    match played(arguments, verbose) {
         Ok(conclusion) => say(arguments, &conclusion),
         Err(exit) => exit,
     }
 }
 
 /// Records the run and judges it. On `Err`, the cause has been printed to standard error.
-pub fn played(arguments: &RunArguments, purpose: Purpose, verbose: u8) -> Result<Conclusion, Exit> {
+pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit> {
+    played_for(arguments, Purpose::Test, verbose)
+}
+
+/// [`played`] for a test or a measurement.
+pub(super) fn played_for(
+    arguments: &RunArguments,
+    purpose: Purpose,
+    verbose: u8,
+) -> Result<Conclusion, Exit> {
     let Planned { plan, cut_before } = planned(&arguments.plan)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;

@@ -15,7 +15,7 @@ const OBJECTIVE: f64 = 0.9999;
 
 /// The downtime of one node and class during and after a fault.
 pub struct DowntimeRow {
-    pub fault: String,
+    pub stretch: String,
     pub node: String,
     pub class: &'static str,
     pub outages: usize,
@@ -57,7 +57,7 @@ pub fn rows(data: &RunData) -> Vec<DowntimeRow> {
         .map(|(fault, node, class, downtime)| {
             let share = downtime.total.as_secs_f64() / downtime.period.as_secs_f64();
             DowntimeRow {
-                fault: format!("{} {}", data.stretch(), fault + 1),
+                stretch: format!("{} {}", data.stretch(), fault + 1),
                 node: node.to_string(),
                 class: labels::class_name(class),
                 outages: downtime.outages,

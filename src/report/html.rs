@@ -217,7 +217,7 @@ impl Page<'_> {
 }
 
 /// The configuration of a run, as names and values.
-fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
+pub fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
     let or_none = |words: String| if words.is_empty() { "none".to_string() } else { words };
     vec![
         ("target", scope.target_and_version()),
