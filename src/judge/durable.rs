@@ -31,6 +31,8 @@ pub struct Run<'r> {
     /// The fault windows, including those of partitions.
     pub windows: &'r [Partition],
     pub faults: &'r [FaultRecord],
+    /// False if the run ended early, so that final reads may not have been retried.
+    pub is_complete: bool,
 }
 
 /// How many acknowledged writes were lost.
@@ -66,7 +68,8 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
         .filter_map(|trail| Some((&trail.key, audit::audit(data_type, trail)?)))
         .collect();
     audits.sort_by_key(|(_, audit)| Reverse(audit.lost));
-    let lossy = || audits.iter().filter(|(_, audit)| audit.lost > 0);
+    // Before the deadline, a final read that misses data may only have met a lagging replica.
+    let lossy = || audits.iter().filter(|(_, audit)| run.is_complete && audit.lost > 0);
     let mut found = match replicas {
         Some(replicas) if data_type.copies != Some(convergence::DataType::Counter) => Durability {
             acknowledged: replicas.acknowledged,

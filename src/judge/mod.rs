@@ -272,7 +272,13 @@ fn judge(recorded: &Recorded) -> Judged {
     });
     findings.extend(linearizable);
     let durable = wants(Check::Durable).then(|| {
-        let run = durable::Run { plan, history, windows: &stretches, faults: &recorded.faults };
+        let run = durable::Run {
+            plan,
+            history,
+            windows: &stretches,
+            faults: &recorded.faults,
+            is_complete: incomplete.is_none(),
+        };
         let replicas = convergence.as_ref().map(|(convergence, finding)| (convergence, finding));
         whole_run(durable::durable(&run, replicas))
     });

@@ -57,7 +57,8 @@ fn after(
         heal_commanded: Time(50),
         ..cost::tests::slow(0, 5)
     }];
-    let run = Run { plan: &plan, history: &history, windows: &[], faults: &faults };
+    let run =
+        Run { plan: &plan, history: &history, windows: &[], faults: &faults, is_complete: true };
     let (replicas, convergent) = convergence(&plan, &history).unwrap();
     let finding = durable(&run, Some((&replicas, &convergent)));
     assert!(convergent.keys.starts_with(&finding.keys), "{convergent:?}");
@@ -126,7 +127,13 @@ fn only_a_fault_that_can_wipe_the_store_needs_a_read_of_older_data() {
 #[test]
 fn a_queued_value_is_evidence_only_if_it_outlasts_a_wipe() {
     let data = synthetic::consistent();
-    let run = Run { plan: &data.plan, history: &data.history, windows: &[], faults: &[] };
+    let run = Run {
+        plan: &data.plan,
+        history: &data.history,
+        windows: &[],
+        faults: &[],
+        is_complete: true,
+    };
     let is_hidden = |can_wipe: bool, dequeued: u64| {
         let (start, end) = (Time(40), Time(50));
         let window = Window { name: "kill", start, end, ends_nodes: true, can_wipe };

@@ -309,7 +309,9 @@ fn lost(run: &RunData) -> Answer {
     // A workload may set the limit without a check that compares replicas.
     let own = run.convergence.is_none().then(|| durable::convergence(plan, history)).flatten();
     let replicas = run.convergence.as_ref().or(own.as_ref().map(|(replicas, _)| replicas));
-    let found = durable::assess(&durable::Run { plan, history, windows, faults }, replicas);
+    let is_complete = run.incomplete.is_none();
+    let recorded = durable::Run { plan, history, windows, faults, is_complete };
+    let found = durable::assess(&recorded, replicas);
     let open = found.open.or_else(|| too_little(&history.operations, faults));
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     final_count(found.lost, &writes, open)

@@ -259,3 +259,13 @@ async fn the_limit_on_lost_writes_needs_no_check() {
         }
     }
 }
+
+#[tokio::test]
+async fn final_reads_that_were_interrupted_prove_no_loss() {
+    let lists = TYPES.iter().find(|it| it.name == "list-append").unwrap();
+    let mut data = run(&plan(lists, ""), lists, LosesEverything).await;
+    assert!(lost(&data) > Some(0));
+    data.incomplete = Some("the run was interrupted".into());
+    let limit = crate::judge::limits::judge(&"lost=0".parse().unwrap(), &data);
+    assert_eq!(limit.result, crate::judge::Held::Unknown, "{limit:?}");
+}
