@@ -118,6 +118,7 @@ impl Outcome {
             Some(reason) => (reason.status, headline::of_reason(data, reason)),
             None => (Status::Pass, headline::of_pass(data, cap, &excused)),
         };
+        let headline = headline::with_verdict(headline, cap);
         Outcome { status, label, headline, cap, reasons, excused }
     }
 

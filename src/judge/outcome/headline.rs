@@ -52,6 +52,17 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
     (label, headline)
 }
 
+/// Adds a CP or AP verdict to a headline that does not name it.
+pub fn with_verdict(headline: String, cap: Option<Kind>) -> String {
+    let is_named = |cap: Kind| headline.split([' ', ',']).any(|word| word == cap.as_str());
+    match cap {
+        Some(cap @ (Kind::CP | Kind::AP)) if !is_named(cap) => {
+            format!("{headline} (behaved {cap})")
+        }
+        _ => headline,
+    }
+}
+
 fn label(data: &RunData, finding: &Finding) -> String {
     match finding.check.as_str() {
         _ if lost_writes(data, finding).is_some() => "writes lost".into(),

@@ -108,6 +108,15 @@ fn the_most_severe_violation_is_the_headline() {
 }
 
 #[test]
+fn cp_and_ap_stay_in_the_headline() {
+    assert_eq!(
+        synthetic::lost_writes().outcome.headline,
+        "3 acknowledged writes lost (behaved AP)"
+    );
+    assert!(synthetic::consistent().outcome.headline.starts_with("CP, no violations in "));
+}
+
+#[test]
 fn an_anomaly_names_the_configured_level_and_attributes_no_promise() {
     let mut data = expecting(synthetic::consistent(), Kind::Inconclusive, &[]);
     data.isolation = Some(crate::judge::isolation::tests::write_skew());
