@@ -178,7 +178,7 @@ fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interru
     for _ in 0..REPEATS {
         for (run, outcome) in runs.iter().zip(outcomes.iter_mut()) {
             let why = match outcome {
-                Some(Ok(run)) if run.server_failure().is_some() => continue,
+                Some(Ok(run)) if run.other_failure().is_some() => continue,
                 Some(Ok(run)) if run.kind == VerdictKind::Inconclusive => run.why_undecided(),
                 _ => continue,
             };
@@ -242,12 +242,12 @@ fn row(mode: &Mode, summary: Summary, results: &Path) -> DemoRow {
 /// Writes the page, prints the table, and says how it ended.
 fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bool) -> Exit {
     let mut rows = Vec::new();
-    let (mut failed, mut crashed) = (false, false);
+    let (mut failed, mut violated) = (false, false);
     for (mode, outcome) in finished {
         match outcome {
             Ok(summary) => {
-                if let Some(failure) = summary.server_failure() {
-                    crashed = true;
+                if let Some(failure) = summary.other_failure() {
+                    violated = true;
                     let failure = crate::text::plain(failure);
                     say(format!("{}: FAIL: {failure}, see {}", mode.name, summary.report));
                 }
@@ -276,7 +276,7 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
         println!("{}  (seed {seed})", page_path.display());
     }
     let undecided = |row: &DemoRow| row.verdict == VerdictKind::Inconclusive;
-    if crashed {
+    if violated {
         Exit::Invalid
     } else if failed {
         Exit::HarnessFault
