@@ -1,4 +1,4 @@
-# What a person types. `make demo` and `make test` work on a fresh Debian 12 with a Rust toolchain.
+# `make demo` and `make test` work on a fresh Debian 12 with a Rust toolchain.
 
 BINARY := target/release/splitbrain
 
@@ -12,28 +12,28 @@ build:
 	scripts/install-dependencies run
 	cargo build --release --locked $(FEATURES)
 
-# The databases that the tests run; `make targets TARGETS="etcd redis"` installs others. The first ones
-# are packages of Debian and quickly there.
+# The databases that the tests use. `make targets TARGETS="etcd redis"` installs only those named.
+# SAMPLE has Debian packages, which install quickly.
 SAMPLE := etcd redis redis-sentinel zookeeper postgres mariadb memcached dns
 TARGETS := $(SAMPLE) olric dynamodb consul couchdb ferretdb cassandra nats rabbitmq kafka
 
 targets: build
 	$(BINARY) targets install $(TARGETS)
 
-# Style, lints, unit tests, and a sample of all the rest: what continuous integration runs.
+# What CI runs: formatting, lints, unit tests and a sample of the other tests.
 test: TARGETS = $(SAMPLE)
 test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
 
-# Everything: what is long as well, and all databases. MongoDB's own server takes a client of conda-forge, or
-# to be there already.
+# `test-all` adds the long tests and all databases. MongoDB is included only if mongod or a conda client
+# is installed.
 GETS_MONGODB := mongod micromamba mamba conda
 HAS_MONGODB := $(strip $(foreach program,$(GETS_MONGODB),$(shell command -v $(program))))
 test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb)
 test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with)
 test-all: LONG = --include-ignored
 
-# All drivers are built, so that the program and its tests share what is compiled of other people's code.
-# Tests that run clusters mostly wait, so two go on at a time. What each says comes when it has ended.
+# All drivers are built, so that the binary and the tests share their compiled dependencies.
+# Cluster tests mostly wait, so two groups run at a time. Each group's output is printed when it ends.
 test test-all:
 	scripts/install-dependencies test
 	$(MAKE) targets TARGETS="$(TARGETS)" FEATURES=--all-features
@@ -42,8 +42,8 @@ test test-all:
 		FEATURES=--all-features SKIP="$(SKIP)" LONG=$(LONG)
 	$(MAKE) build FEATURES=--all-features
 
-# Our own code is compiled for tests without optimisation, and linted while it is: a clippy of its own
-# would compile everything again.
+# For tests, the workspace crates are compiled without optimisation and linted in the same pass.
+# A separate `cargo clippy` would compile everything again.
 LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__
 QUICK := --workspace --release --locked --config tests/unoptimised.toml
 TEST = $(LINTED) SPLITBRAIN="$(CURDIR)/$(TESTED)" cargo test --all-features $(QUICK)
@@ -51,7 +51,7 @@ TEST = $(LINTED) SPLITBRAIN="$(CURDIR)/$(TESTED)" cargo test --all-features $(QU
 style:
 	cargo fmt --all --check
 
-# Lints what no test is made of: the build without optional drivers, and benchmarks.
+# Lints the code that no test builds: the library without optional drivers, and the benchmarks.
 lint:
 	$(LINTED) nice cargo build --lib --no-default-features --features splitbrain-targets/libraries $(QUICK)
 	$(TEST) --bench '*' --no-run
@@ -60,41 +60,40 @@ unit:
 	$(TEST) --lib --bins --examples
 	$(TEST) --doc
 
-# They try every order of thousands of histories: with the checkers as users have them, and in the time that
-# others leave.
+# The oracles brute-force thousands of histories. They use the optimised checkers, at low priority so
+# that they do not disturb cluster tests.
 oracles:
 	nice cargo test --workspace --release --locked $(FEATURES) --test oracles
 
-# Beside whole runs they come last: all compile in one folder, one at a time.
+# Cargo builds one at a time in the target directory, so the binary for the end-to-end tests goes first.
 oracles lint: $(if $(filter whole,$(MAKECMDGOALS)),tested)
 
-# Whole runs test the program that users have. What tests are built with takes its place, so they use a
-# copy.
+# End-to-end tests run the optimised binary. They use a copy, because the test build overwrites it.
 TESTED := target/tested/splitbrain
 
 tested: build
 	install -D $(BINARY) $(TESTED)
 
-# Whole programs share two cores with the clusters that they run: one at a time.
+# End-to-end tests run one at a time, because they share the CPUs with their clusters.
 whole: tested
 	$(TEST) --test whole -- --test-threads=1 $(SKIP) $(LONG)
 
-# Drivers with real servers, and what is done to networks, disks and clocks, without a whole run.
+# Tests of single components: drivers against real servers, the sandbox and the fault injectors.
 parts: tested
 	$(TEST) --no-fail-fast --test servers --test sandbox --test clock --test disk --test links -- --test-threads=1 $(SKIP) $(LONG)
 
-# Clusters that run already, in network namespaces that the tests make: that takes root.
+# Tests of attached clusters create their own network namespaces, which requires root.
 AS_ROOT := $(if $(filter 0,$(shell id -u)),env,sudo -E)
 
 attached: tested
 	$(TEST) --test attached --config "target.'cfg(all())'.runner='$(AS_ROOT)'" -- --test-threads=1 $(LONG)
 
-# Every seeded bug of the reference cluster, and the same runs without it.
+# Runs every seeded bug of the reference store, and the same command without the bug.
 bugs: tested
 	$(TEST) --test whole -- --test-threads=1 --ignored bugs::
 
-# Every system with every setting, three times, also the slow ones that `make test` leaves out. Takes
-# hours; what has been measured is not measured again.
+# Measures every target with every setting three times, including the slow ones that `make test` omits.
+# Takes hours. Rows that already have a verdict are skipped.
 matrix:
 	$(MAKE) targets TARGETS="$(TARGETS)" FEATURES=--all-features
 	$(BINARY) matrix --times 3
@@ -102,9 +101,8 @@ matrix:
 bench:
 	cargo bench --workspace --locked
 
-# The readers of histories on bytes that nobody thought of, five minutes each. The compiler's
-# instrumentation is not for stable yet, and is asked for in spite of that. The corpus grows in
-# fuzz/corpus, from the recorded histories.
+# Fuzzes each history parser for five minutes. RUSTC_BOOTSTRAP enables the nightly-only instrumentation
+# on a stable compiler. The corpus in fuzz/corpus is seeded with the recorded histories.
 FUZZ_SECONDS := 300
 FUZZ := RUSTC_BOOTSTRAP=1 cargo fuzz run
 FUZZ_LIMITS := -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=10
@@ -118,8 +116,8 @@ fuzz:
 clean:
 	cargo clean
 
-# A package of Debian and an archive, both with the same static program: any Linux runs it, and it has all
-# drivers, since whoever installs it does not build.
+# Builds a Debian package and an archive with the same static binary, which runs on any Linux. It has all
+# drivers, because its users cannot rebuild it with other features.
 MUSL := $(shell uname -m)-unknown-linux-musl
 BUILT := $(or $(CARGO_TARGET_DIR),target)
 
