@@ -201,10 +201,15 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
     if expected.contains(&kind) {
         expected = vec![kind];
     }
+    // A sharded store has the expected verdict although it has no replicas to compare.
+    let is_sharded = data.convergence.as_ref().is_some_and(|replicas| {
+        !replicas.keys.is_empty() && replicas.keys.iter().all(|key| key.cells.len() == 1)
+    });
+    let is_moot = finding.check == "convergent" && !is_violated && is_sharded;
     let implies_it = |expected: &Kind| match expected {
         Kind::AP | Kind::Mixed | Kind::Neither => true,
         Kind::Inconclusive => kind == Kind::Inconclusive && !is_violated,
-        Kind::CP | Kind::CHalts | Kind::SingleCopy => false,
+        Kind::CP | Kind::CHalts | Kind::SingleCopy => *expected == kind && is_moot,
     };
     expected.into_iter().find(implies_it).map(|expected| format!("{expected} was expected"))
 }

@@ -74,6 +74,18 @@ fn only_an_inconsistent_verdict_excuses_checks_and_none_excuses_a_server() {
 }
 
 #[test]
+fn a_sharded_store_passes_with_its_expected_verdict() {
+    let mut data = expecting(synthetic::consistent(), Kind::SingleCopy, &[Kind::SingleCopy]);
+    data.findings[1].validity = Validity::Unknown { reason: "no replicas".into() };
+    let mut status_with = |cells: &[(&str, Option<i64>)]| {
+        data.convergence.as_mut().unwrap().keys = vec![synthetic::disagreed("k1", cells)];
+        status(&data)
+    };
+    assert_eq!(status_with(&[("n1", Some(1))]), Pass);
+    assert_eq!(status_with(&[("n1", Some(1)), ("n2", None)]), Unknown);
+}
+
+#[test]
 fn a_cap_verdict_is_needed_only_if_it_was_asked_for() {
     let mut data = expecting(synthetic::consistent(), Kind::Inconclusive, &[]);
     data.plan.workload.checks = vec![Check::Linearizable, Check::Convergent, Check::Available];
