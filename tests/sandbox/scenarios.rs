@@ -303,7 +303,7 @@ fn sabotage(inside: &Inside) {
     let active = stage.nemesis.cut_blocking(stage.plan(&isolate)).unwrap();
     on_n1("iptables -D INPUT -j SPLITBRAIN && iptables -F SPLITBRAIN && iptables -X SPLITBRAIN");
     let error = stage.nemesis.heal_blocking(active).unwrap_err().to_string();
-    assert!(error.contains("iptables-restore on n1 refused"), "{error}");
+    assert!(error.contains("iptables-restore on n1 rejected"), "{error}");
 }
 
 fn foreign_rules(inside: &Inside) {
