@@ -104,6 +104,7 @@ pub fn distant() -> RunData {
     data.verdict.expected = None;
     data.plan.workload.expect.clear();
     data.purpose = Purpose::Measure;
+    data.verdict.kind = Kind::Inconclusive;
     decided(data)
 }
 
