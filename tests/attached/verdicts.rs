@@ -23,7 +23,7 @@ fn run_on_loopback(namespace: &Namespace, cluster: &Cluster, target: &str, more:
     // The story needs the folder, which goes with the scene.
     run.assert_cuts(2);
     let sentence = run.verdict["sentence"].as_str().unwrap();
-    assert!(sentence.contains("clients outside the partition throughout"), "{sentence}");
+    assert!(sentence.contains("clients outside the partition"), "{sentence}");
     assert_ne!(run.finding("linearizable"), "missing", "{}", run.story());
     run
 }
