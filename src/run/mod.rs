@@ -15,19 +15,18 @@ mod restarts;
 mod sabotage;
 mod settle;
 mod stage;
+mod startup;
 #[cfg(test)]
 mod tests;
 mod timeline;
 
 use std::fs::File;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use futures::future::select_ok;
 use splitbrain_checkers::history::Value;
 use splitbrain_injectors::links::LinksError;
-use splitbrain_targets::driver::{Cluster, Driver};
+use splitbrain_targets::driver::Driver;
 use tokio::sync::{mpsc, watch};
 
 use crate::access::namespace;
@@ -35,26 +34,23 @@ use crate::attach::AttachedCluster;
 use crate::clock::Clock;
 use crate::cluster::monitor::Monitor;
 use crate::cluster::{Reporting, RunningCluster};
-use crate::data::{Create, Heard, Keys, Objects};
 use crate::drivers;
 use crate::fault::HarnessFault;
 use crate::link_log::LinkLog;
 use crate::nemesis::SandboxNemesis;
 use crate::node_logs::{LogFile, Timestamper};
-use crate::plan::{self, NodePlan, Plan, Workload};
+use crate::plan::{self, NodePlan, Plan};
 use crate::progress::{Progress, Update};
 use crate::sandbox::{Inside, Network, Prober, SandboxLinks, try_links};
 use crate::screen::say;
 use crate::store::{Ending, RunFolder};
 use crate::sweeper::Sweeper;
-use clients::{NodeClients, Shared, Tally};
+use clients::{NodeClients, Shared};
 use leaders::LeaderSampler;
 use record::{Entry, Recorder};
 use stage::{World, stopped};
 use timeline::Timeline;
 
-/// How long all clients may take until each has had one answer.
-const FIRST_ANSWER: Duration = Duration::from_secs(30);
 /// How long it may take until probes get through on every link.
 const LINKS_UP: Duration = Duration::from_secs(10);
 /// How long killed servers may take to exit at the end.
@@ -346,133 +342,5 @@ impl Run<'_> {
 
     fn timeline(&self, world: World, shared: Arc<Shared>, clients: Vec<NodeClients>) -> Timeline {
         Timeline::new(self.plan, self.folder.clone(), world, shared, clients)
-    }
-
-    /// Starts the clients of every node, waits until each node's have had an answer, and lets
-    /// them warm up.
-    async fn clients(
-        &self,
-        clock: Clock,
-        faults: mpsc::UnboundedSender<HarnessFault>,
-        enter: impl Fn(&NodePlan) -> Enter,
-    ) -> Result<(Arc<Shared>, Vec<NodeClients>), HarnessFault> {
-        let plan = self.plan;
-        let recorder = Recorder::create(&self.folder.history(), clock)
-            .map_err(|error| HarnessFault::History(error.to_string()))?;
-        // Another run may have begun elsewhere in the same second.
-        let unique = match plan.target.is_attached() {
-            true => format!("{}{:04x}-", self.key_prefix(), rand::random::<u16>()),
-            false => String::new(),
-        };
-        let mut cluster = drivers::cluster(&plan.target);
-        cluster.surroundings.logs = Some(self.folder.driver_logs());
-        cluster.surroundings.timeout = plan.workload.timeout;
-        if plan.workload.data_type.is_held() {
-            cluster.hold_locks_for(plan.workload.hold);
-        }
-        let objects = self.objects(&cluster, &format!("{unique}k")).await?;
-        let warm_up_objects =
-            self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();
-        let shared = Arc::new(Shared {
-            driver: plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations),
-            registers: self.driver.clone(),
-            cluster,
-            workload: plan.workload.clone(),
-            seed: plan.seed,
-            clock,
-            objects,
-            warm_up_objects,
-            recorder,
-            tally: Tally::default(),
-            faults,
-            next_process: AtomicU64::new(0),
-        });
-        let observed = Arc::clone(&shared);
-        self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
-        let mut clients = Vec::new();
-        for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
-            clients.push(
-                NodeClients::start(shared.clone(), node.clone(), enter(plan)).map_err(no_thread)?,
-            );
-        }
-        self.first_answers(&clients).await?;
-        self.monitor.cluster_is_ready();
-        let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
-        let prepared = self.driver.prepare_keys(&shared.cluster, &keys);
-        // After a timeout, the operations report what is missing.
-        if let Ok(Err(error)) = tokio::time::timeout(FIRST_ANSWER, prepared).await {
-            return Err(HarnessFault::Sandbox(error));
-        }
-        self.warm_up(&clients).await?;
-        Ok((shared, clients))
-    }
-
-    /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
-    async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
-        let Plan { workload, target, .. } = self.plan;
-        if target.warm_up.is_zero() || workload.data_type.is_keyless(&target.types) {
-            return Ok(());
-        }
-        clients.iter().for_each(NodeClients::warm_up);
-        tokio::time::sleep(target.warm_up).await;
-        clients.iter().for_each(NodeClients::pause);
-        for node in clients {
-            node.drained().await;
-        }
-        match clients.first() {
-            Some(node) => node.keeps_keys_apart().await.map_err(HarnessFault::Sandbox),
-            None => Ok(()),
-        }
-    }
-
-    /// What clients work on. What is built on compare-and-set is put there first, empty.
-    async fn objects(&self, cluster: &Cluster, prefix: &str) -> Result<Objects, HarnessFault> {
-        let Workload { data_type, keys, writes_per_key, transaction, hold, .. } =
-            &self.plan.workload;
-        let (keys, writes_per_key) = (*keys, *writes_per_key);
-        let sweeper = self.sweeper.clone();
-        let heard = sweeper.map(|sweeper| -> Heard { Box::new(move |name| sweeper.hear(name)) });
-        let keys = match data_type.on_cas.filter(|_| !data_type.is_native(&self.plan.target.types))
-        {
-            None => Keys::new(prefix, keys, writes_per_key, heard),
-            Some(specification) => {
-                let create = Create { specification, prefix, keys, heard };
-                create.at(&*self.driver, cluster, FIRST_ANSWER).await.map_err(|why| {
-                    let kind = data_type.name;
-                    HarnessFault::Sandbox(format!(
-                        "cannot create the {kind} in a register within {FIRST_ANSWER:?}: {why}"
-                    ))
-                })?
-            }
-        };
-        Ok(Objects::new(data_type, keys, transaction).held_for(*hold))
-    }
-
-    /// Waits until each node's clients have had an answer; of a cluster without a ready check of
-    /// its own, also until what one of them wrote can be read, which takes a leader.
-    async fn first_answers(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
-        for node in clients {
-            node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
-                let look = match self.plan.target.is_attached() {
-                    true => "Check the cluster: splitbrain doctor --target FILE".to_string(),
-                    false => format!("See the logs in {}", self.folder.nodes().display()),
-                };
-                HarnessFault::Sandbox(format!(
-                    "a client at {} got no response within {FIRST_ANSWER:?}: {reason}\n{look}",
-                    node.node
-                ))
-            })?;
-        }
-        if self.plan.target.nodes.iter().all(|node| node.site.tells_when_ready()) {
-            return Ok(());
-        }
-        let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));
-        select_ok(writes).await.map(|_| ()).map_err(|reason| {
-            HarnessFault::Sandbox(format!(
-                "no node accepted a write and returned it within {FIRST_ANSWER:?}: {reason}\nSee \
-                 the logs in {}",
-                self.folder.nodes().display()
-            ))
-        })
     }
 }

@@ -1,0 +1,151 @@
+//! Client startup: the objects that clients work on, their first responses, and the warm-up.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use futures::future::select_ok;
+use splitbrain_targets::driver::Cluster;
+use tokio::sync::mpsc;
+
+use super::clients::{NodeClients, Shared, Tally};
+use super::record::Recorder;
+use super::{Enter, Run, no_thread};
+use crate::clock::Clock;
+use crate::data::{Create, Heard, Keys, Objects};
+use crate::drivers;
+use crate::fault::HarnessFault;
+use crate::plan::{NodePlan, Plan, Workload};
+
+/// How long all clients may take until each has had one answer.
+const FIRST_ANSWER: Duration = Duration::from_secs(30);
+
+impl Run<'_> {
+    /// Starts the clients of every node, waits until each node's have had an answer, and lets
+    /// them warm up.
+    pub(super) async fn clients(
+        &self,
+        clock: Clock,
+        faults: mpsc::UnboundedSender<HarnessFault>,
+        enter: impl Fn(&NodePlan) -> Enter,
+    ) -> Result<(Arc<Shared>, Vec<NodeClients>), HarnessFault> {
+        let plan = self.plan;
+        let recorder = Recorder::create(&self.folder.history(), clock)
+            .map_err(|error| HarnessFault::History(error.to_string()))?;
+        // Another run may have begun elsewhere in the same second.
+        let unique = match plan.target.is_attached() {
+            true => format!("{}{:04x}-", self.key_prefix(), rand::random::<u16>()),
+            false => String::new(),
+        };
+        let mut cluster = drivers::cluster(&plan.target);
+        cluster.surroundings.logs = Some(self.folder.driver_logs());
+        cluster.surroundings.timeout = plan.workload.timeout;
+        if plan.workload.data_type.is_held() {
+            cluster.hold_locks_for(plan.workload.hold);
+        }
+        let objects = self.objects(&cluster, &format!("{unique}k")).await?;
+        let warm_up_objects =
+            self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();
+        let shared = Arc::new(Shared {
+            driver: plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations),
+            registers: self.driver.clone(),
+            cluster,
+            workload: plan.workload.clone(),
+            seed: plan.seed,
+            clock,
+            objects,
+            warm_up_objects,
+            recorder,
+            tally: Tally::default(),
+            faults,
+            next_process: AtomicU64::new(0),
+        });
+        let observed = Arc::clone(&shared);
+        self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
+        let mut clients = Vec::new();
+        for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
+            clients.push(
+                NodeClients::start(shared.clone(), node.clone(), enter(plan)).map_err(no_thread)?,
+            );
+        }
+        self.first_answers(&clients).await?;
+        self.monitor.cluster_is_ready();
+        let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
+        let prepared = self.driver.prepare_keys(&shared.cluster, &keys);
+        // After a timeout, the operations report what is missing.
+        if let Ok(Err(error)) = tokio::time::timeout(FIRST_ANSWER, prepared).await {
+            return Err(HarnessFault::Sandbox(error));
+        }
+        self.warm_up(&clients).await?;
+        Ok((shared, clients))
+    }
+
+    /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
+    async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
+        let Plan { workload, target, .. } = self.plan;
+        if target.warm_up.is_zero() || workload.data_type.is_keyless(&target.types) {
+            return Ok(());
+        }
+        clients.iter().for_each(NodeClients::warm_up);
+        tokio::time::sleep(target.warm_up).await;
+        clients.iter().for_each(NodeClients::pause);
+        for node in clients {
+            node.drained().await;
+        }
+        match clients.first() {
+            Some(node) => node.keeps_keys_apart().await.map_err(HarnessFault::Sandbox),
+            None => Ok(()),
+        }
+    }
+
+    /// What clients work on. What is built on compare-and-set is put there first, empty.
+    async fn objects(&self, cluster: &Cluster, prefix: &str) -> Result<Objects, HarnessFault> {
+        let Workload { data_type, keys, writes_per_key, transaction, hold, .. } =
+            &self.plan.workload;
+        let (keys, writes_per_key) = (*keys, *writes_per_key);
+        let sweeper = self.sweeper.clone();
+        let heard = sweeper.map(|sweeper| -> Heard { Box::new(move |name| sweeper.hear(name)) });
+        let keys = match data_type.on_cas.filter(|_| !data_type.is_native(&self.plan.target.types))
+        {
+            None => Keys::new(prefix, keys, writes_per_key, heard),
+            Some(specification) => {
+                let create = Create { specification, prefix, keys, heard };
+                create.at(&*self.driver, cluster, FIRST_ANSWER).await.map_err(|why| {
+                    let kind = data_type.name;
+                    HarnessFault::Sandbox(format!(
+                        "cannot create the {kind} in a register within {FIRST_ANSWER:?}: {why}"
+                    ))
+                })?
+            }
+        };
+        Ok(Objects::new(data_type, keys, transaction).held_for(*hold))
+    }
+
+    /// Waits until each node's clients have had an answer; of a cluster without a ready check of
+    /// its own, also until what one of them wrote can be read, which takes a leader.
+    async fn first_answers(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
+        for node in clients {
+            node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
+                let look = match self.plan.target.is_attached() {
+                    true => "Check the cluster: splitbrain doctor --target FILE".to_string(),
+                    false => format!("See the logs in {}", self.folder.nodes().display()),
+                };
+                HarnessFault::Sandbox(format!(
+                    "a client at {} got no response within {FIRST_ANSWER:?}: {reason}\n{look}",
+                    node.node
+                ))
+            })?;
+        }
+        if self.plan.target.nodes.iter().all(|node| node.site.tells_when_ready()) {
+            return Ok(());
+        }
+        let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));
+        select_ok(writes).await.map(|_| ()).map_err(|reason| {
+            HarnessFault::Sandbox(format!(
+                "no node accepted a write and returned it within {FIRST_ANSWER:?}: {reason}\nSee \
+                 the logs in {}",
+                self.folder.nodes().display()
+            ))
+        })
+    }
+}
