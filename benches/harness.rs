@@ -15,11 +15,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use splitbrain::clock::Clock;
-use splitbrain::data::{Keys, Objects, REGISTER};
 use splitbrain::plan::Workload;
 use splitbrain::run::clients::{NodeClients, Shared, Tally};
 use splitbrain::run::record::Recorder;
+use splitbrain::support::clock::Clock;
+use splitbrain::workload::{Keys, Objects, REGISTER};
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use tokio::sync::mpsc;

@@ -2,60 +2,34 @@
 //!
 //! This crate is the harness behind the `splitbrain` program. It starts a cluster or attaches to an
 //! existing one, runs a workload, injects faults such as partitions, crashes and power cuts, and
-//! reports what the checkers found. A run has five stages:
+//! reports what the checkers found. The modules follow the flow of a run:
 //!
-//! 1. [`plan`] validates the workload and the target and produces a [`plan::Plan`].
-//! 2. [`sandbox`] creates a network namespace per node, or [`attach`] connects to an existing
-//!    cluster.
-//! 3. [`run`] drives the clients, the partitions ([`nemesis`]) and the other [`faults`] on one
-//!    timeline, and [`store`] records the history.
-//! 4. The pure checkers of [`splitbrain_checkers`] check the history.
-//! 5. [`report`] renders the result for the terminal and as HTML, JSON and JUnit XML.
+//! 1. [`cli`] parses the command line.
+//! 2. [`plan`] validates the workload and the target and produces a [`plan::Plan`].
+//! 3. [`backend`] starts the cluster in a [`sandbox`], or attaches to an existing one.
+//! 4. [`run`] drives the operations of the [`workload`] and injects the [`faults`], and [`store`]
+//!    records what happened.
+//! 5. `analysis` applies the pure checkers of [`splitbrain_checkers`] to the recording.
+//! 6. [`report`] renders the result for the terminal and as HTML, JSON and JUnit XML.
 //!
-//! Database drivers and cluster recipes are in [`splitbrain_targets`], and the low-level fault
-//! injectors in [`splitbrain_injectors`].
+//! `campaign` has the commands that make many runs. [`install`] installs databases, and [`support`] has
+//! the utilities that all modules share. Database drivers and cluster recipes are in
+//! [`splitbrain_targets`], and the low-level fault injectors in [`splitbrain_injectors`].
 
-pub mod access;
-pub mod attach;
-mod bytes;
-pub mod check;
-mod child_runs;
+mod analysis;
+pub mod backend;
+mod campaign;
 pub mod cli;
-pub mod clock;
-mod cluster;
-pub mod commands;
-mod conclude;
-pub mod data;
-pub mod doctor;
-mod driver_test;
-mod drivers;
-pub mod duration;
-pub mod exit;
-mod exits;
-pub mod fault;
+mod compat;
 pub mod faults;
-pub mod generator;
-mod hunt;
 pub mod install;
-mod interrupt;
-mod judge;
-mod link_log;
-mod logging;
-mod matrix;
-pub mod nemesis;
-mod node_data;
-mod node_logs;
-#[cfg(test)]
-mod one_way;
 pub mod plan;
-mod progress;
-mod pulse;
-mod recording;
 pub mod report;
 pub mod run;
 pub mod sandbox;
-mod schedulers;
-pub mod screen;
 pub mod store;
-mod sweeper;
-mod text;
+pub mod support;
+pub mod workload;
+
+#[doc(hidden)]
+pub use compat::*;

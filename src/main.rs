@@ -4,10 +4,10 @@ use std::env;
 use std::process::ExitCode;
 
 use nix::sys::signal::{SigHandler, Signal, signal};
+use splitbrain::cli::commands;
 use splitbrain::cli::{Cli, Command, TargetsCommand};
-use splitbrain::commands;
-use splitbrain::exit::Exit;
-use splitbrain::screen::{Screen, say};
+use splitbrain::support::exit::Exit;
+use splitbrain::support::screen::{Screen, say};
 
 fn main() -> ExitCode {
     let cli = match Cli::read(env::args_os()) {

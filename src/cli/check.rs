@@ -11,9 +11,9 @@ use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Model as Isolation;
 
 use super::duration;
-use crate::bytes;
-use crate::check::Beginning;
+use crate::analysis::check::Beginning;
 use crate::plan::{CHECKS, nearest};
+use crate::support::bytes;
 
 #[derive(Debug, Args)]
 pub struct CheckArguments {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 
 use super::{Planning, duration};
-use crate::hunt::{MOST_PARTS, Part};
+use crate::campaign::hunt::{MOST_PARTS, Part};
 
 /// The arguments of `splitbrain hunt`.
 #[derive(Debug, Args)]

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::schedulers::Scheduler;
+use crate::campaign::schedulers::Scheduler;
 
 #[derive(Debug, Args)]
 pub struct Planning {

@@ -9,7 +9,8 @@ use splitbrain_injectors::clock::Course;
 use super::effect::Unverified;
 use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::sandbox::{NodeClock, Reading};
-use crate::{duration, text};
+use crate::support::duration;
+use crate::support::text;
 
 pub const CLOCK: Fault = Fault {
     name: "clock",

@@ -7,7 +7,8 @@ use splitbrain_injectors::disk::{Call, Flip, Trouble};
 
 use super::effect::Unverified;
 use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
-use crate::{duration, text};
+use crate::support::duration;
+use crate::support::text;
 
 pub const DISK: Fault = Fault {
     name: "disk",

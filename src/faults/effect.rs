@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::{Call, Damage, Trouble};
 
-use crate::text;
+use crate::support::text;
 
 /// How many damaged files are recorded for one power cut, and how many of them are printed.
 const FILES_RECORDED: usize = 100;

@@ -1,5 +1,5 @@
 //! Node and link faults. Each is one module and one entry in [`FAULTS`]. Network partitions are in
-//! [`nemesis`](crate::nemesis).
+//! [`partition`].
 //!
 //! A planned fault has a [`Choice`] of nodes and [`Options`]. [`Fault::begin`] injects it into a [`Hit`]
 //! and returns an [`Ongoing`] fault, which heals it.
@@ -14,6 +14,7 @@ mod load;
 mod member;
 mod name;
 mod options;
+pub mod partition;
 mod pause;
 mod power_cut;
 mod record;

@@ -8,7 +8,7 @@ use splitbrain_injectors::disk::{Lost, Survivors};
 use super::effect::{Dropped, Unverified};
 use super::options::share;
 use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
-use crate::text;
+use crate::support::text;
 
 pub const POWER_CUT: Fault = Fault {
     name: "power-cut",

@@ -5,7 +5,7 @@ use std::io;
 use async_trait::async_trait;
 
 use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
-use crate::text;
+use crate::support::text;
 
 pub const RUN: Fault = Fault {
     name: "run",

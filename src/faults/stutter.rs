@@ -10,7 +10,8 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
-use crate::{duration, text};
+use crate::support::duration;
+use crate::support::text;
 
 const STILL: (&str, &str) = ("still", "300ms");
 const EVERY: (&str, &str) = ("every", "1s");

@@ -33,7 +33,7 @@ impl Work {
             .tempdir_in(tools)
             .map_err(|error| Error::file(tools, error))?;
         let progress = bars.add(ProgressBar::new_spinner().with_prefix(name.to_string()));
-        progress.set_style(crate::progress::spinner());
+        progress.set_style(crate::support::progress::spinner());
         progress.enable_steady_tick(Duration::from_millis(200));
         Ok(Work { folder, progress })
     }

@@ -6,7 +6,7 @@ use super::document;
 use super::fields::Reader;
 use super::source::Source;
 use super::workload::{self, Draft};
-use crate::data::TYPES;
+use crate::workload::TYPES;
 
 /// The workloads that come with the program: name and YAML text.
 pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {

@@ -17,8 +17,8 @@ use splitbrain_checkers::history::Function;
 use super::model::{Check, Phase, Plan, Workload};
 use super::workload::{MOST_WEIGHT, running_time};
 use super::{built_in, scale};
-use crate::data::REGISTER;
-use crate::duration;
+use crate::support::duration;
+use crate::workload::REGISTER;
 
 /// So many times as long as the workload says a cut may last.
 const STRETCH: u32 = 3;

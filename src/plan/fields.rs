@@ -13,7 +13,7 @@ use super::names::{instead_of, nearest};
 use super::shape::Shape;
 use super::source::{Place, Source};
 use super::unseen;
-use crate::duration;
+use crate::support::duration;
 
 /// A field that a map may have: its name, an example of its value, and the form of that.
 pub type Field<'a> = (&'a str, &'a str, Shape<'a>);

@@ -13,7 +13,7 @@ use splitbrain_checkers::history::{Function, Name};
 use super::expect;
 use super::model::{Check, Partition, Phase, Workload};
 use super::names::instead_of;
-use crate::data::{HOLD, REGISTER};
+use crate::workload::{HOLD, REGISTER};
 
 /// A part of a workload that a rule can point at.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

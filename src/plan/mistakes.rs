@@ -7,7 +7,7 @@ use serde_json::json;
 use super::login::hide_password;
 use super::render;
 use super::source::Place;
-use crate::screen::Screen;
+use crate::support::screen::Screen;
 
 /// One error in a file or on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]

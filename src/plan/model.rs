@@ -16,10 +16,11 @@ use super::Request;
 use super::expect::Expectation;
 use super::needs::Need;
 use super::site::{Clients, Site, is_false};
-use crate::data::{DataType, HOLD, REGISTER, Transaction};
-use crate::duration;
+pub use crate::faults::partition::shape::Partition;
 use crate::faults::{self, Needs};
-pub use phase::{NodeFault, Partition, Phase};
+use crate::support::duration;
+use crate::workload::{DataType, HOLD, REGISTER, Transaction};
+pub use phase::{NodeFault, Phase};
 
 /// All that is needed to run it, and to run it again: the content of `plan.yaml`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,7 +50,7 @@ pub struct Workload {
     pub keys: usize,
     /// A key retires after this many writes and a fresh one replaces it, so that its last write is
     /// still there for the final reads. `None`: keys never retire.
-    /// [`AUTO_WRITES_PER_KEY`](crate::data::AUTO_WRITES_PER_KEY): keys retire around each fault.
+    /// [`AUTO_WRITES_PER_KEY`](crate::workload::AUTO_WRITES_PER_KEY): keys retire around each fault.
     pub writes_per_key: Option<u32>,
     /// What a transaction does, for types that have some.
     #[serde(default, skip_serializing_if = "is_default")]

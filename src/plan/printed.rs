@@ -7,9 +7,9 @@ use super::expect::Expectation;
 use super::model::{NodePlan, Partition, Phase, Plan, ReadyProbe, Target, Workload};
 use super::site::{Clients, Server, Site, SshHost};
 use super::workload::running_time;
-use crate::data::{AUTO_WRITES_PER_KEY, HOLD};
-use crate::duration::format as time;
-use crate::screen::wrap_beside;
+use crate::support::duration::format as time;
+use crate::support::screen::wrap_beside;
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
 
 /// Column of values beside a label.
 const INDENT: usize = 14;

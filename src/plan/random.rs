@@ -15,8 +15,8 @@ use super::other_faults;
 use super::phases;
 use super::shape::Shape;
 use super::workload::Draft;
-use crate::duration;
 use crate::faults::Choice;
+use crate::support::duration;
 
 /// `partition` or the name of a fault, or a fault as it stands in a phase.
 const FAULTS: Shape = Shape::List(&Shape::Either(&[Shape::Text, Shape::Part("fault")]));

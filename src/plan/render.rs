@@ -14,7 +14,7 @@ use textwrap::{WordSeparator, WordSplitter};
 
 use super::login::hide_password;
 use super::mistakes::Mistake;
-use crate::screen::Screen;
+use crate::support::screen::Screen;
 
 /// Columns beside a line of the file: its number and the frame.
 const FRAME: usize = 10;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::fields::Reader;
 use super::model::Phase;
 use super::workload::{Draft, running_time};
-use crate::duration;
+use crate::support::duration;
 
 /// No phase is shorter after it has been scaled.
 const SHORTEST_SCALED: Duration = Duration::from_secs(1);

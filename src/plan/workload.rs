@@ -18,8 +18,8 @@ use super::names::instead_of;
 use super::own_target::{self, CONTROL, OwnTargets};
 use super::shape::{Shape, names};
 use super::{expect, phases};
-use crate::data::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
-use crate::duration;
+use crate::support::duration;
+use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
 
 /// Operations per second of a client: less is none in a day, more is none that could be kept.
 const LEAST_RATE: f64 = 1e-5;

@@ -2,13 +2,13 @@
 
 use splitbrain_checkers::history::Name;
 
-use super::draw::dealt;
+use super::dealt;
 use super::model::{Check, NodeFault, Partition, Phase, Workload};
 use super::partition::CUT;
 use super::workload::AUTO;
-use crate::data::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
-use crate::duration::format as time;
 use crate::faults::Choice;
+use crate::support::duration::format as time;
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The phases with the nodes that the seed drew by their names, so that they stay the same when others
 /// are left out. What waits for who leads goes on to wait.

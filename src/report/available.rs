@@ -9,8 +9,8 @@ use splitbrain_checkers::history::Name;
 
 use super::tables::TOP;
 use super::{downtime, labels};
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::support::text;
 
 /// With more cuts than this, equal ones share their columns.
 const CUTS_APART: usize = 4;
@@ -321,7 +321,7 @@ pub fn outages(data: &RunData) -> (Vec<OutageRow>, usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn the_availability_table_has_every_row_of_the_data() {

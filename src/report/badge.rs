@@ -2,8 +2,8 @@
 
 use splitbrain_checkers::verdict::Kind;
 
-use crate::judge::{Outcome, Status};
-use crate::text::escape;
+use crate::analysis::{Outcome, Status};
+use crate::support::text::escape;
 
 /// Pixels beside each text.
 const PADDING: usize = 6;

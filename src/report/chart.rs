@@ -14,8 +14,8 @@ use super::labels::{self, Ending};
 use super::leaders::{self, LeaderRow};
 use super::links::{self, LinkStrip};
 use super::sample;
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::support::text;
 
 /// Bins as fine as this, while that is no more than [`BIN_LIMIT`] counts.
 const FINEST_BIN: Duration = Duration::from_millis(100);
@@ -313,7 +313,7 @@ fn fault(data: &RunData, position: usize, partition: &Partition, nodes: &[Name])
     }
 }
 
-fn phase(span: &crate::judge::PhaseSpan) -> Phase {
+fn phase(span: &crate::analysis::PhaseSpan) -> Phase {
     Phase { name: span.name.clone(), from: span.from.as_secs_f64(), to: span.to.as_secs_f64() }
 }
 
@@ -336,7 +336,7 @@ fn violations(data: &RunData) -> Vec<Violation> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn every_client_operation_is_counted_once() {

@@ -6,11 +6,11 @@ use serde::Serialize;
 use serde_json::Value;
 use splitbrain_checkers::verdict::Kind;
 
-use crate::judge::limits::{Measured, measure};
-use crate::judge::{RunData, Status, Summary};
+use crate::analysis::limits::{Measured, measure};
+use crate::analysis::{RunData, Status, Summary};
 use crate::plan::expect::{FIGURES, Figure, Part, Quantity, Side};
-use crate::screen::{Screen, wrap};
-use crate::text;
+use crate::support::screen::{Screen, wrap};
+use crate::support::text;
 
 /// More inputs than this are counted in the sentence.
 const INPUTS_TOLD: usize = 3;
@@ -269,8 +269,8 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
-    use crate::matrix::sample;
+    use crate::analysis::synthetic;
+    use crate::campaign::matrix::sample;
 
     fn compared(first: &RunData, second: &RunData) -> Comparison {
         let summaries = [first, second].map(|data| sample::run(data.verdict.kind));

@@ -3,8 +3,8 @@
 use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity};
 
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::support::text;
 
 /// `None` if the run had no settle phase.
 pub fn in_words(data: &RunData) -> Option<String> {
@@ -91,7 +91,7 @@ fn kept(view: &Convergence, is_judged: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn what_is_not_known_is_not_said_to_be_kept() {

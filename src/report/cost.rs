@@ -4,9 +4,9 @@ use splitbrain_checkers::history::Function;
 
 use super::overview::Overview;
 use super::terminal::{header, where_and_again};
-use crate::judge::{Cost, RunData, Step, Wait};
-use crate::screen::{Screen, wrap};
-use crate::text;
+use crate::analysis::{Cost, RunData, Step, Wait};
+use crate::support::screen::{Screen, wrap};
+use crate::support::text;
 
 /// Columns of a row's name, and of each round trip.
 const NAME: usize = 26;
@@ -99,7 +99,7 @@ pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
     use crate::report::html::html;
 
     #[test]

@@ -5,8 +5,8 @@ use splitbrain_checkers::finding::{Finding, Relation, Witness};
 use splitbrain_checkers::history::Time;
 
 use super::tables::TOP;
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::support::text;
 
 /// A counterexample and the checks that it violates.
 pub struct Counterexample<'a> {
@@ -97,7 +97,7 @@ impl Counterexample<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     fn checks(data: &RunData) -> Vec<String> {
         of(data).iter().map(Counterexample::checks).collect()

@@ -9,9 +9,9 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::html::{HtmlError, STYLE};
 use super::labels::State;
-use crate::judge::Side;
-use crate::screen::{Screen, wrap};
-use crate::text;
+use crate::analysis::Side;
+use crate::support::screen::{Screen, wrap};
+use crate::support::text;
 
 /// What one mode did.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -6,8 +6,8 @@ use std::time::Duration;
 use splitbrain_checkers::availability::{Class, Downtime, Outages};
 
 use super::labels;
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::support::text;
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
 /// A common availability objective.
@@ -123,7 +123,7 @@ pub(super) mod tests {
     use splitbrain_checkers::history::{Outcome, Time};
 
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     /// All nodes are stopped for the first fault (5 to 13 s) and need another second to recover.
     pub fn all_stopped() -> RunData {

@@ -7,7 +7,7 @@ use splitbrain_checkers::convergence::{Convergence, KeyState, KeyStatus, Lost};
 use splitbrain_checkers::history::{Name, Value};
 
 use super::tables::TOP;
-use crate::text;
+use crate::support::text;
 
 /// A key at the end of the run.
 pub struct FinalRow {
@@ -107,7 +107,7 @@ mod tests {
     use splitbrain_checkers::history::Time;
 
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     /// The rows of these keys, all of them disagreed on.
     fn shown(finals: Vec<KeyState>, lost: Vec<Lost>) -> Vec<FinalRow> {

@@ -23,10 +23,10 @@ use super::promises::{self, FreshRow, StepView};
 use super::regions::{self, RegionRow};
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
-use crate::check::Promises;
-use crate::judge::{PhaseSpan, RunData, Scope, Status, distances, stale};
-use crate::text;
-use crate::text::direction;
+use crate::analysis::check::Promises;
+use crate::analysis::{PhaseSpan, RunData, Scope, Status, distances, stale};
+use crate::support::text;
+use crate::support::text::direction;
 
 /// The colours of every page and picture.
 pub const COLOURS: &str = include_str!("colours.css");

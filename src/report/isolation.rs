@@ -2,7 +2,7 @@
 
 use super::labels::State;
 use super::promises::StepView;
-use crate::judge::{Isolation, Level};
+use crate::analysis::{Isolation, Level};
 
 fn state(level: &Level) -> State {
     match level.held {

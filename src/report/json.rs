@@ -6,8 +6,8 @@ use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::ladder::Ladder;
 use splitbrain_checkers::staleness::Staleness;
 
-use crate::check::Promises;
-use crate::judge::{LimitView, Outcome, RunData, Scope, VerdictView};
+use crate::analysis::check::Promises;
+use crate::analysis::{LimitView, Outcome, RunData, Scope, VerdictView};
 
 /// The content of `verdict.json`: the verdict with all that it rests on but the findings.
 #[derive(Serialize)]
@@ -53,7 +53,7 @@ mod tests {
     use splitbrain_checkers::finding::Finding;
 
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn findings_are_read_back_as_they_were_written() {

@@ -8,7 +8,7 @@ use std::path::Path;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use splitbrain_checkers::finding::Finding;
 
-use crate::judge::{LimitView, Reason, RunData, Source, Status};
+use crate::analysis::{LimitView, Reason, RunData, Source, Status};
 use crate::plan::Plan;
 
 /// The file.
@@ -122,7 +122,7 @@ fn error(kind: &str, message: &str) -> TestCaseStatus {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn it_parses_and_counts_what_failed() {
@@ -138,7 +138,7 @@ mod tests {
     fn what_was_expected_is_no_failure_and_a_limit_is_a_case() {
         let mut data = synthetic::with_a_retired_key(synthetic::stale_reads());
         data.plan.workload.expect = vec!["neither".parse().unwrap()];
-        let limit = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
+        let limit = |limit: &str| crate::analysis::limits::judge(&limit.parse().unwrap(), &data);
         data.limits = ["lost=0", "stale<1%"].map(limit).to_vec();
         let data = synthetic::decided(data);
         let report = Report::deserialize_from_str(&junit(&data).unwrap()).unwrap();

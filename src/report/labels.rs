@@ -6,7 +6,7 @@ use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 
-use crate::judge::{Held, LimitView, RunData, USUAL_CHECKS};
+use crate::analysis::{Held, LimitView, RunData, USUAL_CHECKS};
 
 /// A checker's sentence is cut off after this many columns, whatever values it quotes.
 pub const LONGEST_SENTENCE: usize = 2_000;
@@ -169,7 +169,7 @@ impl Ending {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     fn cut(components: &[&[&str]]) -> Partition {
         let mut partition = synthetic::stale_reads().partitions.remove(0);

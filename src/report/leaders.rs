@@ -3,7 +3,7 @@
 use serde::Serialize;
 use splitbrain_checkers::history::Name;
 
-use crate::judge::LeaderSpan;
+use crate::analysis::LeaderSpan;
 
 /// One node's row. Times are in seconds.
 #[derive(Debug, PartialEq, Serialize)]

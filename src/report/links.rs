@@ -4,9 +4,9 @@
 use serde::Serialize;
 use splitbrain_checkers::history::{Name, Time};
 
-use crate::judge::RunData;
+use crate::analysis::RunData;
 use crate::sandbox::LinkState;
-use crate::text;
+use crate::support::text;
 
 /// With more links than this, those that never changed are left out (and counted), and those that
 /// changed together share a strip.
@@ -131,7 +131,7 @@ fn name(links: &[(Name, Name)], nodes: &[Name]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn a_link_that_never_came_back_is_down_to_the_end() {

@@ -3,10 +3,10 @@
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
-use crate::exits::Cause;
-use crate::judge::{CRASH_FREE, LeaderSpan, RowKind, RunData};
-use crate::node_data::KeptData;
-use crate::text::{self, escape};
+use crate::analysis::{CRASH_FREE, LeaderSpan, RowKind, RunData};
+use crate::store::exits::Cause;
+use crate::store::node_data::KeptData;
+use crate::support::text::{self, escape};
 
 /// The style of the fragments.
 pub const STYLE: &str = include_str!("logs.css");
@@ -196,7 +196,7 @@ fn row(class: &str, cells: &[&str], last: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn a_run_without_any_of_it_shows_nothing() {

@@ -1,4 +1,4 @@
-//! The outputs of a run: pure functions from data to text. Nothing here opens a file.
+//! The outputs of a run: pure functions from data to text, which `conclude` writes to files.
 //!
 //! - [`html`]: the page `report.html`, one file without network
 //! - [`terminal`]: the summary, in 80 columns
@@ -19,6 +19,7 @@ mod available;
 pub mod badge;
 mod chart;
 pub mod compare;
+pub(crate) mod conclude;
 mod converged;
 pub mod cost;
 mod counterexamples;

@@ -9,9 +9,9 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::downtime;
 use super::labels::{self, State};
+use crate::analysis::{Level, RunData, Source, Status, baseline, faults_of};
 use crate::faults::FaultRecord;
-use crate::judge::{Level, RunData, Source, Status, baseline, faults_of};
-use crate::text;
+use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
 pub struct Overview {

@@ -4,9 +4,9 @@ use splitbrain_checkers::ladder::{Standing, Step};
 use splitbrain_checkers::staleness::Fresh;
 
 use super::labels::State;
-use crate::check::Promises;
-use crate::judge::RunData;
-use crate::text;
+use crate::analysis::RunData;
+use crate::analysis::check::Promises;
+use crate::support::text;
 
 /// A model of the consistency hierarchy.
 pub struct StepView {
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
     use std::time::Duration;
 
-    use crate::judge::{stale, synthetic};
+    use crate::analysis::{stale, synthetic};
 
     #[test]
     fn every_model_is_listed_with_its_result() {

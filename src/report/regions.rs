@@ -2,9 +2,9 @@
 
 use super::cost::milliseconds;
 use super::terminal::where_and_again;
-use crate::judge::{Region, RunData, distances, regions, stale};
-use crate::screen::{Screen, wrap};
-use crate::text;
+use crate::analysis::{Region, RunData, distances, regions, stale};
+use crate::support::screen::{Screen, wrap};
+use crate::support::text;
 
 /// Columns of a node with its region, and of the rest.
 const NAME: usize = 34;
@@ -75,7 +75,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn every_region_has_its_rows() {

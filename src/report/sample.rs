@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Operation, Time};
 
-use crate::judge::RunData;
+use crate::analysis::RunData;
 
 /// Dots in the whole report; more are neither legible nor light.
 pub const LIMIT: usize = 20_000;
@@ -96,7 +96,7 @@ fn slowest(operations: &[Operation], candidates: &[usize], end: Time) -> BTreeSe
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn few_are_kept_whole() {

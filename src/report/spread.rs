@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use splitbrain_checkers::availability::Answered;
 
-use crate::judge::{AFTER, RunData, Spread, spread};
-use crate::text;
+use crate::analysis::{AFTER, RunData, Spread, spread};
+use crate::support::text;
 
 /// Pixels of the drawing, of its margins, and from one point to the next.
 const HEIGHT: f64 = 150.0;
@@ -105,7 +105,7 @@ pub fn svg(all: &[Spread]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn every_node_has_a_curve_and_a_row_if_anything_was_stale() {

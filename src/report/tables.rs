@@ -7,8 +7,8 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::{Partition, Proof};
 
 use super::labels::{self, Ending};
-use crate::judge::{RunData, faults_of};
-use crate::text;
+use crate::analysis::{RunData, faults_of};
+use crate::support::text;
 
 /// Error texts and keys beyond this many are counted, not listed.
 pub const TOP: usize = 20;
@@ -127,7 +127,7 @@ pub fn errors(data: &RunData) -> (Vec<(String, String, String)>, usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::judge::synthetic;
+    use crate::analysis::synthetic;
 
     #[test]
     fn counts_add_up_to_the_history() {

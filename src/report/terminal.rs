@@ -6,9 +6,9 @@
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
 use super::{logs, regions};
-use crate::judge::{RunData, Status};
-use crate::screen::{Screen, wrap_beside};
-use crate::text;
+use crate::analysis::{RunData, Status};
+use crate::support::screen::{Screen, wrap_beside};
+use crate::support::text;
 
 /// The height that the fault table is fitted to. A run with much to report takes more lines.
 pub const LINES: usize = 24;

@@ -12,8 +12,8 @@ use splitbrain_checkers::finding::{Relation, Witness};
 use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
 
 use super::labels;
-use crate::judge::RunData;
-use crate::text::{self, escape};
+use crate::analysis::RunData;
+use crate::support::text::{self, escape};
 use words::{times, title};
 
 mod words;

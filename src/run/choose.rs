@@ -6,10 +6,10 @@ use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::clients::Shared;
-use crate::fault::HarnessFault;
 use crate::faults::Choice;
-use crate::nemesis::{Cut, cut_links, union};
+use crate::faults::partition::{Cut, cut_links, union};
 use crate::plan::{NodeFault, Partition, Phase};
+use crate::support::error::HarnessFault;
 
 /// How long a cluster may take to name its primary when a fault asks for it.
 const PRIMARY_WITHIN: Duration = Duration::from_secs(10);

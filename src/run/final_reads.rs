@@ -9,10 +9,10 @@ use tokio::time::{Instant, sleep_until};
 
 use super::clients::{NodeClients, Shared};
 use super::settle::settle;
-use crate::check;
-use crate::data::DataType;
-use crate::data::audit::{self, Trail};
-use crate::fault::HarnessFault;
+use crate::analysis::check;
+use crate::support::error::HarnessFault;
+use crate::workload::DataType;
+use crate::workload::audit::{self, Trail};
 
 /// The pause after a round over all nodes. It doubles up to the longest.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);

@@ -13,10 +13,10 @@ use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use crate::clock::Clock;
-use crate::drivers;
+use crate::plan::drivers;
 use crate::plan::{Partition, Phase, Plan};
 use crate::store::{LeaderSample, RunFolder};
+use crate::support::clock::Clock;
 
 /// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
 const ASK_SINGLY: [&str; 8] = [

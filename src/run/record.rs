@@ -14,7 +14,7 @@ use std::sync::Mutex;
 use splitbrain_checkers::format::{write_content, write_place};
 use splitbrain_checkers::history::{Event, Function, Kind, Name, Process, Time, Value};
 
-use crate::clock::Clock;
+use crate::support::clock::Clock;
 
 /// The open history of a run; shared by all threads.
 #[derive(Debug)]

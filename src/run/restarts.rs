@@ -8,9 +8,9 @@ use tokio::time::{sleep, sleep_until};
 
 use super::clients::NodeClients;
 use super::stage::Stage;
-use crate::cluster::monitor::{Monitor, Restart, damaged};
-use crate::exits::{Cause, Exit, Reason};
-use crate::text;
+use crate::backend::cluster::monitor::{Monitor, Restart, damaged};
+use crate::store::exits::{Cause, Exit, Reason};
+use crate::support::text;
 
 /// How long after the last heal a node has to be back, unless its ready check allows more.
 const BACK_WITHIN: Duration = Duration::from_secs(30);

@@ -12,17 +12,17 @@ use super::choose::{self, choose};
 use super::clients::{NodeClients, Shared};
 use super::enough::Begun;
 use super::record::Entry;
-use crate::cluster::RunningNode;
-use crate::cluster::monitor::{Injection, Monitor};
-use crate::exits::Exit;
-use crate::fault::HarnessFault;
+use crate::backend::cluster::RunningNode;
+use crate::backend::cluster::monitor::{Injection, Monitor};
+use crate::faults::partition::{Active, Cut, Nemesis};
 use crate::faults::{self, FaultRecord, Hit, Leaves, Server};
-use crate::nemesis::{Active, Cut, Nemesis};
 use crate::plan::{NodeFault, Phase, Turn};
-use crate::pulse::Heart;
 use crate::sandbox::SandboxLinks;
-use crate::screen::say;
 use crate::store::RunFolder;
+use crate::store::exits::Exit;
+use crate::support::error::HarnessFault;
+use crate::support::pulse::Heart;
+use crate::support::screen::say;
 
 /// What faults are done to.
 pub struct World {

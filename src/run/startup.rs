@@ -11,11 +11,11 @@ use tokio::sync::mpsc;
 use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
 use super::{Enter, Run, no_thread};
-use crate::clock::Clock;
-use crate::data::{Create, Heard, Keys, Objects};
-use crate::drivers;
-use crate::fault::HarnessFault;
+use crate::plan::drivers;
 use crate::plan::{NodePlan, Plan, Workload};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::workload::{Create, Heard, Keys, Objects};
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);

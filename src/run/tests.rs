@@ -19,10 +19,10 @@ use tokio::time::{sleep, timeout};
 use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
 use super::settle::settle;
-use crate::clock::Clock;
-use crate::data::{Keys, Objects, REGISTER};
-use crate::fault::HarnessFault;
 use crate::plan::Workload;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::workload::{Keys, Objects, REGISTER};
 
 /// After this long something that has to happen will not happen any more.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -170,7 +170,7 @@ fn closed_loop() -> Workload {
         keys: 2,
         writes_per_key: None,
         transaction: Default::default(),
-        hold: crate::data::HOLD,
+        hold: crate::workload::HOLD,
         clients: 1,
         rate: None,
         timeout: SHORT,

@@ -14,11 +14,11 @@ use super::final_reads::final_reads;
 use super::pace::Pace;
 use super::restarts;
 use super::stage::{Ongoing, Stage, World, stopped};
-use crate::fault::HarnessFault;
 use crate::plan::{Clients, Moment, Phase, Plan, Turn, Workload, schedule};
-use crate::progress::{INTERVAL, Progress, Update};
-use crate::pulse::Heart;
 use crate::store::{Ending, RunFolder};
+use crate::support::error::HarnessFault;
+use crate::support::progress::{INTERVAL, Progress, Update};
+use crate::support::pulse::Heart;
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);

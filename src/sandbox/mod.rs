@@ -11,8 +11,10 @@
 //! and mounts vanish with their namespaces. All that is cleaned up by code of ours are [`MemoryGroups`].
 
 mod clock;
+pub(crate) mod data_paths;
 mod disk;
 mod enter;
+pub(crate) mod link_log;
 mod links;
 mod memory;
 mod namespaces;

@@ -26,7 +26,7 @@ if ctypes.PyDLL(None).syscall(*[ctypes.c_long(int(word)) for word in sys.argv[1:
 /// Holds a process for a run whose folder is gone, so of which nothing is heard.
 fn hold(process: &Child) -> Child {
     let gone = tempfile::tempdir().unwrap().path().to_owned();
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/src/attach/hold.pl");
+    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/src/backend/attach/hold.pl");
     Command::new("timeout")
         .args(["30", "perl", program, ARCH])
         .arg(gone)

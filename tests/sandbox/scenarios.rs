@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use splitbrain::clock::Clock;
 use splitbrain::plan;
 use splitbrain::sandbox::{
     self, Inside, LinkEvent, LinkState, Network, Prober, Running, SandboxLinks, Side,
     system_program,
 };
+use splitbrain::support::clock::Clock;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Link, Partition, Proof};
 use splitbrain_injectors::links::Quality;
@@ -40,10 +40,10 @@ pub fn run(name: &str, arguments: &[String]) -> ExitCode {
         return ExitCode::SUCCESS;
     }
     if name == "doctor" {
-        let checks = splitbrain::doctor::examine();
-        print!("{}", splitbrain::doctor::render(&checks, 80));
+        let checks = splitbrain::backend::doctor::examine();
+        print!("{}", splitbrain::backend::doctor::render(&checks, 80));
         println!("{}", serde_json::to_string(&checks).unwrap());
-        return ExitCode::from(u8::from(!splitbrain::doctor::healthy(&checks)));
+        return ExitCode::from(u8::from(!splitbrain::backend::doctor::healthy(&checks)));
     }
     let began = Instant::now();
     let inside = match sandbox::enter() {

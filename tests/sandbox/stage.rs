@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use splitbrain::clock::Clock;
-use splitbrain::nemesis::{Cut, SandboxNemesis, cut_links, union};
+use splitbrain::faults::partition::{Cut, SandboxNemesis, cut_links, union};
 use splitbrain::plan;
 use splitbrain::sandbox::{Inside, LinkEvent, Network, Prober, second_ip_of};
+use splitbrain::support::clock::Clock;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::{Partition, Proof};
 

@@ -17,7 +17,7 @@ use super::choice::ALL_NODES;
 use super::effect::Unverified;
 use super::{Act, Choice, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::sandbox::{LinkSeen, SandboxLinks, Worse};
-use crate::text;
+use crate::support::text;
 use asked::Asked;
 pub use regions::Regions;
 

@@ -6,8 +6,8 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 use splitbrain_injectors::links::Flaky;
 
-use crate::duration;
 use crate::faults::options;
+use crate::support::duration;
 
 /// What is wrong with a value, and what would be accepted.
 pub type Refusal = (String, String);

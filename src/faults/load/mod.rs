@@ -15,7 +15,7 @@ pub use self::processor::keep_on;
 use super::options::share;
 use super::{Act, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
 use crate::sandbox::{self, MEMORY, MemoryGroup};
-use crate::text;
+use crate::support::text;
 
 pub const LOAD: Fault = Fault {
     name: "load",

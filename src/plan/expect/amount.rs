@@ -5,8 +5,8 @@ use std::cmp::Ordering;
 use std::time::Duration;
 
 use super::NotExpected;
-use crate::duration;
-use crate::text;
+use crate::support::duration;
+use crate::support::text;
 
 /// What a figure is counted in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,10 +6,10 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problems, Subject, count};
-use crate::duration;
 use crate::faults::{self, Choice, Leaves, MendedBy};
 use crate::plan::model::NodeFault;
 use crate::plan::names::instead_of;
+use crate::support::duration;
 
 /// Checks the fault at `place` (the number of its phase, and its own there) in a phase of that length.
 pub fn check(

@@ -6,8 +6,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
-use crate::duration;
+use crate::faults::partition::shape::Partition;
 use crate::faults::{Choice, Options};
+use crate::support::duration;
 
 /// A stretch of the run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -157,90 +158,5 @@ impl fmt::Display for NodeFault {
             write!(f, " for {}", duration::format(self.lasts))?;
         }
         Ok(())
-    }
-}
-
-/// A partition as the user asked for it; which links that is may depend on the seed and on who
-/// is primary.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub enum Partition {
-    /// One node, chosen by the seed, against all others.
-    IsolateOne,
-    /// The node that leads at that moment against all others.
-    IsolatePrimary,
-    /// One that does not lead at that moment, chosen by the seed, against all others.
-    IsolateReplica,
-    IsolateNode(Name),
-    /// The most nodes that leave a majority, chosen by the seed, together against the others.
-    Minority,
-    /// Two halves, chosen by the seed; the larger one has the odd node.
-    HalvesRandom,
-    /// So many groups of about the same size, chosen by the seed.
-    GroupsRandom(usize),
-    /// Groups that cannot reach each other; every node is in exactly one.
-    Groups(Vec<Vec<Name>>),
-    /// Two halves that share one node, which reaches both.
-    Bridge(Name),
-    /// Every node reaches only its two neighbours in the order of the nodes.
-    Ring,
-    /// Every node reaches a majority, and no two reach the same one.
-    MajoritiesRing,
-    /// Packets from `from` to `to` are lost, the other direction works.
-    OneWay {
-        from: Vec<Name>,
-        to: Vec<Name>,
-    },
-}
-
-impl Partition {
-    /// The nodes that it names, in the order in which they are written.
-    pub fn names(&self) -> Vec<&Name> {
-        match self {
-            Partition::IsolateOne
-            | Partition::IsolatePrimary
-            | Partition::IsolateReplica
-            | Partition::Minority
-            | Partition::HalvesRandom
-            | Partition::GroupsRandom(_)
-            | Partition::Ring
-            | Partition::MajoritiesRing => Vec::new(),
-            Partition::IsolateNode(node) | Partition::Bridge(node) => vec![node],
-            Partition::Groups(groups) => groups.iter().flatten().collect(),
-            Partition::OneWay { from, to } => from.iter().chain(to).collect(),
-        }
-    }
-
-    /// Whether it has to be known who leads at that moment.
-    pub fn needs_primary(&self) -> bool {
-        matches!(self, Partition::IsolatePrimary | Partition::IsolateReplica)
-    }
-}
-
-/// As a sentence of the timeline: `isolate n1`.
-impl fmt::Display for Partition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list = |names: &[Name]| names.join(" ");
-        match self {
-            Partition::IsolateOne => f.write_str("isolate a random node"),
-            Partition::IsolatePrimary => f.write_str("isolate the leader"),
-            Partition::IsolateReplica => f.write_str("isolate a random follower"),
-            Partition::IsolateNode(node) => write!(f, "isolate {node}"),
-            Partition::Minority => f.write_str("isolate a random minority"),
-            Partition::HalvesRandom => f.write_str("two random halves"),
-            Partition::GroupsRandom(count) => write!(f, "{count} random groups"),
-            Partition::Groups(groups) => {
-                let groups: Vec<String> = groups.iter().map(|group| list(group)).collect();
-                write!(f, "groups {}", groups.join(" | "))
-            }
-            Partition::Bridge(node) => write!(f, "two halves bridged by {node}"),
-            Partition::Ring => f.write_str("ring (each node reaches only its neighbours)"),
-            Partition::MajoritiesRing => {
-                f.write_str("majorities-ring (each node reaches a different majority)")
-            }
-            Partition::OneWay { from, to } => {
-                write!(f, "drop packets from {} to {}", list(from), list(to))
-            }
-        }
     }
 }

@@ -12,8 +12,8 @@ use super::super::printed::printed;
 use super::super::stored;
 use super::super::{Check, Partition, Phase, Plan, Request, Site, WORKLOADS, Workload, load};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, server, with};
-use crate::data::{REGISTER, TYPES};
 use crate::faults::{Choice, FAULTS, Membership};
+use crate::workload::{REGISTER, TYPES};
 
 fn seconds(seconds: u64) -> Duration {
     Duration::from_secs(seconds)

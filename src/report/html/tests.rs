@@ -4,7 +4,7 @@ use splitbrain_checkers::convergence::Agreement;
 use splitbrain_checkers::history::Value;
 
 use super::*;
-use crate::judge::synthetic;
+use crate::analysis::synthetic;
 
 /// Elements that are never closed.
 const VOID: [&str; 9] = ["meta", "br", "link", "img", "input", "hr", "rect", "line", "path"];

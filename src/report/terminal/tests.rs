@@ -1,7 +1,7 @@
 //! Tests of the summary: what it says, and that it fits.
 
 use super::*;
-use crate::judge::synthetic;
+use crate::analysis::synthetic;
 
 fn all() -> Vec<RunData> {
     let mut bare = synthetic::consistent();
@@ -64,7 +64,7 @@ fn a_pass_says_so_and_has_no_counterexample() {
 #[test]
 fn every_limit_has_a_row() {
     let mut data = synthetic::stale_reads();
-    let judged = |limit: &str| crate::judge::limits::judge(&limit.parse().unwrap(), &data);
+    let judged = |limit: &str| crate::analysis::limits::judge(&limit.parse().unwrap(), &data);
     data.limits = ["stale<99%", "writes-back<200ms"].map(judged).to_vec();
     let summary = terminal(&data, Screen::PLAIN);
     assert!(summary.contains("✗ writes-back<200ms  231 ms"), "{summary}");

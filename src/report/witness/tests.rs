@@ -1,7 +1,7 @@
 //! Tests of the drawing of a witness.
 
 use super::*;
-use crate::judge::synthetic;
+use crate::analysis::synthetic;
 
 fn drawn(data: &RunData) -> String {
     let witness = data.findings[0].validity.witness().unwrap();

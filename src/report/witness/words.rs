@@ -4,8 +4,8 @@ use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::end;
-use crate::screen::wrap;
-use crate::text;
+use crate::support::screen::wrap;
+use crate::support::text;
 
 /// Columns of a line, and lines of a bar.
 const WIDTH: usize = 40;

@@ -21,9 +21,9 @@ use tokio::time::Instant;
 
 use super::process::{LogicalProcess, Task};
 use super::{Command, Mode, Shared, Told};
-use crate::fault::HarnessFault;
-use crate::generator::Generator;
+use crate::run::generator::Generator;
 use crate::run::pace::Pace;
+use crate::support::error::HarnessFault;
 
 /// After a failed operation in a closed loop: what refuses at once is not asked in a busy loop.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(10);

@@ -22,10 +22,10 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::enough::Seen;
 use super::pace::Pace;
 use super::record::Recorder;
-use crate::clock::Clock;
-use crate::data::{DataType, Objects};
-use crate::fault::HarnessFault;
 use crate::plan::Workload;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::workload::{DataType, Objects};
 
 /// What all clients of a run share.
 pub struct Shared {

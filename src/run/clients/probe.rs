@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use crate::data::WARM_UP_BASE;
+use crate::workload::WARM_UP_BASE;
 
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(50);

@@ -16,8 +16,8 @@ use splitbrain_targets::driver::{Client, Driver, Reply, Request};
 use tokio::time::{Instant, timeout_at};
 
 use super::beside::Beside;
-use crate::fault::HarnessFault;
 use crate::run::record::Entry;
+use crate::support::error::HarnessFault;
 
 /// Final reads in flight at a time, per node.
 const FINAL_READS_IN_FLIGHT: usize = 16;

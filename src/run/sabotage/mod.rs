@@ -20,13 +20,13 @@ use tokio::sync::mpsc;
 use super::clients::{NodeClients, Shared, Tally};
 use super::final_reads::final_reads;
 use super::record::{Entry, Recorder};
-use crate::clock::Clock;
-use crate::data::{Create, DataType, Keys, Objects, REGISTER, TYPES};
-use crate::drivers;
-use crate::exits::{Exit, Exits};
-use crate::judge::{RunData, Status, judge_run};
+use crate::analysis::{RunData, Status, judge_run};
+use crate::plan::drivers;
 use crate::plan::{self, Able, Plan, Registry, Request};
 use crate::store::RunFolder;
+use crate::store::exits::{Exit, Exits};
+use crate::support::clock::Clock;
+use crate::workload::{Create, DataType, Keys, Objects, REGISTER, TYPES};
 use Sabotage::*;
 use store::{Connection, Store};
 
@@ -266,6 +266,6 @@ async fn final_reads_that_were_interrupted_prove_no_loss() {
     let mut data = run(&plan(lists, ""), lists, LosesEverything).await;
     assert!(lost(&data) > Some(0));
     data.incomplete = Some("the run was interrupted".into());
-    let limit = crate::judge::limits::judge(&"lost=0".parse().unwrap(), &data);
-    assert_eq!(limit.result, crate::judge::Held::Unknown, "{limit:?}");
+    let limit = crate::analysis::limits::judge(&"lost=0".parse().unwrap(), &data);
+    assert_eq!(limit.result, crate::analysis::Held::Unknown, "{limit:?}");
 }

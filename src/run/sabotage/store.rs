@@ -13,7 +13,7 @@ use splitbrain_targets::transaction::{self, Statements};
 use tokio::sync::Notify;
 
 use super::Sabotage;
-use crate::data::{Caller, DataType, Effect, REGISTER};
+use crate::workload::{Caller, DataType, Effect, REGISTER};
 
 /// Requests in each of the two healthy phases.
 const PHASE: usize = 200;

@@ -6,9 +6,9 @@ use splitbrain_checkers::history::{History, Kind, Process};
 use splitbrain_checkers::log::LOG;
 
 use super::*;
-use crate::data::DataType;
 use crate::run::final_reads::final_reads;
 use crate::run::record::Entry;
+use crate::workload::DataType;
 
 /// The response of the node with this index.
 type Script = Arc<Mutex<dyn FnMut(usize, &Request) -> Reply + Send>>;
@@ -100,7 +100,7 @@ impl Nodes {
         let path = self.directory.path().join("history.jsonl");
         final_reads(&self.clients, &self.shared, &path, limit).await.unwrap();
         record(Entry::nemesis("end", Value::Nil));
-        crate::check::read(&path).unwrap().history
+        crate::analysis::check::read(&path).unwrap().history
     }
 }
 

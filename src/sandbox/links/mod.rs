@@ -13,7 +13,7 @@ use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{self, Layer, Links, LinksError, Quality, Receiver};
 
 use super::{Network, Probe, Prober, Station, second_ip_of};
-use crate::clock::Clock;
+use crate::support::clock::Clock;
 pub use seen::LinkSeen;
 use seen::{judge, silence};
 

@@ -30,7 +30,7 @@ pub(crate) use socket::probe_arrives;
 pub use state::{LinkEvent, LinkState};
 pub use station::Station;
 
-use crate::clock::Clock;
+use crate::support::clock::Clock;
 use socket::Arrival;
 use state::LinkWatch;
 use station::Ends;

@@ -1,0 +1,242 @@
+//! Whether the cluster gave usable responses before any fault. If it did not, checks that find no
+//! violation say little: they saw mostly errors.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::{Name, Operation, Time};
+
+use super::RunData;
+use crate::support::text;
+
+/// A class of operations was not exercised if fewer than one in so many got a usable response.
+const ONE_IN: usize = 20;
+
+/// Drivers record most conflicts as mismatches. External drivers and HTTP recipes pass on the
+/// database's own text.
+const CONFLICTS: [&str; 6] =
+    ["conflict", "deadlock", "could not serialize", "40001", "in between", "client was faster"];
+/// What followers say about themselves, or about where to go instead.
+const ROLES: [&str; 12] = [
+    "leader",
+    "primary",
+    "master",
+    "follower",
+    "replica",
+    "standby",
+    "secondary",
+    "readonly",
+    "read-only",
+    "read only",
+    "redirect",
+    "moved",
+];
+/// The request did not reach a working server, whatever else the text says.
+const NO_RESPONSE: [&str; 11] = [
+    "timed out",
+    "timeout",
+    "connect",
+    "reachable",
+    "no leader",
+    "no primary",
+    "nothing was sent",
+    "no response",
+    "no answer",
+    "too many",
+    "broken pipe",
+];
+
+/// Counts for one class of operations.
+#[derive(Debug, Default, Clone, PartialEq, Eq)]
+struct Tally<'h> {
+    all: usize,
+    /// The operations without a usable response, by error text.
+    errors: BTreeMap<&'h str, usize>,
+}
+
+impl Tally<'_> {
+    fn unusable(&self) -> usize {
+        self.errors.values().sum()
+    }
+
+    fn describe(&self, operations: &str) -> String {
+        let most = self.errors.iter().min_by_key(|(_, count)| Reverse(**count));
+        format!(
+            "{} of {} {operations} got no usable response before any fault (most common error: {})",
+            text::thousands(self.unusable() as u64),
+            text::thousands(self.all as u64),
+            text::fit(most.map_or("none", |(error, _)| error), 200),
+        )
+    }
+}
+
+/// The operations before the first fault.
+#[derive(Debug, Default, Clone, PartialEq, Eq)]
+pub struct Baseline<'h> {
+    all: Tally<'h>,
+    classes: BTreeMap<Class, Tally<'h>>,
+}
+
+impl Baseline<'_> {
+    /// Why the run cannot pass: most operations, or nearly all reads or writes, got no usable response.
+    pub fn unusable(&self) -> Option<String> {
+        if self.all.unusable() * 2 > self.all.all {
+            return Some(self.all.describe("operations"));
+        }
+        self.worst(|tally| {
+            tally.all >= ONE_IN && (tally.all - tally.unusable()) * ONE_IN < tally.all
+        })
+    }
+
+    /// A warning for a run that can pass although most reads or most writes got no usable response.
+    pub fn warning(&self) -> Option<String> {
+        let warning = self.worst(|tally| tally.unusable() * 2 > tally.all);
+        warning.filter(|_| self.unusable().is_none())
+    }
+
+    fn worst(&self, is_bad: impl Fn(&Tally) -> bool) -> Option<String> {
+        let (class, tally) = self.classes.iter().find(|(_, tally)| is_bad(tally))?;
+        Some(tally.describe(&class.to_string()))
+    }
+}
+
+/// The baseline of a run; all of its client operations if it had no fault.
+pub fn of(data: &RunData) -> Baseline<'_> {
+    let faults = data.partitions.iter().map(|window| window.commanded);
+    let settle = data.phases.iter().filter(|phase| phase.name == "settle").map(|phase| phase.from);
+    before(&data.history.operations, faults.chain(settle).min().unwrap_or(Time::MAX))
+}
+
+fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
+    // An operation that was still in flight may have been hit by the fault.
+    let finished = || {
+        let earlier = operations.iter().take_while(move |operation| operation.invoke < end);
+        let finished = earlier.filter(move |it| it.complete.is_some_and(|at| at <= end));
+        finished.filter_map(|operation| Some((operation, Class::of(&operation.f)?)))
+    };
+    let mut cells: BTreeMap<(Option<&Name>, Class), (usize, usize)> = BTreeMap::new();
+    for (operation, class) in finished() {
+        let (answered, all) = cells.entry((operation.node.as_ref(), class)).or_default();
+        *answered += usize::from(operation.answered());
+        *all += 1;
+    }
+    cells.retain(|_, (answered, all)| *answered * 2 > *all);
+    let mut baseline = Baseline::default();
+    for (operation, class) in finished() {
+        let node = operation.node.as_ref();
+        let error = operation.error.as_deref().unwrap_or("no error text");
+        let is_usable = operation.answered() || {
+            let another_serves = cells.keys().any(|&(other, it)| other != node && it == class);
+            let serves_reads = class == Class::Write && cells.contains_key(&(node, Class::Read));
+            is_response(error, another_serves, serves_reads)
+        };
+        for tally in [&mut baseline.all, baseline.classes.entry(class).or_default()] {
+            tally.all += 1;
+            if !is_usable {
+                *tally.errors.entry(error).or_default() += 1;
+            }
+        }
+    }
+    baseline
+}
+
+/// Whether an error is a conflict or a follower's refusal. A node is a follower only if another one
+/// serves these operations, and if it names a role, redirects, or serves reads but not writes.
+fn is_response(error: &str, another_serves: bool, serves_reads: bool) -> bool {
+    let error = error.to_lowercase();
+    let mentions = |words: &[&str]| words.iter().any(|word| error.contains(word));
+    let has_status = |codes: &[&str]| codes.iter().any(|code| error.starts_with(code));
+    if mentions(&CONFLICTS) || has_status(&["409 ", "412 "]) {
+        return true;
+    }
+    let redirects = has_status(&["301 ", "302 ", "307 ", "308 ", "421 "]);
+    another_serves && !mentions(&NO_RESPONSE) && (mentions(&ROLES) || redirects || serves_reads)
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::history::{Function, MISMATCH, Outcome};
+    use splitbrain_checkers::notation;
+
+    use super::*;
+
+    /// Three nodes, with three writes to each read. `error` says how a node responds.
+    fn history(error: impl Fn(usize, Class, u64) -> Option<&'static str>) -> Vec<Operation> {
+        let template = notation::history("0 write@x 1 0..1").operations.remove(0);
+        let operation = |step: u64| {
+            let node = (step % 3) as usize + 1;
+            let class = if step.is_multiple_of(4) { Class::Read } else { Class::Write };
+            let error = error(node, class, step);
+            Operation {
+                node: Some(format!("n{node}").into()),
+                f: if class == Class::Read { Function::Read } else { Function::Write },
+                invoke: Time(10 * step),
+                complete: Some(Time(10 * step + 5)),
+                outcome: if error.is_some() { Outcome::Fail } else { Outcome::Ok },
+                error: error.map(Name::from),
+                ..template.clone()
+            }
+        };
+        (0..1200).map(operation).collect()
+    }
+
+    fn unusable(error: impl Fn(usize, Class, u64) -> Option<&'static str>) -> Option<String> {
+        before(&history(error), Time::MAX).unusable()
+    }
+
+    #[test]
+    fn mostly_errors_are_no_baseline_and_the_most_common_one_is_quoted() {
+        let why = unusable(|_, _, step| match step % 10 {
+            0..6 => Some("too many clients"),
+            6 => Some("timed out"),
+            _ => None,
+        });
+        let expected = "840 of 1,200 operations got no usable response before any fault (most \
+                        common error: too many clients)";
+        assert_eq!(why.as_deref(), Some(expected));
+        assert_eq!(unusable(|_, _, step| (step % 10 < 4).then_some("timed out")), None);
+    }
+
+    #[test]
+    fn conflicts_and_mismatches_are_responses() {
+        for error in [MISMATCH, "conflict: lost 10 retries", "409 Conflict", "Deadlock found"] {
+            assert_eq!(unusable(|_, _, step| (step % 10 < 9).then_some(error)), None, "{error}");
+        }
+    }
+
+    #[test]
+    fn a_refusal_is_a_response_only_from_a_follower() {
+        for error in ["not leader: ask n1", "READONLY", "307 Temporary Redirect"] {
+            assert_eq!(unusable(|node, _, _| (node > 1).then_some(error)), None, "{error}");
+            assert!(unusable(|_, _, _| Some(error)).is_some(), "no node leads: {error}");
+        }
+        for error in ["connection refused", "wrong password", "no primary is reachable"] {
+            assert!(unusable(|node, _, _| (node > 1).then_some(error)).is_some(), "{error}");
+        }
+        let opaque = history(|node, class, _| (node > 1 && class == Class::Write).then_some("500"));
+        assert_eq!(before(&opaque, Time::MAX).all.unusable(), 0);
+    }
+
+    #[test]
+    fn one_class_that_fails_is_a_warning_or_prevents_a_pass() {
+        let reads_failing = |percent: u64| {
+            history(move |_, class, step| {
+                (class == Class::Read && step / 4 % 100 < percent).then_some("timed out")
+            })
+        };
+        let (most, nearly_all) = (reads_failing(70), reads_failing(99));
+        let (most, nearly_all) = (before(&most, Time::MAX), before(&nearly_all, Time::MAX));
+        assert_eq!(most.unusable(), None);
+        assert!(most.warning().unwrap().starts_with("210 of 300 reads"));
+        assert!(nearly_all.unusable().unwrap().starts_with("297 of 300 reads"));
+        assert_eq!(nearly_all.warning(), None);
+    }
+
+    #[test]
+    fn errors_after_the_first_fault_do_not_count() {
+        let operations = history(|_, _, step| (step >= 100).then_some("timed out"));
+        assert_eq!(before(&operations, Time(1_000)).unusable(), None);
+        assert!(before(&operations, Time::MAX).unusable().is_some());
+    }
+}

@@ -1,0 +1,178 @@
+//! Reads histories and runs checkers over them, key by key on the cores that there are.
+//!
+//! The checkers are pure and start no thread, so the caller does.
+
+mod beginning;
+mod isolation;
+mod promises;
+mod read;
+mod unpack;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use splitbrain_checkers::beginning::told_by_reads;
+use splitbrain_checkers::checker::{Checker, Options, Scope};
+use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::format::Reading;
+use splitbrain_checkers::history::{History, Name, Operation, Value};
+use splitbrain_checkers::keys::{self, KeyResult};
+use splitbrain_checkers::limits::Limits;
+
+use crate::support::text::count;
+use beginning::beginnings;
+pub use beginning::{Clue, clue};
+pub(crate) use isolation::isolation_notes;
+pub use promises::{Promises, promises};
+pub use read::{ReadError, read, read_bytes, read_recorded};
+
+/// What an object held before its first operation.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Beginning {
+    Known(Value),
+    /// Each object may have held anything: what the reads tell.
+    Unknown,
+}
+
+/// As [`run`], with the beginning apart from the options.
+///
+/// # Errors
+/// It is unknown, and the reads of this model do not tell it.
+pub fn run_from(
+    checker: &Checker,
+    reading: &Reading,
+    beginning: &Beginning,
+    options: &Options<'_>,
+    time: Duration,
+) -> Result<Finding, String> {
+    let with = |initial: Value| Options { initial, ..options.clone() };
+    let clue = match beginning {
+        Beginning::Known(value) => return Ok(run(checker, reading, &with(value.clone()), time)),
+        Beginning::Unknown => beginning::clue(checker)?,
+    };
+    let Scope::Key(check_key) = checker.scope else {
+        let initial = initial_from_reads(&reading.history);
+        return Ok(run(checker, reading, &with(initial), time));
+    };
+    let check_key = |operations: &[&Operation], options: &Options<'_>| {
+        from_any(check_key, operations, options, beginnings(clue, operations))
+    };
+    Ok(finish(reading, check(checker.check, reading, options, time, &check_key)))
+}
+
+/// The `[key value]` pairs that were read before they were written; nil if there are none.
+fn initial_from_reads(history: &History) -> Value {
+    // The checker reports operations that are not register operations.
+    let told = told_by_reads(&history.operations).unwrap_or_default();
+    let pairs = told.into_iter().map(|(key, value)| Value::pair(key.as_str().into(), value));
+    if pairs.len() == 0 { Value::Nil } else { Value::list(pairs) }
+}
+
+/// What comes out for the first beginning that is not refuted, else for the likeliest.
+fn from_any(
+    check_key: fn(&[&Operation], &Options<'_>) -> KeyResult,
+    operations: &[&Operation],
+    options: &Options<'_>,
+    beginnings: Vec<Value>,
+) -> KeyResult {
+    let mut results = beginnings
+        .into_iter()
+        .map(|initial| check_key(operations, &Options { initial, ..options.clone() }));
+    let mut likeliest = results.next().unwrap_or_else(|| check_key(operations, options));
+    if likeliest.validity.is_invalid()
+        && let Some(other) = results.find(|result| !result.validity.is_invalid())
+    {
+        likeliest = other;
+    }
+    likeliest
+}
+
+/// Runs a checker over a history. Where events may be missing between others nothing is refuted:
+/// the operation that explains the rest may be among them.
+/// After `time` the check gives up.
+pub fn run(checker: &Checker, reading: &Reading, options: &Options<'_>, time: Duration) -> Finding {
+    let finding = match checker.scope {
+        Scope::Whole(check) => within(time, options.limits, |limits| {
+            let options = Options { clock: reading.clock, limits, ..options.clone() };
+            check(&reading.history, &options)
+        }),
+        Scope::Key(check_key) => check(checker.check, reading, options, time, &check_key),
+    };
+    finish(reading, finding)
+}
+
+/// How one key is checked.
+type CheckKey<'c> = dyn Fn(&[&Operation], &Options<'_>) -> KeyResult + Sync + 'c;
+
+fn check(
+    name: &str,
+    reading: &Reading,
+    options: &Options<'_>,
+    time: Duration,
+    check_key: &CheckKey<'_>,
+) -> Finding {
+    within(time, options.limits, |limits| {
+        let options = Options { clock: reading.clock, limits, ..options.clone() };
+        each_key(name, &reading.history, &|operations| check_key(operations, &options))
+    })
+}
+
+/// Nothing is refuted where events may be missing between others.
+fn finish(reading: &Reading, finding: Finding) -> Finding {
+    if !reading.has_gaps() {
+        return finding;
+    }
+    let events = count(reading.problems.len(), "event", "events");
+    let reason = format!("{events} could not be read, so the history is incomplete");
+    Finding {
+        summary: reason.clone(),
+        validity: Validity::Unknown { reason },
+        violations: 0,
+        keys: Vec::new(),
+        ..finding
+    }
+}
+
+/// Runs a check with limits of which one is time. The checkers are pure: it is here that there is a
+/// clock.
+fn within<T>(time: Duration, limits: Limits<'_>, check: impl FnOnce(Limits<'_>) -> T) -> T {
+    let begun = Instant::now();
+    let is_over = || begun.elapsed() >= time;
+    check(Limits { is_over: Some(&is_over), ..limits })
+}
+
+/// Checks the keys of a history on all cores.
+fn each_key(
+    check: &str,
+    history: &History,
+    check_key: &(dyn Fn(&[&Operation]) -> KeyResult + Sync),
+) -> Finding {
+    let keys: Vec<_> = keys::split_by_key(history).into_iter().collect();
+    let next = AtomicUsize::new(0);
+    let worker = || {
+        let mut results: Vec<(usize, KeyResult)> = Vec::new();
+        loop {
+            let position = next.fetch_add(1, Ordering::Relaxed);
+            let Some((_, operations)) = keys.get(position) else { return results };
+            results.push((position, check_key(operations)));
+        }
+    };
+    let mut results: Vec<(usize, KeyResult)> = thread::scope(|scope| {
+        let workers: Vec<_> = (0..cores().min(keys.len())).map(|_| scope.spawn(worker)).collect();
+        workers.into_iter().flat_map(joined).collect()
+    });
+    results.sort_by_key(|(position, _)| *position);
+    let results: Vec<(Option<Name>, KeyResult)> =
+        keys.into_iter().zip(results).map(|((name, _), (_, result))| (name, result)).collect();
+    keys::finding(check, results)
+}
+
+fn cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from)
+}
+
+/// What a thread came to; its panic is ours.
+fn joined<T>(worker: thread::ScopedJoinHandle<'_, T>) -> T {
+    worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}

@@ -1,0 +1,274 @@
+//! What the reports are made of: one run, complete and already judged.
+//!
+//! The outputs turn a [`RunData`] into text and judge nothing themselves.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::availability::Availability;
+use splitbrain_checkers::convergence::Convergence;
+use splitbrain_checkers::finding::{Finding, Witness};
+use splitbrain_checkers::history::{History, Time};
+use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::verdict::Kind;
+
+use super::limits::LimitView;
+use super::{Cost, Isolation, Outcome, outcome};
+use crate::analysis::check::Promises;
+use crate::faults::FaultRecord;
+use crate::plan::Plan;
+use crate::sandbox::LinkEvent;
+
+/// The checks that have a place in every report, asked for or not.
+pub const USUAL_CHECKS: [&str; 3] = ["linearizable", "convergent", "available"];
+
+/// The file that holds a run's [`Purpose`]. Without it the run is a test.
+pub const PURPOSE: &str = "purpose.json";
+
+/// Why a run was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Purpose {
+    /// A violation fails the run.
+    Test,
+    /// `splitbrain cost`: stale reads are a result of the measurement.
+    Measure,
+}
+
+/// Everything that the reports of one run need.
+#[derive(Debug, Clone, PartialEq)]
+pub struct RunData {
+    pub scope: Scope,
+    pub plan: Plan,
+    pub history: History,
+    /// When each phase of the plan ran.
+    pub phases: Vec<PhaseSpan>,
+    /// What was cut, or for how long something was done to nodes: in the order in which it was injected.
+    pub partitions: Vec<Partition>,
+    /// What was done to nodes. With any of it CAP says nothing: cuts would not be the only cause.
+    pub faults: Vec<FaultRecord>,
+    /// What the probers saw, in time order. A link is unknown before its first event.
+    pub links: Vec<LinkEvent>,
+    pub findings: Vec<Finding>,
+    pub availability: Availability,
+    /// `None` if the run had no settle phase.
+    pub convergence: Option<Convergence>,
+    /// `None` if linearizability was not asked for, or if events are missing.
+    pub promises: Option<Promises>,
+    /// How isolated transactions were; `None` if the run had none.
+    pub isolation: Option<Isolation>,
+    /// Every limit that was set, with what was measured.
+    pub limits: Vec<LimitView>,
+    /// What consistency costs; `None` if the run was not made to tell.
+    pub cost: Option<Cost>,
+    /// Why the recording is not the whole run that was planned, if it is not.
+    pub incomplete: Option<String>,
+    /// Logs, leaders, exits and kept data.
+    pub diagnosis: super::Diagnosis,
+    /// Requested faults that were not shown to have taken effect, a sentence each.
+    pub unverified: Vec<String>,
+    pub purpose: Purpose,
+    pub verdict: VerdictView,
+    /// Decided from all other fields.
+    pub outcome: Outcome,
+}
+
+impl RunData {
+    /// The word for a fault window in this run.
+    pub fn stretch(&self) -> &'static str {
+        if self.faults.is_empty() { "partition" } else { "fault" }
+    }
+
+    /// Whether any link was cut.
+    pub fn is_cut(&self) -> bool {
+        self.partitions.iter().any(|stretch| !stretch.cut.is_empty())
+    }
+
+    /// The finding that decides the workload's invariant, if the workload is judged by one: the worst
+    /// of its models.
+    pub fn promise(&self) -> Option<&Finding> {
+        let models = self.findings.iter().filter(|finding| outcome::is_model(finding));
+        let worst = models.min_by_key(|finding| std::cmp::Reverse(finding.validity.rank()));
+        worst.or(self.findings.first()).filter(|_| self.plan.workload.is_of_promise())
+    }
+
+    /// The target with the settings that matter to this run: `etcd 3.4.23 (read=serializable)`.
+    pub fn subject(&self) -> String {
+        let mut settings = self.plan.request.set.clone();
+        // An anomaly means little without the isolation level that was configured.
+        if let Some(level) =
+            self.scope.settings.get("isolation").filter(|_| self.isolation.is_some())
+            && !settings.iter().any(|setting| setting.starts_with("isolation="))
+        {
+            settings.push(format!("isolation={level}"));
+        }
+        match settings.is_empty() {
+            true => self.scope.target_and_version(),
+            false => format!("{} ({})", self.scope.target_and_version(), settings.join(", ")),
+        }
+    }
+
+    /// Violated checks, the most severe first, and last the weakest violated model of the consistency
+    /// hierarchy if it is not among them.
+    pub fn refuted(&self) -> Vec<&Finding> {
+        let mut refuted = outcome::by_severity(self);
+        refuted.retain(|finding| finding.validity.is_invalid());
+        let weakest = self.promises.as_ref().and_then(|promises| promises.ladder.weakest_refuted());
+        let is_other =
+            |finding: &&Finding| refuted.iter().all(|other| other.check != finding.check);
+        let weakest = weakest.filter(is_other);
+        refuted.extend(weakest);
+        refuted
+    }
+
+    /// What proves the worst violation of the run.
+    pub fn worst_witness(&self) -> Option<&Witness> {
+        self.refuted().first()?.validity.witness()
+    }
+}
+
+/// What a verdict holds for, and nothing beyond.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Scope {
+    pub target: String,
+    /// As the target's version command printed it; `None` if it has none.
+    pub version: Option<String>,
+    pub settings: BTreeMap<String, String>,
+    /// Kernel settings that were changed in each node's network namespace.
+    pub sysctl: BTreeMap<String, String>,
+    pub workload: String,
+    /// The faults in words: `isolate n1 for 8 s`.
+    pub faults: Vec<String>,
+    /// Logical clients in all.
+    pub clients: usize,
+    pub seed: u64,
+    /// When the run began, for people: `2026-07-01 14:03:11 +00:00`.
+    pub date: String,
+    /// What the machine's clock, and so the logs, showed at 0 s of the run, as RFC 3339; `None` if
+    /// that is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub zero: Option<String>,
+    /// The command that runs it again.
+    pub command: String,
+    /// The folder of the results, as the user would type it.
+    pub folder: String,
+    pub machine: Machine,
+}
+
+impl Scope {
+    /// `etcd 3.4.23`.
+    pub fn target_and_version(&self) -> String {
+        match &self.version {
+            Some(version) => format!("{} {version}", self.target),
+            None => self.target.clone(),
+        }
+    }
+
+    /// `read=serializable, quorum=2`.
+    pub fn settings_in_words(&self) -> String {
+        assignments(&self.settings)
+    }
+
+    /// `net.ipv4.tcp_retries2=4`.
+    pub fn sysctl_in_words(&self) -> String {
+        assignments(&self.sysctl)
+    }
+}
+
+fn assignments(values: &BTreeMap<String, String>) -> String {
+    let each: Vec<String> = values.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    each.join(", ")
+}
+
+/// Where the run took place.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Machine {
+    pub cores: usize,
+    pub memory_bytes: u64,
+    pub kernel: String,
+    /// Version of splitbrain.
+    pub splitbrain: String,
+}
+
+/// A phase of the plan, as it was run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PhaseSpan {
+    /// `healthy`, `partition` or `settle`.
+    pub name: String,
+    pub from: Time,
+    pub to: Time,
+}
+
+/// What a verdict stands for, for readers who meet the word for the first time.
+pub fn meaning(kind: Kind) -> &'static str {
+    match kind {
+        Kind::CP => "stayed linearizable; one side of the partition was available, another was not",
+        Kind::CHalts => "stayed linearizable; no side of the partition was fully available",
+        Kind::AP => "every live node was available; not linearizable",
+        Kind::Mixed => "stale reads on every node; writes on one side only",
+        Kind::Neither => "not linearizable, and not every live node was available",
+        Kind::SingleCopy => "only one node serves requests, so CAP does not apply",
+        Kind::Inconclusive => "the run did not determine a verdict",
+    }
+}
+
+/// The verdict with what it rests on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VerdictView {
+    pub kind: Kind,
+    /// One sentence in plain words.
+    pub sentence: String,
+    /// Why the CAP verdict is `kind`, or why there is none.
+    #[serde(default)]
+    pub reason: String,
+    /// What a reader asks next, each a clause.
+    pub details: Vec<String>,
+    /// Each a sentence; together they carry the verdict.
+    pub evidence: Vec<String>,
+    /// Each a sentence: what the run did not exercise, and what would be needed.
+    pub not_exercised: Vec<String>,
+    /// What the user expected, if the run was asked to compare.
+    pub expected: Option<Kind>,
+}
+
+impl VerdictView {
+    /// The details as a sentence; empty if there are none.
+    pub fn details_in_words(&self) -> String {
+        in_words(&self.details)
+    }
+}
+
+fn in_words(details: &[String]) -> String {
+    let words = details.join("; ");
+    // A node or a key, `n3`, is spelled as everywhere else.
+    let begins_with_name = words.chars().take_while(|letter| *letter != ' ').any(char::is_numeric);
+    let mut letters = words.chars();
+    match letters.next() {
+        Some(_) if begins_with_name => format!("{words}."),
+        Some(first) => format!("{}{}.", first.to_uppercase(), letters.as_str()),
+        None => words,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::in_words;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn a_sentence_begins_with_a_capital_but_a_node_keeps_its_name() {
+        assert_eq!(in_words(&["with n3 cut off".into()]), "With n3 cut off.");
+        assert_eq!(in_words(&["n3 did not answer".into()]), "n3 did not answer.");
+    }
+
+    #[test]
+    fn data_loss_is_the_most_severe_violation() {
+        let mut data = synthetic::lost_writes();
+        let order = |data: &super::RunData| -> Vec<String> {
+            data.refuted().iter().map(|finding| finding.check.clone()).collect()
+        };
+        assert_eq!(order(&data), ["convergent", "linearizable"]);
+        data.convergence.as_mut().unwrap().lost.clear();
+        assert_eq!(order(&data), ["linearizable", "convergent"]);
+    }
+}

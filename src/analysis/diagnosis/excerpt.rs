@@ -1,0 +1,219 @@
+//! The merged logs of all nodes around a counterexample, with its operations between the lines.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::history::{Operation, Outcome, Time};
+use splitbrain_checkers::partition::Partition;
+
+use super::{LeaderSpan, Quoted};
+use crate::store::node_logs::{Line, LogFile, Severity, printable};
+
+const BEFORE: Duration = Duration::from_secs(5);
+const AFTER: Duration = Duration::from_secs(1);
+/// Log lines per excerpt. Each log gets an equal share, so that a chatty one hides no other.
+const LINES: usize = 60;
+/// Operations from each end of a long counterexample.
+const OPERATIONS: usize = 4;
+/// Faults and leader changes per excerpt.
+const EVENTS: usize = 20;
+/// A severe line competes as if it were this many times closer.
+const SEVERE_WEIGHT: u64 = 10;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Excerpt {
+    /// The violated check.
+    pub check: String,
+    pub window: RangeInclusive<Time>,
+    /// In time order.
+    pub rows: Vec<Row>,
+    /// Log lines in the window that are not among the rows.
+    pub omitted: usize,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Row {
+    pub time: Time,
+    /// `n1`, `n1 agent`; empty for a fault.
+    pub source: String,
+    pub kind: RowKind,
+    pub text: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RowKind {
+    Log(Option<Severity>),
+    /// The invocation or the response of an operation of the counterexample.
+    Operation,
+    /// A fault, a heal or a leader change.
+    Event,
+}
+
+/// Distance in time, distance to the quoted line, and line number.
+type Closeness = (u64, usize, usize);
+
+/// Keeps the lines that are closest to a counterexample while the logs stream by.
+pub struct Collector<'a> {
+    excerpt: Excerpt,
+    instants: Vec<Time>,
+    quoted: Option<&'a Quoted>,
+    share: usize,
+    /// Of the current log.
+    closest: BTreeMap<Closeness, (Time, Option<Severity>, String)>,
+}
+
+impl<'a> Collector<'a> {
+    /// `None` if the finding points at no instant.
+    pub fn new(finding: &Finding, quoted: &'a [Quoted], logs: usize) -> Option<Collector<'a>> {
+        let operations = &finding.validity.witness()?.operations;
+        let is_shown = |at: &usize| *at < OPERATIONS || at + OPERATIONS >= operations.len();
+        let rows: Vec<Row> =
+            (0..operations.len()).filter(is_shown).flat_map(|at| rows(&operations[at])).collect();
+        let quoted = quoted.iter().find(|quoted| quoted.check == finding.check);
+        let times = rows.iter().map(|row| row.time);
+        let instants: Vec<Time> = times.chain(quoted.and_then(|it| it.quote.time)).collect();
+        let window = *instants.iter().min()? - BEFORE..=*instants.iter().max()? + AFTER;
+        let excerpt = Excerpt { check: finding.check.clone(), window, rows, omitted: 0 };
+        let share = LINES.div_ceil(logs.max(1));
+        Some(Collector { excerpt, instants, quoted, share, closest: BTreeMap::new() })
+    }
+
+    pub fn add(&mut self, log: &LogFile, line: &Line<'_>, severity: Option<Severity>) {
+        let Some(time) = line.time.filter(|time| self.excerpt.window.contains(time)) else {
+            return;
+        };
+        let quoted = self.quoted.filter(|quoted| quoted.log == *log).map(|it| &it.quote);
+        // Time zero stands for the whole startup.
+        let is_startup = time == Time(0) && quoted.is_none_or(|quote| quote.time != Some(time));
+        if is_startup || line.text.is_empty() {
+            return;
+        }
+        let distance = self.instants.iter().map(|instant| instant.0.abs_diff(time.0)).min();
+        let weight = if severity.is_some() { SEVERE_WEIGHT } else { 1 };
+        let lines_apart = quoted.map_or(0, |quote| quote.number.abs_diff(line.number));
+        let key = (distance.unwrap_or(0) / weight, lines_apart, line.number);
+        if self.closest.len() == self.share {
+            self.excerpt.omitted += 1;
+            match self.closest.last_entry() {
+                Some(farthest) if *farthest.key() > key => drop(farthest.remove()),
+                _ => return,
+            }
+        }
+        self.closest.insert(key, (time, severity, printable(line.text)));
+    }
+
+    /// Call after the last line of each log.
+    pub fn end_log(&mut self, log: &LogFile) {
+        let mut lines: Vec<_> = std::mem::take(&mut self.closest).into_iter().collect();
+        lines.sort_by_key(|((.., number), _)| *number);
+        self.excerpt.rows.extend(lines.into_iter().map(|(_, (time, severity, text))| Row {
+            time,
+            source: log.label(),
+            kind: RowKind::Log(severity),
+            text,
+        }));
+    }
+
+    /// `None` if no node logged anything in the window.
+    pub fn finish(self, faults: &[Partition], leaders: &[LeaderSpan]) -> Option<Excerpt> {
+        let mut excerpt = self.excerpt;
+        excerpt.rows.iter().find(|row| matches!(row.kind, RowKind::Log(_)))?;
+        let faults = faults.iter().flat_map(|fault| {
+            [(fault.began, "fault"), (fault.heal_commanded, "heal")]
+                .map(|(time, what)| (time, String::new(), format!("{what}: {}", fault.name)))
+        });
+        let leaders = leaders
+            .iter()
+            .map(|span| (span.from, span.node.to_string(), "first sampled as leader".to_string()));
+        let events = faults.chain(leaders).filter(|(time, ..)| excerpt.window.contains(time));
+        let events: Vec<Row> = (events.take(EVENTS))
+            .map(|(time, source, text)| Row { time, source, kind: RowKind::Event, text })
+            .collect();
+        excerpt.rows.extend(events);
+        excerpt.rows.sort_by_key(|row| row.time);
+        Some(excerpt)
+    }
+}
+
+/// The invocation and, if there was one, the response.
+fn rows(operation: &Operation) -> Vec<Row> {
+    let key = operation.key.as_ref().map(|key| format!(" on {key}")).unwrap_or_default();
+    let row = |time, what: &str| Row {
+        time,
+        source: operation.node.as_deref().unwrap_or_default().to_string(),
+        kind: RowKind::Operation,
+        text: printable(&format!("{what}: {operation}{key}")),
+    };
+    let what = match operation.outcome {
+        Outcome::Ok => "acknowledged",
+        Outcome::Fail => "failed",
+        Outcome::Info => "no response",
+    };
+    let response = operation.complete.map(|time| row(time, what));
+    [row(operation.invoke, "invoked")].into_iter().chain(response).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::finding::{Validity, Witness};
+    use splitbrain_checkers::notation;
+
+    use super::*;
+    use crate::store::node_logs::Quote;
+    use crate::store::node_logs::tests::server_log;
+
+    const MILLISECOND: u64 = 1_000_000;
+
+    fn finding(operations: Vec<Operation>) -> Finding {
+        let witness =
+            Witness { sentence: String::new(), operations, arrows: vec![], instead: None };
+        Finding {
+            check: "check".into(),
+            validity: Validity::Invalid { witness: Box::new(witness) },
+            summary: String::new(),
+            operations: 0,
+            violations: 1,
+            keys: Vec::new(),
+        }
+    }
+
+    fn feed(collector: &mut Collector<'_>, node: &str, lines: &[(u64, &str)]) {
+        for (index, &(time, text)) in lines.iter().enumerate() {
+            let line =
+                Line { number: index + 1, offset: 0, time: Some(Time(time * MILLISECOND)), text };
+            collector.add(&server_log(node), &line, None);
+        }
+        collector.end_log(&server_log(node));
+    }
+
+    #[test]
+    fn a_quiet_node_is_not_crowded_out_and_the_response_follows_its_line() {
+        let mut write = notation::history("0 write 1 0..1").operations.remove(0);
+        (write.invoke, write.complete) =
+            (Time(9_000 * MILLISECOND), Some(Time(9_510 * MILLISECOND)));
+        let mut collector = Collector::new(&finding(vec![write]), &[], 2).unwrap();
+        feed(&mut collector, "n1", &[(100, "too early"), (9_500, "stepped down")]);
+        let chatter: Vec<(u64, &str)> = (8_000..9_000).map(|time| (time, "tick")).collect();
+        feed(&mut collector, "n2", &chatter);
+        let excerpt = collector.finish(&[], &[]).unwrap();
+        let texts: Vec<&str> = excerpt.rows.iter().map(|row| &*row.text).collect();
+        assert_eq!((texts.len(), excerpt.omitted), (LINES / 2 + 3, 1_000 - LINES / 2));
+        assert_eq!(excerpt.rows[0].time, Time(8_970 * MILLISECOND));
+        let [.., invoked, "stepped down", acknowledged] = texts[..] else { panic!("{texts:?}") };
+        assert!(invoked.starts_with("invoked: ") && acknowledged.starts_with("acknowledged: "));
+    }
+
+    #[test]
+    fn the_quoted_line_is_kept_within_a_burst() {
+        let mut burst = vec![(7, "frame"); 500];
+        burst[300].1 = "panic";
+        let quote = Quote { number: 301, time: Some(Time(7 * MILLISECOND)), text: String::new() };
+        let quoted = [Quoted { check: "check", log: server_log("n1"), quote }];
+        let mut collector = Collector::new(&finding(Vec::new()), &quoted, 3).unwrap();
+        feed(&mut collector, "n1", &burst);
+        assert!(collector.finish(&[], &[]).unwrap().rows.iter().any(|row| row.text == "panic"));
+        assert!(Collector::new(&finding(Vec::new()), &[], 3).is_none());
+    }
+}

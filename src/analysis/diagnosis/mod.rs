@@ -1,0 +1,79 @@
+//! What leads from a violation to its cause: logs, leaders, exits and kept data. None of it affects
+//! the outcome.
+
+mod excerpt;
+mod leaders;
+mod severe;
+
+use splitbrain_checkers::history::{Name, Time};
+
+use super::RunData;
+use crate::store::exits::{Exit, Exits};
+use crate::store::node_data::KeptData;
+use crate::store::node_logs::{Line, LogFile, Logs, Quote, Severity};
+use crate::store::{KEPT_DATA, RunFolder};
+use excerpt::Collector;
+pub use excerpt::{Excerpt, RowKind};
+pub use leaders::LeaderSpan;
+pub use severe::SevereLines;
+
+/// Counterexamples that get an excerpt.
+const EXCERPTS: usize = 8;
+
+/// Empty where a run did not record the source.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Diagnosis {
+    /// In the order of their start. Spans overlap where two nodes claimed to lead.
+    pub leaders: Vec<LeaderSpan>,
+    pub crashes: Vec<(Name, Time)>,
+    /// Every exit that was not commanded, crashes included.
+    pub exits: Vec<Exit>,
+    pub severe: SevereLines,
+    pub excerpts: Vec<Excerpt>,
+    pub kept: Option<KeptData>,
+}
+
+/// The log line that a check on the servers quotes.
+pub struct Quoted {
+    pub check: &'static str,
+    pub log: LogFile,
+    pub quote: Quote,
+}
+
+/// Reads every log once. Files that cannot be read are left out.
+pub fn diagnose(
+    data: &RunData,
+    folder: &RunFolder,
+    logs: &Logs,
+    exits: Exits,
+    quoted: &[Quoted],
+) -> Diagnosis {
+    let leaders = leaders::spans(&folder.leaders().unwrap_or_default());
+    let files = LogFile::all(&data.plan.target);
+    let violated = data.refuted().into_iter().take(EXCERPTS);
+    let collector = |finding| Collector::new(finding, quoted, files.len());
+    let mut collectors: Vec<Collector<'_>> = violated.filter_map(collector).collect();
+    let mut severe = severe::Counter::default();
+    for log in &files {
+        let visit = |line: Line<'_>| {
+            let severity = match log.is_error(line.text) {
+                true => Some(Severity::Panic),
+                false => Severity::of(line.text),
+            };
+            severity.into_iter().for_each(|severity| severe.add(log, &line, severity));
+            collectors.iter_mut().for_each(|collector| collector.add(log, &line, severity));
+        };
+        // `error-free` reports an unreadable log.
+        let _ = logs.each_line(log, visit);
+        collectors.iter_mut().for_each(|collector| collector.end_log(log));
+    }
+    let excerpt = |collector: Collector<'_>| collector.finish(&data.partitions, &leaders);
+    Diagnosis {
+        excerpts: collectors.into_iter().filter_map(excerpt).collect(),
+        severe: severe.finish(),
+        crashes: exits.crashes().map(|exit| (exit.node.clone(), exit.time)).collect(),
+        exits: exits.exits,
+        kept: folder.read_json(KEPT_DATA).ok(),
+        leaders,
+    }
+}

@@ -1,0 +1,236 @@
+//! The check `durable` and the metric `lost`: acknowledged writes that the final reads do not find.
+//!
+//! Registers and sets take their losses from [`convergence`], so both checks report the same number.
+//! The other types take them from their [`audit`].
+//!
+//! Finding no loss is not enough to pass. Where later operations can hide a loss, each fault needs
+//! evidence that data written before it survived; see [`hidden_by`].
+
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::convergence::{self, Agreement, Convergence, KeyStatus};
+use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::history::{History, Name, Outcome, Time};
+use splitbrain_checkers::partition::Partition;
+
+use crate::faults::{self, FaultRecord, Leaves};
+use crate::plan::{Check, Phase, Plan};
+use crate::support::text;
+use crate::workload::AUTO_WRITES_PER_KEY;
+use crate::workload::audit::{self, Audit, Span};
+
+/// The parts of a recorded run that durability depends on.
+pub struct Run<'r> {
+    pub plan: &'r Plan,
+    pub history: &'r History,
+    /// The fault windows, including those of partitions.
+    pub windows: &'r [Partition],
+    pub faults: &'r [FaultRecord],
+    /// False if the run ended early, so that final reads may not have been retried.
+    pub is_complete: bool,
+}
+
+/// How many acknowledged writes were lost.
+#[derive(Debug, Default)]
+pub struct Durability {
+    pub acknowledged: usize,
+    pub lost: usize,
+    /// Why more may be lost than was counted.
+    pub open: Option<String>,
+    /// Keys with lost writes, worst first, and the counterexample of the first. Not filled in for
+    /// registers and sets.
+    keys: Vec<Name>,
+    counterexample: Option<Witness>,
+}
+
+/// Compares the nodes' replicas, for the types that have replica reads.
+pub fn convergence(plan: &Plan, history: &History) -> Option<(Convergence, Finding)> {
+    let limit = plan.workload.phases.iter().find_map(|phase| match phase {
+        Phase::Settle { limit } => Some(*limit),
+        _ => None,
+    });
+    let data = plan.workload.data_type.copies?;
+    let settings = convergence::Settings { limit, data, ..Default::default() };
+    Some(convergence::check(history, &plan.target.node_names(), &settings))
+}
+
+/// Counts the lost writes. `replicas` is the result of [`convergence()`].
+pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
+    let data_type = run.plan.workload.data_type;
+    let trails = audit::trails(data_type, run.history);
+    let mut audits: Vec<(&Name, Audit)> = trails
+        .iter()
+        .filter_map(|trail| Some((&trail.key, audit::audit(data_type, trail)?)))
+        .collect();
+    audits.sort_by_key(|(_, audit)| Reverse(audit.lost));
+    // Before the deadline, a final read that misses data may only have met a lagging replica.
+    let lossy = || audits.iter().filter(|(_, audit)| run.is_complete && audit.lost > 0);
+    let mut found = match replicas {
+        Some(replicas) if data_type.copies != Some(convergence::DataType::Counter) => Durability {
+            acknowledged: replicas.acknowledged,
+            lost: replicas.lost.len(),
+            ..Durability::default()
+        },
+        _ => Durability {
+            acknowledged: audits.iter().map(|(_, audit)| audit.acknowledged).sum(),
+            lost: lossy().map(|(_, audit)| audit.lost).sum(),
+            open: None,
+            keys: lossy().map(|(key, _)| (*key).clone()).collect(),
+            counterexample: lossy().next().and_then(|(_, audit)| audit.counterexample.clone()),
+        },
+    };
+    let unread = match replicas {
+        Some(replicas) => unsettled(replicas),
+        None => unread(&audits),
+    };
+    let complete: Vec<&Audit> =
+        audits.iter().map(|(_, audit)| audit).filter(|audit| audit.is_complete).collect();
+    found.open = unread
+        .or_else(|| (found.acknowledged == 0).then(|| "no write was acknowledged".into()))
+        .or_else(|| untested(run))
+        .or_else(|| windows(run).find_map(|window| hidden_by(run, &window, &complete)));
+    found
+}
+
+/// The finding `durable`. `replicas` is the result of [`convergence()`].
+pub fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> Finding {
+    let mut found = assess(run, replicas.map(|(replicas, _)| replicas));
+    if let Some((replicas, convergent)) = replicas {
+        if !replicas.lost.is_empty() {
+            // `convergent` shows a loss before any other violation.
+            found.counterexample = convergent.validity.witness().cloned();
+            let has_lost = |key: &&Name| replicas.lost.iter().any(|lost| lost.key == **key);
+            found.keys = convergent.keys.iter().filter(has_lost).cloned().collect();
+        }
+        if let Agreement::Refuted { keys } = &replicas.agreement {
+            let keys = text::count(keys.len(), "key", "keys");
+            found.open = Some(format!("the nodes disagree on the final value of {keys}"));
+        }
+    }
+    let writes = text::count(found.acknowledged, "write", "writes");
+    let (validity, summary) = match (found.counterexample, found.open) {
+        (Some(witness), _) => (
+            Validity::Invalid { witness: Box::new(witness) },
+            format!("{} of {writes} lost", text::thousands(found.lost as u64)),
+        ),
+        (None, Some(reason)) => (Validity::Unknown { reason: reason.clone() }, reason),
+        (None, None) => (Validity::Valid, format!("no loss in the final reads after {writes}")),
+    };
+    Finding {
+        check: Check::Durable.as_str().into(),
+        validity,
+        summary,
+        operations: run.history.operations.len(),
+        violations: found.lost,
+        keys: found.keys,
+    }
+}
+
+fn unsettled(replicas: &Convergence) -> Option<String> {
+    if let Agreement::Unknown { reason } = &replicas.agreement {
+        return Some(reason.clone());
+    }
+    replicas.keys.iter().find_map(|key| match &key.status {
+        KeyStatus::Unsettled { reason } => Some(reason.clone()),
+        KeyStatus::Agreed | KeyStatus::Disagrees { .. } => None,
+    })
+}
+
+fn unread(audits: &[(&Name, Audit)]) -> Option<String> {
+    let unread = audits.iter().filter(|(_, audit)| audit.acknowledged > 0 && !audit.is_complete);
+    let keys = Some(unread.count()).filter(|keys| *keys > 0)?;
+    let keys = text::count(keys, "key", "keys");
+    Some(format!("the final reads of {keys} did not complete within `settle`"))
+}
+
+/// Faults that found no data to destroy say nothing about durability.
+fn untested(run: &Run<'_>) -> Option<String> {
+    let last = windows(run).max_by_key(|window| window.end)?;
+    let mut writes = run.history.operations.iter().filter(|operation| {
+        operation.outcome == Outcome::Ok && Class::of(&operation.f) == Some(Class::Write)
+    });
+    let is_tested = writes.any(|write| write.complete.is_some_and(|time| time < last.end));
+    (!is_tested).then(|| format!("no write was acknowledged before the end of `{}`", last.name))
+}
+
+struct Window<'r> {
+    name: &'r str,
+    start: Time,
+    end: Time,
+    ends_nodes: bool,
+    /// Whether all data could vanish at one instant: most nodes restart, or a command runs.
+    can_wipe: bool,
+}
+
+/// Each node fault by itself, then the windows that contain a partition.
+fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
+    let nodes = run.plan.target.nodes.len();
+    let faults = run.faults;
+    let ends_nodes = |fault: &FaultRecord| {
+        faults::fault(&fault.fault).is_some_and(|it| it.leaves == Leaves::Ended)
+    };
+    let of_nodes = faults.iter().map(move |fault| {
+        let overlaps = |other: &&FaultRecord| {
+            other.commanded <= fault.heal_commanded && fault.commanded <= other.heal_commanded
+        };
+        let concurrent = faults.iter().filter(overlaps).filter(|other| ends_nodes(other));
+        let down: BTreeSet<&Name> = concurrent.flat_map(|other| &other.nodes).collect();
+        Window {
+            name: &fault.name,
+            start: fault.commanded,
+            end: fault.heal_commanded,
+            ends_nodes: ends_nodes(fault),
+            can_wipe: fault.fault == "run" || (ends_nodes(fault) && 2 * down.len() > nodes),
+        }
+    });
+    let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());
+    of_nodes.chain(partitions.map(|window| Window {
+        name: &window.name,
+        start: window.commanded,
+        end: window.heal_commanded,
+        ends_nodes: false,
+        can_wipe: false,
+    }))
+}
+
+/// Why a loss in this window could have gone unnoticed, if it could.
+///
+/// The usual evidence is data from before the fault that the final reads found. If all such data was
+/// overwritten, the workload's own reads count instead: none may have missed a write since the fault
+/// began, and some must have succeeded after it. If the fault can wipe the store, one of them must have
+/// returned a value from before its end, as an emptied store that was written again looks the same otherwise.
+fn hidden_by(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<String> {
+    let is_auto = run.plan.workload.writes_per_key == Some(AUTO_WRITES_PER_KEY);
+    let advice = if is_auto { "" } else { " (set `writes-per-key: auto`)" };
+    let misses = || audits.iter().flat_map(|audit| &audit.misses);
+    // Without `auto`, the last writes before a crash are the first to be overwritten.
+    let rolled_back = misses().filter(|miss| {
+        miss.span.contains(window.end) && miss.last_seen.is_none_or(|seen| seen < window.end)
+    });
+    if window.ends_nodes && !is_auto && rolled_back.count() > 0 {
+        return Some(format!(
+            "reads after `{}` missed acknowledged writes that were then overwritten{advice}",
+            window.name
+        ));
+    }
+    let can_hide = audits.iter().any(|it| it.hidden_since.is_some_and(|time| time < window.start));
+    // A value that was dequeued while the fault was being injected did not survive a wipe.
+    let queued = audits.iter().flat_map(|audit| &audit.queued);
+    let queued = queued.filter(|span| !window.can_wipe || span.read >= window.end);
+    let mut verified = audits.iter().flat_map(|audit| &audit.verified).chain(queued);
+    let is_verified = verified.any(|span| span.contains(window.start));
+    let is_evidence = |span: &Span| match window.can_wipe {
+        true => span.contains(window.end),
+        false => span.read >= window.end,
+    };
+    let is_observed = audits.iter().flat_map(|audit| &audit.observed).any(is_evidence)
+        && misses().all(|miss| miss.span.read < window.start);
+    (can_hide && !is_verified && !is_observed).then(|| {
+        format!("later operations hide whether data from before `{}` survived{advice}", window.name)
+    })
+}

@@ -1,0 +1,332 @@
+//! How each metric is computed from a run.
+
+use std::cmp::Ordering::{self, Greater, Less};
+use std::time::Duration;
+
+use splitbrain_checkers::availability::{Class, FirstSuccess, Level, Period, Recovery, Row};
+use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
+use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Proof;
+use splitbrain_checkers::staleness::{StaleRead, Staleness};
+
+use crate::analysis::little::too_little;
+use crate::analysis::{Downtime, RunData, downtime, durable};
+use crate::plan::expect::{Amount, Figure, Part, Quantity, Side};
+use crate::support::text;
+
+/// The error says why the metric is unknown.
+type Answer = Result<Measured, String>;
+
+/// The value of a metric.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Measured {
+    pub amount: Amount,
+    /// Where it was measured: `writes at n2 after partition 1 healed`.
+    pub place: String,
+    /// Why the true value may be worse.
+    pub open: Option<String>,
+}
+
+/// Computes a metric for a part of the run.
+pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
+    match figure.quantity {
+        Quantity::Available => available(run, part),
+        Quantity::Failover => failover(run, part),
+        Quantity::ReadsBack => back(run, part, Class::Read),
+        Quantity::WritesBack => back(run, part, Class::Write),
+        Quantity::Outage => outage(run, part),
+        Quantity::Uptime => uptime(run, part),
+        Quantity::P50 => latency(run, part, 2, |row| row.p50),
+        Quantity::P95 => {
+            latency(run, part, 20, |row| run.availability.latency(&run.history, row, 0.95))
+        }
+        Quantity::P99 => latency(run, part, 100, |row| row.p99),
+        Quantity::Stale => stale(run),
+        Quantity::StaleBy => stalest(run, |reads| reads.oldest.as_ref(), |read| read.age.into()),
+        Quantity::VersionsBehind => {
+            stalest(run, |reads| reads.most_behind.as_ref(), |read| Amount::count(read.behind))
+        }
+        Quantity::Agreed => agreed(run),
+        Quantity::Lost => lost(run),
+        Quantity::MadeUp => made_up(run),
+    }
+}
+
+/// The worst of several.
+fn worst(all: impl Iterator<Item = Answer>, worse: Ordering) -> Answer {
+    let (mut worst, mut open): (Option<Measured>, Option<String>) = (None, None);
+    for one in all {
+        match one {
+            Ok(one) => {
+                open = open.or(one.open.clone());
+                if worst.as_ref().is_none_or(|worst| one.amount.cmp(&worst.amount) == worse) {
+                    worst = Some(one);
+                }
+            }
+            Err(reason) => open = open.or(Some(reason)),
+        }
+    }
+    match worst {
+        Some(worst) => Ok(Measured { open, ..worst }),
+        None => Err(open.unwrap_or("no operation matches this limit".into())),
+    }
+}
+
+/// Whether a node of this cut is asked about.
+fn is_in(run: &RunData, part: &Part, cut: usize, node: &Name) -> bool {
+    let on_side = part.side.is_none_or(|side| {
+        let all = &run.partitions[cut].components;
+        let nodes: usize = all.iter().map(Vec::len).sum();
+        let larger = all.iter().find(|side| side.len() * 2 > nodes);
+        larger.is_some_and(|larger| larger.contains(node) == (side == Side::Majority))
+    });
+    on_side && (part.nodes.is_empty() || part.nodes.contains(node))
+}
+
+fn needs_cut(run: &RunData) -> Result<(), String> {
+    if run.partitions.is_empty() { Err("the run had no partition".into()) } else { Ok(()) }
+}
+
+/// Why the figures may not be those of the run that was planned.
+pub fn doubt(run: &RunData) -> Option<String> {
+    let unproven = run.partitions.iter().zip(1..).find_map(|(cut, number)| match &cut.proof {
+        Proof::Missing { reason } => Some(format!("partition {number} is unverified: {reason}")),
+        Proof::Confirmed => None,
+    });
+    run.incomplete.clone().or(unproven)
+}
+
+fn has_class(part: &Part, class: Class) -> bool {
+    part.classes.is_empty() || part.classes.contains(&class)
+}
+
+fn available(run: &RunData, part: &Part) -> Answer {
+    needs_cut(run)?;
+    let cell = |row: &Row| {
+        let Period::Cut { partition } = row.period else { return None };
+        if !has_class(part, row.class) || !is_in(run, part, partition, &row.node) {
+            return None;
+        }
+        let Row { node, answered, class, .. } = row;
+        let place = format!("{node} answered {answered} {class} in partition {}", partition + 1);
+        if row.level == Level::TooFew {
+            return Some(Err(format!("{place}: too few operations")));
+        }
+        let amount = Amount::share(answered.answered, answered.attempted);
+        Some(Ok(Measured { amount, place, open: None }))
+    };
+    worst(run.availability.rows.iter().filter_map(cell), Less)
+}
+
+/// From the beginning of a period until answers lasted. Where none did, it took longer than the
+/// period.
+fn until_answered(
+    run: &RunData,
+    recovery: &Recovery,
+    success: FirstSuccess,
+    period: Period,
+    when: &str,
+) -> Answer {
+    let Recovery { node, class, partition, .. } = recovery;
+    let place = format!("{class} at {node} after partition {} {when}", partition + 1);
+    match success {
+        FirstSuccess::After { time } => Ok(Measured { amount: time.into(), place, open: None }),
+        FirstSuccess::NotExercised => Err(format!("there were no {place}")),
+        FirstSuccess::Never { .. } => {
+            let lasted =
+                run.availability.window(period).map_or(Duration::ZERO, |w| w.to.since(w.from));
+            let open = format!("{class} at {node} had not recovered by then");
+            Ok(Measured { amount: lasted.into(), place, open: Some(open) })
+        }
+    }
+}
+
+fn failover(run: &RunData, part: &Part) -> Answer {
+    needs_cut(run)?;
+    let mut part = part.clone();
+    if part.nodes.is_empty() {
+        part.side = part.side.or(Some(Side::Majority));
+    }
+    let of = run.availability.recoveries.iter().filter(|recovery| {
+        has_class(&part, recovery.class) && is_in(run, &part, recovery.partition, &recovery.node)
+    });
+    let times = of.map(|recovery| {
+        let period = Period::Cut { partition: recovery.partition };
+        until_answered(run, recovery, recovery.after_cut, period, "began")
+    });
+    worst(times, Greater)
+}
+
+fn back(run: &RunData, part: &Part, class: Class) -> Answer {
+    needs_cut(run)?;
+    let of = run.availability.recoveries.iter().filter(|recovery| {
+        recovery.class == class && is_in(run, part, recovery.partition, &recovery.node)
+    });
+    let times = of.map(|recovery| {
+        let period = Period::After { partition: recovery.partition };
+        until_answered(run, recovery, recovery.after_heal, period, "healed")
+    });
+    worst(times, Greater)
+}
+
+fn outage(run: &RunData, part: &Part) -> Answer {
+    if run.availability.rows.iter().all(|row| row.answered.attempted == 0) {
+        return Err("the run had no operations".into());
+    }
+    let outages = run.availability.outages(&run.history);
+    let longest = outages
+        .iter()
+        .filter(|outage| {
+            outage.classes.iter().any(|class| has_class(part, *class))
+                && (part.nodes.is_empty()
+                    || outage.nodes.iter().any(|node| part.nodes.contains(node)))
+        })
+        .max_by_key(|outage| outage.length());
+    Ok(match longest {
+        Some(outage) => Measured {
+            amount: outage.length().into(),
+            place: format!("{} from {}", outage.who(&run.availability), outage.from),
+            open: None,
+        },
+        None => Measured { amount: Amount::ZERO, place: "no outage".into(), open: None },
+    })
+}
+
+fn uptime(run: &RunData, part: &Part) -> Answer {
+    let all = downtime(&run.availability).into_iter().filter(|all| {
+        has_class(part, all.class) && (part.nodes.is_empty() || part.nodes.contains(&all.node))
+    });
+    let measured = all.map(|Downtime { node, class, down, of }| {
+        let milliseconds = |time: Duration| time.as_millis() as usize;
+        let amount = Amount::share(milliseconds(of - down.min(of)), milliseconds(of).max(1));
+        let place = format!("{class} were down at {node} for {}", text::duration(down));
+        Ok(Measured { amount, place, open: None })
+    });
+    worst(measured, Less)
+}
+
+/// `enough` answers are needed for that share of them to mean something.
+fn latency(
+    run: &RunData,
+    part: &Part,
+    enough: usize,
+    of: impl Fn(&Row) -> Option<Duration>,
+) -> Answer {
+    let rows = run.availability.rows.iter().filter(|row| {
+        row.period == Period::Healthy
+            && has_class(part, row.class)
+            && (part.nodes.is_empty() || part.nodes.contains(&row.node))
+    });
+    let times = rows.map(|row| {
+        let Row { node, answered, class, .. } = row;
+        let place = format!("{class} at {node}");
+        match of(row).filter(|_| answered.answered >= enough) {
+            Some(time) => Ok(Measured { amount: time.into(), place, open: None }),
+            None => Err(format!(
+                "{node} answered {answered} {class} before the first fault: too few operations"
+            )),
+        }
+    });
+    worst(times, Greater)
+}
+
+/// The staleness, if there were reads.
+fn reads(run: &RunData) -> Result<&Staleness, String> {
+    let promises = run.promises.as_ref().ok_or("staleness was not measured")?;
+    let reads = promises.staleness.as_ref().map_err(String::clone)?;
+    if reads.reads == 0 { Err("no read succeeded".into()) } else { Ok(reads) }
+}
+
+/// Reads that returned what nobody had written have no age.
+fn without_age(reads: &Staleness) -> Option<String> {
+    (reads.impossible > 0).then(|| {
+        let reads = text::count(reads.impossible, "read", "reads");
+        format!("{reads} returned a value that had not been written")
+    })
+}
+
+fn stale(run: &RunData) -> Answer {
+    let all = reads(run)?;
+    let reads = text::count(all.reads, "read", "reads");
+    Ok(Measured {
+        amount: Amount::share(all.stale, all.reads),
+        place: format!("{} of {reads}", text::thousands(all.stale as u64)),
+        open: without_age(all),
+    })
+}
+
+fn stalest(
+    run: &RunData,
+    of: fn(&Staleness) -> Option<&StaleRead>,
+    amount: fn(&StaleRead) -> Amount,
+) -> Answer {
+    let all = reads(run)?;
+    let (amount, place) = match of(all) {
+        Some(read) => {
+            let key = read.key.as_deref().unwrap_or("-");
+            (amount(read), format!("a read of {key}, overwritten at {}", read.overwritten))
+        }
+        None => (Amount::ZERO, "no read was provably stale".into()),
+    };
+    Ok(Measured { amount, place, open: without_age(all) })
+}
+
+/// What the nodes held in the end, and why not all of that is known, if so.
+fn held(run: &RunData) -> Result<(&Convergence, Option<String>), String> {
+    let finding = run.findings.iter().find(|finding| finding.check == "convergent");
+    let checked = run.convergence.as_ref().zip(finding);
+    let (held, finding) = checked.ok_or("the workload does not check `convergent`")?;
+    let open = match &finding.validity {
+        Validity::Unknown { reason } => Some(reason.clone()),
+        _ => held.keys.iter().find_map(|key| match &key.status {
+            KeyStatus::Unsettled { reason } => Some(format!("{}: {reason}", key.key)),
+            KeyStatus::Agreed | KeyStatus::Disagrees { .. } => None,
+        }),
+    };
+    Ok((held, open))
+}
+
+fn agreed(run: &RunData) -> Answer {
+    let (held, open) = held(run)?;
+    match &held.agreement {
+        Agreement::Agreed { after } => {
+            let place = format!("on {}", text::count(held.keys.len(), "key", "keys"));
+            Ok(Measured { amount: (*after).into(), place, open })
+        }
+        Agreement::Refuted { keys } => {
+            let keys = text::count(keys.len(), "key", "keys");
+            let open = Some(format!("the nodes still disagreed on {keys} at the end"));
+            let waited = run.history.end.since(held.healed.unwrap_or(run.history.end));
+            Ok(Measured { amount: waited.into(), place: "until the end of the run".into(), open })
+        }
+        Agreement::Unknown { reason } => Err(reason.clone()),
+    }
+}
+
+fn lost(run: &RunData) -> Answer {
+    let RunData { plan, history, partitions: windows, faults, .. } = run;
+    // A workload may set the limit without a check that compares replicas.
+    let own = run.convergence.is_none().then(|| durable::convergence(plan, history)).flatten();
+    let replicas = run.convergence.as_ref().or(own.as_ref().map(|(replicas, _)| replicas));
+    let is_complete = run.incomplete.is_none();
+    let recorded = durable::Run { plan, history, windows, faults, is_complete };
+    let found = durable::assess(&recorded, replicas);
+    let open = found.open.or_else(|| too_little(&history.operations, faults));
+    let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
+    final_count(found.lost, &writes, open)
+}
+
+fn made_up(run: &RunData) -> Answer {
+    let (held, open) = held(run)?;
+    let cells: usize = held.keys.iter().map(|key| key.cells.len()).sum();
+    final_count(held.phantoms.len(), &text::count(cells, "value", "values"), open)
+}
+
+/// A count from the final reads. Zero says nothing if they are incomplete.
+fn final_count(number: usize, of: &str, open: Option<String>) -> Answer {
+    match open {
+        Some(open) if number == 0 => Err(open),
+        open => Ok(Measured { amount: Amount::count(number), place: format!("of {of}"), open }),
+    }
+}

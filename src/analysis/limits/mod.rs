@@ -1,0 +1,147 @@
+//! Compares the metrics of a run with its limits. A metric that was not measured completely never
+//! passes.
+
+mod measure;
+
+use std::cmp::Ordering::{self, Equal, Greater, Less};
+
+use serde::{Deserialize, Serialize};
+
+use super::RunData;
+use crate::plan::expect::Limit;
+use measure::doubt;
+pub use measure::{Measured, measure};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Held {
+    Valid,
+    Unknown,
+    Invalid,
+}
+
+/// A limit with what was measured.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LimitView {
+    /// As it was written: `writes-back<2s`.
+    pub limit: String,
+    pub result: Held,
+    /// `1.20 s (writes at n2 after partition 1 healed)`, or why it is unknown.
+    pub measured: String,
+}
+
+/// Takes the figure from the run and compares.
+pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
+    let measured = measure(limit.figure, run, &limit.part);
+    let (result, measured) = match measured {
+        Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
+        Ok(Measured { amount, place, open }) => {
+            let open = open.or_else(|| doubt(run));
+            let result = held(limit, amount.cmp(&limit.bound), open.is_some());
+            let measured = format!("{} ({place})", amount.show(limit.figure.unit));
+            let more = open.filter(|_| result == Held::Unknown);
+            (
+                result,
+                more.map_or(measured.clone(), |open| format!("unknown: {measured}, but {open}")),
+            )
+        }
+    };
+    LimitView { limit: limit.text.clone(), result, measured }
+}
+
+/// `is_open`: what is not known can only be worse than what was measured.
+fn held(limit: &Limit, measured: Ordering, is_open: bool) -> Held {
+    let worst = limit.figure.worse;
+    let possible: &[Ordering] = match measured {
+        measured if !is_open || measured == worst => &[measured],
+        Equal => &[Equal, worst],
+        _ => &[Less, Equal, Greater],
+    };
+    let allowed = possible.iter().filter(|ordering| limit.comparison.allows(**ordering)).count();
+    match allowed {
+        0 => Held::Invalid,
+        all if all == possible.len() => Held::Valid,
+        _ => Held::Unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::availability::{FirstSuccess, Level, Period};
+
+    use super::*;
+    use crate::analysis::synthetic;
+
+    fn judged(limit: &str, run: &RunData) -> (Held, String) {
+        let LimitView { result, measured, .. } = judge(&limit.parse().unwrap(), run);
+        (result, measured)
+    }
+
+    #[test]
+    fn limits_are_compared_with_what_was_measured() {
+        let run = synthetic::with_a_retired_key(synthetic::stale_reads());
+        for (limit, result, part) in [
+            ("writes-back<2s", Held::Valid, "231 ms (writes at n1 after partition 1 healed)"),
+            ("writes-back<200ms", Held::Invalid, "231 ms"),
+            ("writes-back(n2)<200ms", Held::Valid, "2.00 ms"),
+            ("reads-back(minority)<200ms", Held::Valid, "reads at n1"),
+            ("available>=99%", Held::Invalid, "0 % (n1 answered 0 of 612 writes in partition 1)"),
+            ("available(reads)>=99.9%", Held::Valid, "100 %"),
+            ("available(majority)>=99.9%", Held::Valid, "100 %"),
+            ("available(minority,writes)=0%", Held::Valid, "0 %"),
+            ("failover<1s", Held::Valid, "3.00 ms"),
+            ("uptime(reads)>=99.5%", Held::Valid, "100 %"),
+            ("uptime(n1)>=99.5%", Held::Invalid, "writes were down at n1 for "),
+            ("p95(n3)<10ms", Held::Valid, "7.40 ms (writes at n3)"),
+            ("p99(n3)<10ms", Held::Valid, "7.00 ms (reads at n3)"),
+            ("lost=0", Held::Valid, "0 (of 812 acknowledged writes)"),
+            ("agreed<1s", Held::Valid, "412 ms"),
+            ("stale<1%", Held::Invalid, "of"),
+            ("stale-by<1ms", Held::Invalid, "overwritten at"),
+        ] {
+            let (held, measured) = judged(limit, &run);
+            assert_eq!(held, result, "{limit}: {measured}");
+            assert!(measured.contains(part), "{limit}: {measured}");
+        }
+        let lossy = synthetic::lost_writes();
+        assert_eq!(judged("lost=0", &lossy).0, Held::Invalid);
+        assert_eq!(judged("lost<=3", &lossy).0, Held::Unknown, "some keys had not settled");
+        assert_eq!(judged("agreed<1s", &lossy).0, Held::Invalid);
+    }
+
+    #[test]
+    fn what_was_not_measured_never_passes_and_a_limit_that_broke_stays_broken() {
+        let mut run = synthetic::with_a_retired_key(synthetic::stale_reads());
+        run.incomplete = Some("the run was killed".into());
+        let (held, measured) = judged("lost=0", &run);
+        assert_eq!((held, measured.ends_with("but the run was killed")), (Held::Unknown, true));
+        assert_eq!(judged("writes-back<200ms", &run).0, Held::Invalid);
+        assert_eq!(judged("writes-back>200ms", &run).0, Held::Valid, "it only gets longer");
+        run.incomplete = None;
+
+        // It came back too late to be seen: longer than the two seconds that were watched.
+        run.availability.recoveries[2].after_heal = FirstSuccess::Never { attempted: 12 };
+        assert_eq!(judged("writes-back<1s", &run).0, Held::Invalid);
+        assert_eq!(judged("writes-back<5s", &run).0, Held::Unknown);
+        run.availability.recoveries[2].after_heal = FirstSuccess::NotExercised;
+        assert_eq!(judged("writes-back<5s", &run).0, Held::Unknown);
+
+        let rows = run.availability.rows.iter_mut();
+        for row in rows.filter(|row| matches!(row.period, Period::Cut { .. })) {
+            (row.answered.answered, row.answered.attempted, row.level) = (40, 40, Level::TooFew);
+        }
+        let (held, measured) = judged("available>=99%", &run);
+        assert_eq!(
+            (held, measured.ends_with("too few operations")),
+            (Held::Unknown, true),
+            "{measured}"
+        );
+        run.partitions.clear();
+        assert_eq!(judged("available>=99%", &run).0, Held::Unknown);
+        run.convergence = None;
+        run.promises = None;
+        for limit in ["lost=0", "agreed<5s", "stale<1%", "versions-behind=0", "failover<1s"] {
+            assert_eq!(judged(limit, &run).0, Held::Unknown, "{limit}");
+        }
+    }
+}

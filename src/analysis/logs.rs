@@ -1,0 +1,149 @@
+//! `error-free`: no log line has one of the recipe's `errors:` patterns.
+//!
+//! Lines that a node wrote while a fault excused it, such as an injected disk error, do not count.
+
+use splitbrain_checkers::finding::{Finding, Validity, Witness};
+
+use crate::plan::Target;
+use crate::store::exits::Exits;
+use crate::store::node_logs::{Line, LogFile, Logs, Quote};
+use crate::support::text;
+
+/// The name of the check, after the recipe's field.
+pub const ERROR_FREE: &str = "error-free";
+
+/// Columns of the line that the summary quotes.
+const QUOTED: usize = 100;
+
+/// The result of searching all logs.
+#[derive(Default)]
+pub struct Search {
+    logs: usize,
+    violations: usize,
+    excused: usize,
+    /// The earliest violation.
+    pub first: Option<(LogFile, Quote)>,
+    unread: Option<String>,
+}
+
+pub fn search(target: &Target, exits: &Exits, logs: &Logs) -> Search {
+    let mut search = Search::default();
+    for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
+        search.logs += 1;
+        let visit = |line: Line<'_>| {
+            if !log.is_error(line.text) {
+                return;
+            }
+            if line.time.is_some_and(|time| exits.reasons(&log.node, time).next().is_some()) {
+                search.excused += 1;
+                return;
+            }
+            search.violations += 1;
+            if search.first.as_ref().is_none_or(|(_, first)| line.time < first.time) {
+                search.first = Some((log.clone(), Quote::of(&line)));
+            }
+        };
+        if let Err(error) = logs.each_line(log, visit) {
+            search.unread = Some(format!("cannot read nodes/{}: {error}", log.path().display()));
+        }
+    }
+    search
+}
+
+impl Search {
+    /// `None` if the recipe has no patterns. A log that cannot be read makes the result unknown.
+    pub fn finding(&self) -> Option<Finding> {
+        let (summary, validity) = match (&self.first, &self.unread) {
+            _ if self.logs == 0 => return None,
+            (Some((log, quote)), _) => {
+                let more = match self.violations - 1 {
+                    0 => String::new(),
+                    more => format!(" and {}", text::count(more, "more error", "more errors")),
+                };
+                let line = text::fit(&quote.text, QUOTED);
+                let witness = Box::new(witness(log, quote));
+                (format!("{} logged \"{line}\"{more}", log.node), Validity::Invalid { witness })
+            }
+            (None, Some(reason)) => (reason.clone(), Validity::Unknown { reason: reason.clone() }),
+            (None, None) => {
+                let excused = match self.excused {
+                    0 => String::new(),
+                    lines => format!(", except {} caused by faults", text::thousands(lines as u64)),
+                };
+                let logs = text::count(self.logs, "log", "logs");
+                (format!("no line in {logs} matches `errors:`{excused}"), Validity::Valid)
+            }
+        };
+        let (check, violations) = (ERROR_FREE.into(), self.violations);
+        Some(Finding { check, validity, summary, operations: 0, violations, keys: Vec::new() })
+    }
+}
+
+fn witness(log: &LogFile, Quote { number, text, .. }: &Quote) -> Witness {
+    let (node, path) = (&log.node, log.path());
+    Witness {
+        sentence: format!("{node} wrote \"{text}\" (nodes/{}, line {number})", path.display()),
+        operations: Vec::new(),
+        arrows: Vec::new(),
+        instead: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::history::Time;
+
+    use super::*;
+    use crate::analysis::synthetic;
+    use crate::plan::{Process, Site};
+    use crate::store::exits::{Excuse, Reason};
+    use crate::store::node_logs::tests::{append, open};
+
+    /// Checks n1, which has an agent, and a disk error from 1 s to 2 s.
+    fn checked(errors: &[&str], writes: &[(&str, u64, &str)]) -> Option<Finding> {
+        let mut target = synthetic::stale_reads().plan.target;
+        target.nodes.truncate(1);
+        let Site::Sandbox(server) = &mut target.nodes[0].site else { panic!("no server") };
+        server.errors = errors.iter().map(|error| (*error).to_string()).collect();
+        server.beside = vec![Process { name: "agent".into(), start: String::new() }];
+        let folder = tempfile::tempdir().unwrap();
+        for (log, time, text) in writes {
+            append(folder.path(), &format!("n1/{log}"), *time, text);
+        }
+        let (from, to) = (Time(1_000_000_000), Some(Time(2_000_000_000)));
+        let excuses = vec![Excuse { node: "n1".into(), reason: Reason::DiskError, from, to }];
+        search(&target, &Exits { excuses, ..Exits::default() }, &open(folder.path())).finding()
+    }
+
+    #[test]
+    fn the_earliest_matching_line_is_quoted() {
+        let writes =
+            [("agent.log", 9, "panic: x\n"), ("log", 5, "all is well\n  fatal: no disk\n")];
+        let finding = checked(&["panic:", "fatal:"], &writes).unwrap();
+        assert_eq!((finding.violations, finding.check.as_str()), (2, ERROR_FREE));
+        assert_eq!(finding.summary, "n1 logged \"fatal: no disk\" and 1 more error");
+        let sentence = &finding.validity.witness().unwrap().sentence;
+        assert_eq!(sentence, "n1 wrote \"fatal: no disk\" (nodes/n1/log, line 2)");
+    }
+
+    #[test]
+    fn a_fault_excuses_only_the_lines_of_its_time() {
+        for (time, holds) in [(999, false), (1_500, true), (2_001, false)] {
+            let writes = [("log", time, "panic: EIO\n"), ("agent.log", 0, "")];
+            assert_eq!(checked(&["panic:"], &writes).unwrap().validity.is_valid(), holds, "{time}");
+        }
+    }
+
+    #[test]
+    fn clean_logs_are_valid_and_a_missing_log_is_unknown() {
+        let writes = [("log", 1, "ok\n"), ("agent.log", 0, "")];
+        assert!(checked(&["panic:"], &writes).unwrap().validity.is_valid());
+        let validity = checked(&["panic:"], &writes[..1]).unwrap().validity;
+        assert!(matches!(validity, Validity::Unknown { reason } if reason.contains("agent.log")));
+    }
+
+    #[test]
+    fn a_recipe_without_patterns_asks_for_nothing() {
+        assert_eq!(checked(&[], &[("log", 1, "panic: x\n")]), None);
+    }
+}

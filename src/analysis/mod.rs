@@ -1,0 +1,362 @@
+//! From what was recorded to findings, verdict and summary.
+//!
+//! Reads a run's folder, whether the run has just ended or long ago, and nothing else; so
+//! `report` gives what `run` gave, and a history that was cut off by a hard kill is checked as
+//! far as it reaches.
+
+pub mod baseline;
+pub mod check;
+pub mod cost;
+mod course;
+mod crashes;
+mod data;
+mod diagnosis;
+mod downtime;
+mod durable;
+mod faults;
+mod invented;
+pub mod isolation;
+pub mod limits;
+mod little;
+mod logs;
+mod outcome;
+mod regions;
+mod spread;
+mod stale;
+mod summary;
+#[cfg(test)]
+pub mod synthetic;
+mod telling;
+mod unverified;
+mod view;
+mod wall_clock;
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Context;
+use splitbrain_checkers::availability::{self, Availability, Period, bound};
+use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::convergence::Convergence;
+use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::format::Reading;
+use splitbrain_checkers::limits::Limits;
+use splitbrain_checkers::partition::{Partition, Proof};
+use splitbrain_checkers::registry;
+use splitbrain_checkers::verdict::{self, Inputs, Verdict};
+
+use crate::analysis::check::{self, Promises};
+use crate::faults::FaultRecord;
+use crate::plan::{Check, Plan};
+use crate::sandbox::LinkEvent;
+use crate::store::node_logs::Logs;
+use crate::store::{Ending, RunFolder, RunRecord};
+use crate::support::screen::say;
+use crate::workload::REGISTER;
+pub use cost::{Choice, Cost, Step, Wait};
+#[cfg(test)]
+pub use course::Lane;
+pub use course::{Course, Shares};
+pub use crashes::CRASH_FREE;
+pub use data::*;
+use diagnosis::Quoted;
+pub use diagnosis::{Diagnosis, LeaderSpan, RowKind, SevereLines};
+pub use downtime::{Downtime, downtime};
+pub use faults::of as faults_of;
+pub use isolation::{Isolation, Level};
+pub use limits::{Held, LimitView};
+pub use outcome::{Outcome, Reason, Source, Status};
+pub use regions::{Region, distances, regions};
+pub use spread::{AFTER, Spread, spread};
+pub use stale::{longest_use, stale};
+pub use summary::{Side, Summary};
+
+/// How many steps the check of a key may take. Our workloads write unique values, which takes no
+/// search.
+const CHECK_STEPS: u64 = 1_000_000;
+
+/// What was recorded.
+pub(crate) struct Recorded {
+    pub plan: Plan,
+    pub record: RunRecord,
+    pub reading: Reading,
+    pub partitions: Vec<Partition>,
+    pub faults: Vec<FaultRecord>,
+    pub links: Vec<LinkEvent>,
+    pub purpose: Purpose,
+}
+
+impl Recorded {
+    /// The stretches in which something was wrong by our hand. What overlaps is one.
+    fn stretches(&self) -> Vec<Partition> {
+        let nodes = self.plan.target.node_names();
+        let faults = self.faults.iter().map(|fault| fault.stretch(&nodes));
+        let mut all: Vec<Partition> = self.partitions.iter().cloned().chain(faults).collect();
+        all.sort_by_key(|stretch| stretch.began);
+        let mut stretches: Vec<Partition> = Vec::new();
+        for next in all {
+            match stretches.last_mut() {
+                Some(last) if !self.faults.is_empty() && next.began < last.heal_commanded => {
+                    join(last, next);
+                }
+                _ => stretches.push(next),
+            }
+        }
+        stretches
+    }
+}
+
+/// Makes one stretch of two that overlap.
+fn join(stretch: &mut Partition, other: Partition) {
+    stretch.name = format!("{} and {}", stretch.name, other.name);
+    stretch.heal_commanded = stretch.heal_commanded.max(other.heal_commanded);
+    // What was not seen to heal did not.
+    stretch.healed = stretch.healed.zip(other.healed).map(|(one, other)| one.max(other));
+    // A bridge or a one-way partition blocks links but leaves one component.
+    if !other.cut.is_empty() {
+        (stretch.cut, stretch.components) = (other.cut, other.components);
+        stretch.dropped_packets = other.dropped_packets;
+    }
+    if other.proof != Proof::Confirmed {
+        stretch.proof = other.proof;
+    }
+}
+
+/// What the checkers say of it.
+pub(crate) struct Judged {
+    /// Why the recording is not the whole run, if it is not.
+    pub incomplete: Option<String>,
+    pub findings: Vec<Finding>,
+    pub availability: Availability,
+    pub convergence: Option<Convergence>,
+    pub promises: Option<Promises>,
+    pub isolation: Option<Isolation>,
+    pub verdict: Verdict,
+    pub unverified: Vec<String>,
+}
+
+/// Checks what the folder holds. The plan is that of the run; more may be expected of it by now.
+///
+/// # Errors
+/// If a file of the run cannot be read.
+pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Summary)> {
+    let recorded = read(folder, plan)?;
+    let mut judged = judge(&recorded);
+    let target = &recorded.plan.target;
+    let exits = folder.exits().context("exits.json")?;
+    let logs = Logs::open(&folder.nodes(), &folder.log_times());
+    let errors = logs::search(target, &exits, &logs);
+    judged.findings.extend(crashes::check(target, &exits, &logs));
+    judged.findings.extend(errors.finding().map(|it| weaken(it, judged.incomplete.as_deref())));
+    let panic = exits.crashes().next().and_then(|exit| crashes::panic_line(target, exit, &logs));
+    let quoted = [(CRASH_FREE, panic), (logs::ERROR_FREE, errors.first)].into_iter();
+    let quoted: Vec<_> = quoted
+        .filter_map(|(check, line)| line.map(|(log, quote)| Quoted { check, log, quote }))
+        .collect();
+    let verdict = judged.verdict.clone();
+    let mut data = view::run_data(recorded, judged, folder);
+    data.diagnosis = diagnosis::diagnose(&data, folder, &logs, exits, &quoted);
+    let summary = summary::summary(&data, &verdict, &folder.report());
+    Ok((data, summary))
+}
+
+fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
+    let path = folder.history();
+    let reading =
+        check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+    for problem in &reading.problems {
+        say(format!("splitbrain: {}: {problem}", path.display()));
+    }
+    Ok(Recorded {
+        plan,
+        record: folder.record().context("run.json")?,
+        reading,
+        partitions: folder.partitions().context("partitions.jsonl")?,
+        faults: folder.faults().context("faults.jsonl")?,
+        links: links(&folder.links()).context("links.jsonl")?,
+        purpose: match folder.path().join(PURPOSE).exists() {
+            true => folder.read_json(PURPOSE).context(PURPOSE)?,
+            false => Purpose::Test,
+        },
+    })
+}
+
+/// Link events; a line that a hard kill cut off is left out.
+fn links(path: &Path) -> std::io::Result<Vec<LinkEvent>> {
+    match fs::read_to_string(path) {
+        Ok(text) => Ok(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(error),
+    }
+}
+
+fn judge(recorded: &Recorded) -> Judged {
+    let Recorded { plan, reading, partitions, .. } = recorded;
+    let history = &reading.history;
+    let nodes = plan.target.node_names();
+    let wants = |check: Check| plan.workload.checks.contains(&check);
+    let incomplete = incomplete(recorded);
+    let little = || little::too_little(&history.operations, &recorded.faults);
+    let unfinished = incomplete.clone().or_else(little);
+    let whole_run = |finding| weaken(finding, unfinished.as_deref());
+    let mut findings = Vec::new();
+    let limits = Limits { steps: CHECK_STEPS, ..Limits::default() };
+    let options = Options { limits, ..Options::default() };
+    let data_type = plan.workload.data_type;
+    let is_register = data_type == &REGISTER;
+    let linearizable = wants(Check::Linearizable).then(|| {
+        let mut finding = check::run(data_type.checker(), reading, &options, Duration::MAX);
+        // Some checkers have a name of their own for it.
+        finding.check = Check::Linearizable.as_str().into();
+        if is_register {
+            telling::tell_most(&mut finding, reading, partitions);
+        }
+        whole_run(finding)
+    });
+    for check in &plan.workload.checks {
+        let (checker, isolation) = match check {
+            Check::Model(name) => (registry::find(name), None),
+            Check::Isolation(isolation) => (Some(data_type.checker()), Some(*isolation)),
+            _ => continue,
+        };
+        let options = Options { isolation, initial: (data_type.beginning)(), ..options.clone() };
+        let mut finding = checker.map(|it| check::run(it, reading, &options, Duration::MAX));
+        if data_type.name == "causal" && !reading.has_gaps() {
+            finding = finding.map(|finding| invented::reject(finding, history));
+        }
+        findings.extend(finding.map(whole_run));
+    }
+    let convergence = (wants(Check::Convergent) || wants(Check::Durable))
+        .then(|| durable::convergence(plan, history))
+        .flatten()
+        .map(|(convergence, finding)| (convergence, whole_run(finding)));
+    let stretches = recorded.stretches();
+    let settings = availability::Settings {
+        latency_bound: Some(bound::of_run(history, &stretches, plan.workload.timeout)),
+        failover_allowance: plan.target.failover_allowance,
+    };
+    let (mut availability, available) = availability::check(history, &stretches, &nodes, &settings);
+    // What a node did not answer while it was down by our hand counts for nobody.
+    availability.rows.retain(|row| match row.period {
+        Period::Cut { partition } => {
+            let mut faults = faults::of(&recorded.faults, &stretches[partition]);
+            !faults.any(|fault| fault.silences(&row.node))
+        }
+        _ => true,
+    });
+    let inputs = Inputs {
+        history,
+        partitions,
+        availability: &availability,
+        linearizable: linearizable.as_ref(),
+        convergence: convergence.as_ref().map(|(convergence, finding)| (convergence, finding)),
+    };
+    let mut verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+    let unverified = unverified::unverified(recorded, &verdict);
+    if !recorded.faults.is_empty() && !partitions.is_empty() {
+        // A node fault is a second possible cause of whatever a partition shows.
+        let inputs = Inputs { partitions: &[], ..inputs };
+        verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+    }
+    let promises = linearizable.as_ref().filter(|_| is_register);
+    let promises = promises.and_then(|_| check::promises(reading));
+    let promises = promises.map(|promises| match unfinished {
+        Some(_) => {
+            let mut part = promises.of_a_part();
+            for step in part.ladder.steps.iter_mut().chain(&mut part.ladder.beside) {
+                step.finding = step.finding.take().map(whole_run);
+            }
+            part
+        }
+        None => promises,
+    });
+    findings.extend(linearizable);
+    let durable = wants(Check::Durable).then(|| {
+        let run = durable::Run {
+            plan,
+            history,
+            windows: &stretches,
+            faults: &recorded.faults,
+            is_complete: incomplete.is_none(),
+        };
+        let replicas = convergence.as_ref().map(|(convergence, finding)| (convergence, finding));
+        whole_run(durable::durable(&run, replicas))
+    });
+    let (convergence, convergent) = convergence.unzip();
+    findings.extend(convergent.filter(|_| wants(Check::Convergent)));
+    findings.extend(durable);
+    if wants(Check::Available) {
+        findings.push(whole_run(available));
+    }
+    let initial = (data_type.beginning)();
+    let options = Options { initial, ..options };
+    let isolation = isolation::isolation(history, data_type.model, &options, unfinished.as_deref());
+    Judged {
+        incomplete,
+        findings,
+        availability,
+        convergence,
+        promises,
+        isolation,
+        verdict,
+        unverified,
+    }
+}
+
+/// Why the recording is not the whole run, if it is not.
+fn incomplete(recorded: &Recorded) -> Option<String> {
+    match &recorded.record.ending {
+        Some(Ending::Complete) => None,
+        Some(Ending::Interrupted) => Some("the run was interrupted".into()),
+        Some(Ending::Fault { message, .. }) => {
+            Some(format!("the run ended early: {}", message.lines().next().unwrap_or_default()))
+        }
+        None => Some("the run was killed".into()),
+    }
+}
+
+/// A check that found no violation in part of a run is unknown for the whole run; a violation stays.
+/// The summary of an unknown check is its reason, as partial counts (`0 writes lost`) read like a result.
+fn weaken(mut finding: Finding, incomplete: Option<&str>) -> Finding {
+    let reason = match (&finding.validity, incomplete) {
+        (Validity::Valid, None) | (Validity::Invalid { .. }, _) => return finding,
+        (Validity::Valid, Some(ending)) => format!("{ending} (no violation until then)"),
+        (Validity::Unknown { reason }, Some(ending)) => format!("{ending} ({reason})"),
+        (Validity::Unknown { reason }, None) => reason.clone(),
+    };
+    finding.summary.clone_from(&reason);
+    finding.validity = Validity::Unknown { reason };
+    finding
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn what_a_part_of_a_run_leaves_open_says_why_it_is_a_part() {
+        let mut finding = synthetic::stale_reads().findings.remove(0);
+        let violation = finding.validity.clone();
+        assert!(violation.is_invalid());
+        let mut weakened = |validity| {
+            finding.validity = validity;
+            let weakened = weaken(finding.clone(), Some("the run was killed"));
+            let is_open = weakened.summary.starts_with("the run was killed");
+            assert_eq!(is_open, !weakened.validity.is_invalid(), "{}", weakened.summary);
+            weakened.validity
+        };
+        assert_eq!(weakened(violation.clone()), violation);
+        let not_exercised = Validity::Unknown { reason: "nothing was read".into() };
+        for (validity, end) in
+            [(Validity::Valid, "until then)"), (not_exercised, "nothing was read)")]
+        {
+            let Validity::Unknown { reason } = weakened(validity) else { panic!("an answer") };
+            assert!(
+                reason.starts_with("the run was killed (") && reason.ends_with(end),
+                "{reason}"
+            );
+        }
+    }
+}

@@ -1,0 +1,293 @@
+//! The outcome of a run: pass, fail or unknown, with the reasons.
+//!
+//! It is decided here and nowhere else. The exit code, the terminal summary, the page, JUnit, the badge
+//! and the JSON files only render it.
+
+mod headline;
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::verdict::Kind;
+
+use super::crashes::CRASH_FREE;
+use super::logs::ERROR_FREE;
+use super::{Held, Purpose, RunData, baseline, regions};
+use crate::plan::{Check, expect};
+use crate::support::exit::Exit;
+
+/// Checks on the health of the servers, which no expected verdict excuses.
+const SERVER_CHECKS: [&str; 2] = [CRASH_FREE, ERROR_FREE];
+
+/// Ordered by precedence: one failure outweighs any unknown, and unknown never passes.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Status {
+    Pass,
+    #[default]
+    Unknown,
+    Fail,
+}
+
+impl From<Status> for Exit {
+    fn from(status: Status) -> Exit {
+        match status {
+            Status::Pass => Exit::Valid,
+            Status::Fail => Exit::Invalid,
+            Status::Unknown => Exit::Unknown,
+        }
+    }
+}
+
+impl Status {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Status::Pass => "pass",
+            Status::Unknown => "unknown",
+            Status::Fail => "fail",
+        }
+    }
+}
+
+/// What a reason is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Source {
+    /// The run ended early.
+    Incomplete,
+    /// A fault could not be verified.
+    Fault,
+    /// Most operations got no usable response before any fault.
+    Responses,
+    Check,
+    Limit,
+    /// The CAP verdict, or the measurement that the run was made for.
+    Verdict,
+}
+
+/// One reason why a run did not pass.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reason {
+    pub source: Source,
+    /// The name of the check or limit; otherwise the name of the JUnit test case.
+    pub name: String,
+    /// `Fail` or `Unknown`.
+    pub status: Status,
+    pub message: String,
+}
+
+impl Reason {
+    /// Whether it is about a crash or an error in a log.
+    pub fn is_of_server(&self) -> bool {
+        self.source == Source::Check && SERVER_CHECKS.contains(&self.name.as_str())
+    }
+}
+
+/// A check that does not hold but does not affect the status.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Excused {
+    pub check: String,
+    pub why: String,
+}
+
+/// The result of a run: `outcome` in `summary.json` and `verdict.json`.
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outcome {
+    pub status: Status,
+    /// The result in a few words, for the badge: `CP`, `writes lost`, `crash`. May be empty.
+    pub label: String,
+    /// The result in one line, without the target: `368 acknowledged writes lost after a power cut`.
+    pub headline: String,
+    /// The CAP verdict, if the run determined one.
+    pub cap: Option<Kind>,
+    /// Empty exactly if the run passed. Failures come first; the first reason is the headline.
+    pub reasons: Vec<Reason>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<Excused>,
+}
+
+impl Outcome {
+    /// Decides from everything in `data` except `data.outcome`.
+    pub fn of(data: &RunData) -> Outcome {
+        let kind = data.verdict.kind;
+        let cap = (data.faults.is_empty() && kind != Kind::Inconclusive).then_some(kind);
+        let mut reasons = missing_evidence(data);
+        let mut excused = Vec::new();
+        for finding in by_severity(data).into_iter().filter(|it| !it.validity.is_valid()) {
+            match excuse(data, finding, cap) {
+                Some(why) => excused.push(Excused { check: finding.check.clone(), why }),
+                None => reasons.push(of_check(data, finding)),
+            }
+        }
+        reasons.extend(of_limits(data));
+        reasons.extend(of_verdict(data, cap));
+        reasons.sort_by_key(|reason| Reverse(reason.status));
+        let (status, (label, headline)) = match reasons.first() {
+            Some(reason) => (reason.status, headline::of_reason(data, reason)),
+            None => (Status::Pass, headline::of_pass(data, cap, &excused)),
+        };
+        let headline = headline::with_verdict(headline, cap);
+        Outcome { status, label, headline, cap, reasons, excused }
+    }
+
+    /// The outcome of a run that left nothing to check.
+    pub fn without_history(why: &str) -> Outcome {
+        let headline = why.lines().next().unwrap_or_default().to_string();
+        let reasons = vec![unknown(Source::Incomplete, "verdict", why.into())];
+        Outcome { label: "no verdict".into(), headline, reasons, ..Outcome::default() }
+    }
+
+    pub fn reason(&self, source: Source, name: &str) -> Option<&Reason> {
+        self.reasons.iter().find(|reason| reason.source == source && reason.name == name)
+    }
+
+    /// Why this check does not affect the status, if it does not hold.
+    pub fn excuse(&self, check: &str) -> Option<&str> {
+        self.excused.iter().find(|excused| excused.check == check).map(|excused| &*excused.why)
+    }
+
+    /// Reasons to doubt every check that found no violation.
+    pub fn doubts(&self) -> impl Iterator<Item = &Reason> {
+        let sources = [Source::Incomplete, Source::Fault, Source::Responses];
+        self.reasons.iter().filter(move |reason| sources.contains(&reason.source))
+    }
+}
+
+fn unknown(source: Source, name: &str, message: String) -> Reason {
+    Reason { source, name: name.into(), status: Status::Unknown, message }
+}
+
+/// Why the run is not the test that was planned.
+fn missing_evidence(data: &RunData) -> Vec<Reason> {
+    let incomplete =
+        data.incomplete.clone().map(|why| unknown(Source::Incomplete, "complete", why));
+    let faults = data.unverified.iter().map(|why| unknown(Source::Fault, "faults", why.clone()));
+    let responses = baseline::of(data).unusable();
+    let responses = responses.map(|why| unknown(Source::Responses, "responses", why));
+    incomplete.into_iter().chain(faults).chain(responses).collect()
+}
+
+/// The findings in the order in which they compete for the headline.
+pub(super) fn by_severity(data: &RunData) -> Vec<&Finding> {
+    let rank = |finding: &Finding| match finding.check.as_str() {
+        // A workload with an invariant of its own is about that invariant.
+        _ if data.plan.workload.promise.is_some() && is_model(finding) => 0,
+        "durable" => 1,
+        "convergent" if headline::lost_writes(data, finding).is_some() => 2,
+        "convergent" => 4,
+        "available" => 7,
+        ERROR_FREE => 6,
+        _ if is_model(finding) => 3,
+        _ => 5,
+    };
+    let mut findings: Vec<&Finding> = data.findings.iter().collect();
+    findings.sort_by_key(|finding| rank(finding));
+    findings
+}
+
+/// Whether the finding compares the history with a consistency model or an invariant.
+pub(super) fn is_model(finding: &Finding) -> bool {
+    let check = finding.check.as_str();
+    !["available", "convergent", "durable"].contains(&check) && !SERVER_CHECKS.contains(&check)
+}
+
+/// Why a finding that does not hold leaves the status alone.
+fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String> {
+    if SERVER_CHECKS.contains(&finding.check.as_str()) {
+        return None;
+    }
+    let is_violated = finding.validity.is_invalid();
+    // CP systems are meant to be unavailable on one side.
+    if finding.check == "available" && (is_violated || cap.is_some()) {
+        return Some("informational".into());
+    }
+    if data.purpose == Purpose::Measure && is_violated {
+        return Some("informational".into());
+    }
+    let kind = data.verdict.kind;
+    let mut expected: Vec<Kind> = expect::verdicts(&data.plan.workload.expect).collect();
+    if expected.contains(&kind) {
+        expected = vec![kind];
+    }
+    // A sharded store has the expected verdict although it has no replicas to compare.
+    let is_sharded = data.convergence.as_ref().is_some_and(|replicas| {
+        !replicas.keys.is_empty() && replicas.keys.iter().all(|key| key.cells.len() == 1)
+    });
+    let is_moot = finding.check == "convergent" && !is_violated && is_sharded;
+    let implies_it = |expected: &Kind| match expected {
+        Kind::AP | Kind::Mixed | Kind::Neither => true,
+        Kind::Inconclusive => kind == Kind::Inconclusive && !is_violated,
+        Kind::CP | Kind::CHalts | Kind::SingleCopy => *expected == kind && is_moot,
+    };
+    expected.into_iter().find(implies_it).map(|expected| format!("{expected} was expected"))
+}
+
+fn of_check(data: &RunData, finding: &Finding) -> Reason {
+    let (status, message) = match &finding.validity {
+        Validity::Unknown { reason } => (Status::Unknown, reason.clone()),
+        _ => (Status::Fail, headline::violation(data, finding)),
+    };
+    Reason { source: Source::Check, name: finding.check.clone(), status, message }
+}
+
+fn of_limits(data: &RunData) -> impl Iterator<Item = Reason> {
+    data.limits.iter().filter_map(|view| {
+        let status = match view.result {
+            Held::Valid => return None,
+            Held::Unknown => Status::Unknown,
+            Held::Invalid => Status::Fail,
+        };
+        let (name, message) = (view.limit.clone(), view.measured.clone());
+        Some(Reason { source: Source::Limit, name, status, message })
+    })
+}
+
+fn of_verdict(data: &RunData, cap: Option<Kind>) -> Option<Reason> {
+    let undecided = |message| unknown(Source::Verdict, "verdict", message);
+    if data.purpose == Purpose::Measure {
+        return unmeasured(data).map(undecided);
+    }
+    let kind = data.verdict.kind;
+    let expected: Vec<Kind> = expect::verdicts(&data.plan.workload.expect).collect();
+    if expected.contains(&kind) {
+        return None;
+    }
+    if kind == Kind::Inconclusive {
+        let is_wanted = !expected.is_empty() || asks_for_cap(data);
+        return is_wanted.then(|| undecided(format!("no CAP verdict: {}", data.verdict.reason)));
+    }
+    let expected: Vec<&str> = expected.iter().map(|kind| kind.as_str()).collect();
+    (!expected.is_empty()).then(|| Reason {
+        source: Source::Verdict,
+        name: "verdict".into(),
+        status: Status::Fail,
+        message: format!("expected {}, observed {}", expected.join(" or "), cap.unwrap_or(kind)),
+    })
+}
+
+/// Checking `available` asks for a CAP verdict, unless it holds and is all that was asked of CAP.
+fn asks_for_cap(data: &RunData) -> bool {
+    let workload = &data.plan.workload;
+    let holds = |it: &Finding| it.check == "available" && it.validity.is_valid();
+    data.faults.is_empty()
+        && !workload.is_of_promise()
+        && workload.checks.contains(&Check::Available)
+        && (workload.checks.contains(&Check::Linearizable) || !data.findings.iter().any(holds))
+}
+
+/// Why `splitbrain cost` has no result.
+fn unmeasured(data: &RunData) -> Option<String> {
+    let regions = regions(data);
+    if !regions.is_empty() {
+        let silent = regions.iter().find(|region| region.p50_ms.is_none())?;
+        return Some(format!("no {} succeeded at {}", silent.operation, silent.node));
+    }
+    match &data.cost {
+        Some(cost) if cost.choice.is_some() => None,
+        Some(cost) => Some(format!("no PACELC verdict: {}", cost.open.as_deref().unwrap_or("-"))),
+        None => Some("no PACELC verdict: the run had no delay steps".into()),
+    }
+}

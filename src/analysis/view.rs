@@ -1,0 +1,236 @@
+//! From what the checkers say to what the reports show.
+
+use std::path::Path;
+
+use splitbrain_checkers::history::{Event, History};
+use splitbrain_checkers::verdict::{Exercise, Kind};
+
+use super::{
+    Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, RunData, Scope, VerdictView, cost, faults,
+    limits, longest_use, stale, wall_clock,
+};
+use crate::analysis::check::Promises;
+use crate::plan::{Clients, Phase, Plan, expect};
+use crate::store::RunFolder;
+use crate::support::text;
+
+/// All that the reports need.
+pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunData {
+    let scope = scope(&recorded, folder);
+    let cost = cost(&recorded, &judged);
+    let verdict = verdict(&recorded, &judged, &scope, cost.as_ref());
+    let partitions = recorded.stretches();
+    let history = recorded.reading.history;
+    let mut data = RunData {
+        verdict,
+        scope,
+        plan: recorded.plan,
+        phases: phases(&history),
+        history,
+        partitions,
+        faults: recorded.faults,
+        links: recorded.links,
+        findings: judged.findings,
+        availability: judged.availability,
+        convergence: judged.convergence,
+        promises: judged.promises,
+        isolation: judged.isolation,
+        limits: Vec::new(),
+        cost,
+        incomplete: judged.incomplete,
+        unverified: judged.unverified,
+        purpose: recorded.purpose,
+        outcome: Outcome::default(),
+        diagnosis: Default::default(),
+    };
+    let expected = expect::limits(&data.plan.workload.expect);
+    data.limits = expected.map(|limit| limits::judge(limit, &data)).collect();
+    data.outcome = Outcome::of(&data);
+    if data.verdict.sentence.is_empty() {
+        data.verdict.sentence = format!("{}: {}", data.subject(), data.outcome.headline);
+    }
+    data
+}
+
+/// What consistency costs, if the run was made to tell: nothing was cut.
+fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
+    let Recorded { plan, partitions, faults, reading, .. } = recorded;
+    let linearizable = judged.findings.iter().find(|finding| finding.check == "linearizable");
+    let nodes = plan.target.node_names();
+    let told = || cost::cost(&reading.history, faults, &nodes, linearizable, plan.seed);
+    partitions.is_empty().then(told).flatten()
+}
+
+/// A path as somebody would type it who is where the command was given.
+fn from_here(path: &Path) -> &Path {
+    let here = std::env::current_dir().unwrap_or_default();
+    path.strip_prefix(here).unwrap_or(path)
+}
+
+fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
+    let Recorded { plan, record, .. } = recorded;
+    Scope {
+        target: plan.target.name.clone(),
+        version: record.target_version.clone(),
+        settings: plan.target.settings.clone(),
+        sysctl: plan.target.sysctl.clone(),
+        workload: plan.workload.name.clone(),
+        faults: faults(plan),
+        clients: plan.workload.clients * plan.target.nodes.len(),
+        seed: plan.seed,
+        date: date(&record.started),
+        zero: wall_clock::zero(folder, record, recorded.reading.history.end),
+        command: plan.again(folder.path()),
+        folder: from_here(folder.path()).to_string_lossy().into_owned(),
+        machine: Machine {
+            cores: record.machine.cores,
+            memory_bytes: record.machine.memory_mib * 1024 * 1024,
+            kernel: record.machine.kernel.clone(),
+            splitbrain: record.splitbrain.clone(),
+        },
+    }
+}
+
+/// `2026-07-01 14:03:11 +00:00` of what RFC 3339 writes as `2026-07-01T14:03:11+00:00`.
+fn date(started: &str) -> String {
+    let (date, time) = started.split_once('T').unwrap_or((started, ""));
+    let (time, zone) = time.split_at(time.len().min("14:03:11".len()));
+    format!("{date} {time} {zone}").trim_end().to_string()
+}
+
+/// The faults in words: `isolate n1 for 8.00 s`.
+fn faults(plan: &Plan) -> Vec<String> {
+    plan.workload
+        .phases
+        .iter()
+        .filter_map(|phase| match phase {
+            Phase::Faults { length, .. } => {
+                Some(format!("{} for {}", phase.faults_in_words(), text::duration(*length)))
+            }
+            _ => None,
+        })
+        .collect()
+}
+
+/// Stretches between the nemesis's marks. Faults that overlap are one.
+fn phases(history: &History) -> Vec<PhaseSpan> {
+    let mut spans: Vec<PhaseSpan> = Vec::new();
+    let mut ongoing = 0;
+    for Event { f, time, .. } in &history.nemesis {
+        let is_new = match f.as_str() {
+            "partition" | "fault" => {
+                ongoing += 1;
+                ongoing == 1
+            }
+            "healed" => {
+                ongoing -= 1;
+                false
+            }
+            name => ["healthy", "settle", "end"].contains(&name),
+        };
+        if is_new {
+            if let Some(last) = spans.last_mut() {
+                last.to = *time;
+            }
+            spans.push(PhaseSpan { name: f.as_str().into(), from: *time, to: history.end });
+        }
+    }
+    spans.retain(|span| span.name != "end");
+    spans
+}
+
+/// The sentence is empty unless the run is about a CAP or PACELC verdict: the headline takes its place.
+fn verdict(
+    recorded: &Recorded,
+    judged: &Judged,
+    scope: &Scope,
+    cost: Option<&Cost>,
+) -> VerdictView {
+    let Judged { verdict, incomplete, .. } = judged;
+    let expected: Vec<Kind> = expect::verdicts(&recorded.plan.workload.expect).collect();
+    let as_expected = expected.iter().find(|kind| **kind == verdict.kind);
+    let mut not_exercised: Vec<String> = verdict
+        .partitions
+        .iter()
+        .filter_map(|partition| match &partition.exercise {
+            Exercise::Exercised { .. } => None,
+            Exercise::Unproven { reason }
+            | Exercise::NotExercised { reason }
+            | Exercise::Doubtful { reason }
+            | Exercise::Crossed { reason, .. } => Some(format!("{}: {reason}", partition.name)),
+        })
+        .collect();
+    not_exercised.extend(incomplete.clone());
+    let stale = how_stale(recorded, judged);
+    let subject = subject(scope, &recorded.plan);
+    let workload = &recorded.plan.workload;
+    let reason = match (&recorded.faults[..], &recorded.partitions[..]) {
+        ([], _) => verdict.sentence.split_once(": ").map_or(&*verdict.sentence, |(_, why)| why),
+        (_, []) => "the run had no partition",
+        _ => "the run had other faults besides partitions",
+    };
+    let (sentence, details) = match (cost, &recorded.faults[..]) {
+        (Some(cost), _) => {
+            (format!("{subject} {}", cost::sentence(cost)), cost::waits_in_words(cost))
+        }
+        (None, []) if !workload.is_of_promise() => {
+            (format!("{subject} {}", verdict.sentence), verdict.details.clone())
+        }
+        (None, faults) => {
+            let convergent = judged.findings.iter().find(|finding| finding.check == "convergent");
+            let convergence = judged.convergence.as_ref().zip(convergent);
+            let stretches = recorded.stretches();
+            (String::new(), faults::told(faults, &stretches, &judged.availability, convergence))
+        }
+    };
+    let mut details: Vec<String> = match recorded.faults.is_empty() {
+        true => stale.into_iter().chain(details).collect(),
+        false => details.into_iter().chain(stale).collect(),
+    };
+    let target = &recorded.plan.target;
+    let means = workload.data_type.means(&target.types, &target.operations);
+    details.extend(means);
+    VerdictView {
+        kind: verdict.kind,
+        sentence,
+        reason: reason.into(),
+        details,
+        evidence: verdict.evidence.iter().map(|evidence| evidence.text.clone()).collect(),
+        not_exercised,
+        expected: as_expected.or(expected.first()).copied(),
+    }
+}
+
+/// How stale reads were, and what kept them from being staler: keys that retired before the longest
+/// cut was over.
+fn how_stale(recorded: &Recorded, judged: &Judged) -> Option<String> {
+    let measured = judged.promises.as_ref().and_then(Promises::measured)?;
+    let cuts = recorded.partitions.iter().map(|cut| cut.heal_commanded.since(cut.began));
+    let longest_use = longest_use(&recorded.reading.history);
+    stale(measured, cuts.max().filter(|cut| longest_use < *cut).map(|_| longest_use))
+}
+
+/// Who behaved so, with the settings that were chosen: `etcd 3.4.23 with read=serializable`.
+fn subject(scope: &Scope, plan: &Plan) -> String {
+    let name = scope.target_and_version();
+    let name = match plan.request.set.as_slice() {
+        [] => name,
+        chosen => format!("{name} with {}", chosen.join(", ")),
+    };
+    match plan.target.clients {
+        Clients::Outside => format!("{name}, with clients outside the partition,"),
+        Clients::Beside => name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dates_are_for_people() {
+        assert_eq!(date("2026-07-01T14:03:11+00:00"), "2026-07-01 14:03:11 +00:00");
+        assert_eq!(date("2026-07-01T14:03:11"), "2026-07-01 14:03:11");
+        assert_eq!(date("yesterday"), "yesterday");
+    }
+}

@@ -1,0 +1,158 @@
+//! What is cut at the moment, on all machines at once, and what it has dropped. It stays cut for
+//! servers that are started again meanwhile.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use splitbrain_checkers::history::Time;
+use splitbrain_checkers::partition::Link;
+use tokio::sync::Mutex;
+
+use super::filter::{Filter, Restart};
+use super::keeper::{Attempt, Keeper, KeeperError, Rules};
+use crate::backend::access::Machine;
+use crate::support::clock::Clock;
+
+/// Our chains on all machines.
+pub struct Firewall {
+    keepers: Arc<Vec<Keeper>>,
+    state: Mutex<State>,
+}
+
+struct State {
+    filter: Box<dyn Filter>,
+    links: BTreeSet<Link>,
+    /// By rules of this cut that have been replaced.
+    dropped: BTreeMap<Link, u64>,
+    /// Why this cut was not whole.
+    doubts: Vec<String>,
+}
+
+impl Firewall {
+    pub fn new(keepers: Arc<Vec<Keeper>>, filter: Box<dyn Filter>) -> Firewall {
+        let (links, dropped, doubts) = Default::default();
+        Firewall { keepers, state: Mutex::new(State { filter, links, dropped, doubts }) }
+    }
+
+    /// Makes our chain on every machine, with nothing cut.
+    ///
+    /// # Errors
+    /// If a rule is refused, or if a kernel would not end a cut by itself.
+    pub async fn set_up(&self) -> Result<(), KeeperError> {
+        let state = self.state.lock().await;
+        self.put(&state.filter.way_in()).await?;
+        self.put(&state.filter.rules(&state.links)).await?;
+        try_join_all(self.keepers.iter().map(Keeper::beat)).await.map(drop)
+    }
+
+    /// Goes on at the machine of that number, whose node has been started again, maybe with another network.
+    ///
+    /// # Errors
+    /// As [`Keeper::follow_node`].
+    pub async fn follow_node(
+        &self,
+        number: usize,
+        machine: Arc<dyn Machine>,
+    ) -> Result<(), KeeperError> {
+        let state = self.state.lock().await;
+        let (way_in, rules) = (state.filter.way_in(), state.filter.rules(&state.links));
+        self.keepers[number].follow_node(machine, &[&way_in[number], &rules[number]]).await
+    }
+
+    /// Servers that are in no target file but that nodes talk to.
+    pub async fn strangers(&self) -> Vec<String> {
+        self.state.lock().await.filter.strangers().to_vec()
+    }
+
+    /// A connection to try for every link, for each keeper.
+    pub async fn attempts(&self) -> Vec<Vec<Attempt>> {
+        self.state.lock().await.filter.attempts()
+    }
+
+    /// Makes sure that the nodes can be cut off.
+    ///
+    /// # Errors
+    /// Why one cannot be.
+    pub async fn refresh(&self) -> Result<(), KeeperError> {
+        self.state.lock().await.filter.refresh(&self.keepers).await
+    }
+
+    /// Cuts these links and no others. When it began and ended.
+    ///
+    /// # Errors
+    /// If a rule is refused; some may be in effect then.
+    pub async fn cut(
+        &self,
+        links: &BTreeSet<Link>,
+        clock: Clock,
+    ) -> Result<(Time, Time), KeeperError> {
+        let mut state = self.state.lock().await;
+        state.links.clone_from(links);
+        state.dropped.clear();
+        state.doubts.clear();
+        let began = clock.now();
+        self.apply(&state).await?;
+        Ok((began, clock.now()))
+    }
+
+    /// Puts servers that were started again where the rules see them. Returns a sentence for each.
+    ///
+    /// # Errors
+    /// If that fails.
+    pub async fn follow(&self, clock: Clock) -> Result<Vec<String>, KeeperError> {
+        let mut state = self.state.lock().await;
+        let restarts = state.filter.follow(&self.keepers).await?;
+        if restarts.is_empty() {
+            return Ok(Vec::new());
+        }
+        if !state.links.is_empty() {
+            state.count(&self.keepers).await?;
+        }
+        self.apply(&state).await?;
+        let now = clock.now();
+        let told = |Restart { node, was, is }: &Restart| {
+            format!("{node} was restarted at {now} or shortly before (process {was} -> {is})")
+        };
+        for restart in &restarts {
+            let is_cut = |link: &Link| [&link.from, &link.to].contains(&&restart.node);
+            if state.links.iter().any(is_cut) {
+                state.doubts.push(format!(
+                    "{}, and the partition did not apply to it until then",
+                    told(restart)
+                ));
+            }
+        }
+        Ok(restarts.iter().map(told).collect())
+    }
+
+    /// What the rules of this cut have dropped so far, and why it was not whole.
+    ///
+    /// # Errors
+    /// If it cannot be read.
+    pub async fn seen(&self) -> Result<(BTreeMap<Link, u64>, Vec<String>), KeeperError> {
+        let mut state = self.state.lock().await;
+        state.count(&self.keepers).await?;
+        Ok((std::mem::take(&mut state.dropped), state.doubts.clone()))
+    }
+
+    async fn put(&self, rules: &[Rules]) -> Result<(), KeeperError> {
+        let keepers = self.keepers.iter().zip(rules);
+        try_join_all(keepers.map(|(keeper, rules)| keeper.apply(rules))).await.map(drop)
+    }
+
+    async fn apply(&self, state: &State) -> Result<(), KeeperError> {
+        self.put(&state.filter.rules(&state.links)).await
+    }
+}
+
+impl State {
+    /// Adds what the rules that are there have dropped.
+    async fn count(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
+        let counted = try_join_all(keepers.iter().map(Keeper::dropped)).await?;
+        for (link, packets) in counted.into_iter().flatten() {
+            *self.dropped.entry(link).or_insert(0) += packets;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,344 @@
+//! Links between processes of one host, which share its addresses.
+//!
+//! Every node's processes are put into a control group of their own. A socket keeps the group in
+//! which it was made, so whoever *opens* a connection is known: packets from node A's group to a
+//! port of node B are from A to B, and mark the connection in the connection tracker as opened by
+//! A to B; packets that come from a port of B on a connection with that mark are from B to A. (An
+//! accepted socket has the group of its listener, which is older than we are, so groups alone do
+//! not tell; and on the loopback device the receiving socket is not known when INPUT is passed.)
+//! Connections that are older than the groups are listed and told by their four numbers. Marks of an
+//! earlier run would tell a lie, so [`marks`] takes them away before and afterwards.
+
+mod rules;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use async_trait::async_trait;
+use splitbrain_checkers::partition::Link;
+
+use super::filter::{Filter, Restart, way_to_chain};
+use super::keeper::{Attempt, Group, Keeper, KeeperError, Rules};
+use super::marks;
+use super::processes::{self, Server};
+use super::sockets::{End, Protocol, Socket};
+use crate::plan::{NodePlan, Site};
+use crate::sandbox::Family;
+pub use rules::MASK;
+
+/// Times to look for processes that were started meanwhile.
+const LOOKS: usize = 5;
+
+/// A node and its group.
+#[derive(Debug, Clone)]
+struct Member {
+    server: Server,
+    group: Group,
+    plan: NodePlan,
+}
+
+impl Member {
+    /// Its server as it is now. One that was started again may take no clients before it has heard its
+    /// peers: until then any port at which it took connections tells who it is, and all still count.
+    fn now(&self, sockets: &[Socket], parents: &BTreeMap<u32, u32>) -> Option<Server> {
+        let at = |port: Option<u16>| {
+            let plan = NodePlan { port, ..self.plan.clone() };
+            processes::find(&[plan], sockets, parents).ok()?.pop()
+        };
+        let known = || self.server.ports.get(&Protocol::Tcp).into_iter().flatten();
+        at(self.plan.port).or_else(|| {
+            let mut server = known().find_map(|port| at(Some(*port)))?;
+            for (protocol, ports) in &self.server.ports {
+                server.ports.entry(*protocol).or_default().extend(ports);
+            }
+            Some(server)
+        })
+    }
+}
+
+/// A connection from before the groups: opened by one node to another.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Old {
+    from: usize,
+    to: usize,
+    opener: End,
+    acceptor: End,
+}
+
+/// Tells processes of one host apart.
+pub struct LocalFilter {
+    members: Vec<Member>,
+    families: Vec<Family>,
+    /// Those that were there when the groups were made.
+    old: BTreeSet<Old>,
+    /// Those of them that are still there.
+    left: BTreeSet<Old>,
+    /// Ports whose connections have no marks but those of this run.
+    clean: BTreeSet<u16>,
+    strangers: Vec<String>,
+}
+
+impl LocalFilter {
+    /// Finds the nodes' processes and puts each node's into a group of its own.
+    ///
+    /// # Errors
+    /// If a node is not found, or no group can be made.
+    pub async fn new(nodes: &[NodePlan], keeper: &Keeper) -> Result<LocalFilter, KeeperError> {
+        let mut servers = find(nodes, keeper).await?;
+        let mut groups = Vec::new();
+        // Until no process is found that was started while we looked.
+        for _ in 0..LOOKS {
+            groups.clear();
+            for server in &servers {
+                groups.push(keeper.group(&server.name, &server.processes).await?.0);
+            }
+            let again = find(nodes, keeper).await?;
+            if again == servers {
+                break;
+            }
+            servers = again;
+        }
+        let members = servers.into_iter().zip(groups).zip(nodes);
+        let members =
+            members.map(|((server, group), plan)| Member { server, group, plan: plan.clone() });
+        let mut filter = LocalFilter::of(members.collect(), keeper.families().to_vec());
+        filter.clean_ports(keeper).await?;
+        let sockets = keeper.sockets().await?;
+        filter.old = filter.connections(&sockets);
+        filter.left = filter.old.clone();
+        let servers: Vec<&Server> = filter.members.iter().map(|member| &member.server).collect();
+        filter.strangers = processes::strangers(&servers, &sockets);
+        Ok(filter)
+    }
+
+    fn of(members: Vec<Member>, families: Vec<Family>) -> LocalFilter {
+        LocalFilter {
+            members,
+            families,
+            old: BTreeSet::new(),
+            left: BTreeSet::new(),
+            clean: BTreeSet::new(),
+            strangers: Vec::new(),
+        }
+    }
+
+    /// Takes the marks from connections to ports that are new to us.
+    async fn clean_ports(&mut self, keeper: &Keeper) -> Result<(), KeeperError> {
+        let ports = self.members.iter().flat_map(|member| member.server.ports.values().flatten());
+        let new: BTreeSet<u16> = ports.copied().filter(|port| !self.clean.contains(port)).collect();
+        if !new.is_empty() {
+            keeper.unmark(&marks::command(&new)).await?;
+            self.clean.extend(new);
+        }
+        Ok(())
+    }
+
+    /// What can be said without looking: groups by the nodes' names, and the ports of clients.
+    pub fn sketch(nodes: &[NodePlan]) -> LocalFilter {
+        let member = |plan: &NodePlan| {
+            let path = format!("<cgroup of the process>/splitbrain-<namespace>-{}", plan.name);
+            let ports = BTreeMap::from([(Protocol::Tcp, plan.port.into_iter().collect())]);
+            let server = Server { name: plan.name.clone(), processes: Vec::new(), ports };
+            Member { server, group: Group { folder: path.clone(), path }, plan: plan.clone() }
+        };
+        LocalFilter::of(nodes.iter().map(member).collect(), vec![Family::Ipv4])
+    }
+
+    /// Every connection that one node has opened to another.
+    fn connections(&self, sockets: &[Socket]) -> BTreeSet<Old> {
+        let open = sockets.iter().filter(|socket| !socket.takes_connections());
+        let old = |socket: &Socket| {
+            let from = self.member_that(|server| socket.is_of(&server.processes))?;
+            let to = self.member_that(|server| {
+                let ports = server.ports.get(&socket.protocol);
+                ports.zip(socket.peer.port).is_some_and(|(ports, port)| ports.contains(&port))
+            })?;
+            let accepted = self.members[from].server.ports.get(&socket.protocol);
+            let own = socket.local.port?;
+            if from == to || accepted.is_some_and(|ports| ports.contains(&own)) {
+                return None;
+            }
+            Some(Old { from, to, opener: socket.local, acceptor: socket.peer })
+        };
+        open.filter(|socket| socket.protocol == Protocol::Tcp).filter_map(old).collect()
+    }
+
+    fn member_that(&self, fits: impl Fn(&Server) -> bool) -> Option<usize> {
+        self.members.iter().position(|member| fits(&member.server))
+    }
+
+    fn link(&self, from: usize, to: usize) -> Link {
+        let name = |member: usize| self.members[member].server.name.clone();
+        Link { from: name(from), to: name(to) }
+    }
+
+    fn pairs(&self) -> impl Iterator<Item = (usize, usize)> {
+        let count = self.members.len();
+        (0..count)
+            .flat_map(move |from| (0..count).map(move |to| (from, to)))
+            .filter(|(from, to)| from != to)
+    }
+}
+
+#[async_trait]
+impl Filter for LocalFilter {
+    fn way_in(&self) -> Vec<Rules> {
+        vec![Rules::of(&self.families, |family| way_to_chain("OUTPUT", family))]
+    }
+
+    fn rules(&self, links: &BTreeSet<Link>) -> Vec<Rules> {
+        vec![Rules::of(&self.families, |family| self.chain(links, family))]
+    }
+
+    fn attempts(&self) -> Vec<Vec<Attempt>> {
+        let attempt = |(from, to): (usize, usize)| {
+            let goal = &self.members[to].plan;
+            Attempt {
+                link: self.link(from, to),
+                ip: goal.ip,
+                port: goal.port.unwrap_or_default(),
+                group: Some(self.members[from].group.folder.clone()),
+            }
+        };
+        vec![self.pairs().map(attempt).collect()]
+    }
+
+    fn strangers(&self) -> &[String] {
+        &self.strangers
+    }
+
+    async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
+        let plans: Vec<NodePlan> = self.members.iter().map(|member| member.plan.clone()).collect();
+        find(&plans, &keepers[0]).await.map(std::mem::drop)
+    }
+
+    /// A node that is not there is left as it was: it may come back.
+    async fn follow(&mut self, keepers: &[Keeper]) -> Result<Vec<Restart>, KeeperError> {
+        let keeper = &keepers[0];
+        let (sockets, parents) = (keeper.sockets().await?, processes::parents());
+        let mut restarts = Vec::new();
+        for member in &mut self.members {
+            if let Site::Local { process: Some(named) } = member.plan.site
+                && !parents.contains_key(&named)
+            {
+                // Whoever listens in its place.
+                member.plan.site = Site::Local { process: None };
+            }
+            let Some(server) = member.now(&sockets, &parents) else { continue };
+            let known = &member.server.processes;
+            if server.processes.iter().any(|process| !known.contains(process)) {
+                let (group, moved) = keeper.group(&server.name, &server.processes).await?;
+                member.group = group;
+                // Those that were started by one in the group are in it.
+                restarts.extend(moved.first().map(|is| Restart {
+                    node: server.name.clone(),
+                    was: known[0],
+                    is: *is,
+                }));
+            }
+            member.server = server;
+        }
+        self.clean_ports(keeper).await?;
+        let now = self.connections(&keeper.sockets().await?);
+        if !restarts.is_empty() {
+            // What a process opened before it was put into the group has no mark.
+            self.old.extend(now.iter().cloned());
+        }
+        self.left = self.old.intersection(&now).cloned().collect();
+        Ok(restarts)
+    }
+}
+
+async fn find(nodes: &[NodePlan], keeper: &Keeper) -> Result<Vec<Server>, KeeperError> {
+    let sockets = keeper.sockets().await?;
+    processes::find(nodes, &sockets, &processes::parents())
+        .map_err(|complaint| keeper.refused("locating the nodes", complaint))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::attach::sockets::parse;
+
+    /// Two nodes, n1 with a second port; n1 had opened a connection to n2 before.
+    fn filter() -> LocalFilter {
+        let member = |number: u16, ports: &[u16]| {
+            let name: splitbrain_checkers::history::Name = format!("n{number}").into();
+            let ports = BTreeMap::from([(Protocol::Tcp, ports.iter().copied().collect())]);
+            let processes = vec![number.into()];
+            let path = format!("user.slice/a\\x2d/splitbrain-{name}");
+            Member {
+                server: Server { name: name.clone(), processes, ports },
+                group: Group { folder: format!("/sys/fs/cgroup/{path}"), path },
+                plan: NodePlan {
+                    name,
+                    ip: [127, 0, 0, 1].into(),
+                    port: Some(7000 + number),
+                    site: Site::Local { process: None },
+                },
+            }
+        };
+        let members = vec![member(1, &[7001, 17001]), member(2, &[7002])];
+        let mut filter = LocalFilter::of(members, vec![Family::Ipv4]);
+        let sockets = "tcp ESTAB 0 0 127.0.0.1:40000 127.0.0.1:7002 users:((\"a\",pid=1,fd=1))\n\
+                       tcp ESTAB 0 0 127.0.0.1:7002 127.0.0.1:40000 users:((\"a\",pid=2,fd=1))\n\
+                       tcp ESTAB 0 0 127.0.0.1:40001 127.0.0.1:7002 users:((\"b\",pid=9,fd=1))\n";
+        filter.left = filter.connections(&parse(sockets).unwrap());
+        filter
+    }
+
+    #[test]
+    fn a_link_is_cut_for_whoever_opened_the_connection() {
+        let filter = filter();
+        let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
+        let rules = filter.rules(&links);
+        let drops: Vec<&str> =
+            rules[0].ipv4.lines().filter(|line| line.ends_with("DROP")).collect();
+        let end = "-m comment --comment \"n1 -> n2\" -j DROP";
+        let group = "-m cgroup --path \"user.slice/a\\\\x2d/splitbrain-n1\"";
+        let expected = [
+            format!("-o lo -p tcp {group} -m multiport --dports 7002 {end}"),
+            format!(
+                "-o lo -p tcp -m connmark --mark 0x3000000/0xff000000 -m multiport \
+                 --sports 7001,17001 {end}"
+            ),
+            format!("-o lo -p tcp -s 127.0.0.1 -d 127.0.0.1 --sport 40000 --dport 7002 {end}"),
+        ];
+        assert_eq!(drops, expected.map(|rule| format!("-A SPLITBRAIN {rule}")));
+        assert_eq!(rules[0].ipv6, "", "no family that the machine does not have");
+    }
+
+    #[test]
+    fn a_server_that_takes_no_clients_yet_is_known_by_its_other_ports() {
+        let member = &filter().members[0];
+        let said = "tcp LISTEN 0 9 127.0.0.1:17001 0.0.0.0:* users:((\"a\",pid=71,fd=1))\n";
+        let server = member.now(&parse(said).unwrap(), &BTreeMap::new()).unwrap();
+        assert_eq!(server.processes, [71]);
+        assert_eq!(server.ports, member.server.ports);
+        assert_eq!(member.now(&[], &BTreeMap::new()), None);
+    }
+
+    #[test]
+    fn datagrams_of_sockets_that_were_there_before_are_cut_by_their_ports() {
+        let mut filter = filter();
+        for (member, port) in filter.members.iter_mut().zip([8301, 8302]) {
+            member.server.ports.insert(Protocol::Udp, BTreeSet::from([port]));
+        }
+        let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
+        let text = filter.rules(&links).remove(0).ipv4;
+        let rule = "-o lo -p udp -m multiport --sports 8301 -m multiport --dports 8302 -m comment";
+        assert!(text.contains(rule), "{text}");
+    }
+
+    #[test]
+    fn without_a_cut_connections_are_marked_and_nothing_is_dropped() {
+        let text = filter().rules(&BTreeSet::new()).remove(0).ipv4;
+        assert_eq!(text.matches("-j CONNMARK --set-xmark").count(), 2);
+        assert!(text.contains("--dports 7001,17001 -j CONNMARK --set-xmark 0x3000000/0xff000000"));
+        assert!(!text.contains("DROP"), "{text}");
+    }
+
+    #[test]
+    fn what_others_open_is_nobodys_link() {
+        assert_eq!(filter().left.len(), 1);
+    }
+}

@@ -1,0 +1,325 @@
+//! Attached clusters: existing clusters that splitbrain neither starts nor configures, and leaves as it
+//! found them.
+//!
+//! - `keeper`: claims a machine for one run, and adds and removes firewall rules. A watchdog there removes
+//!   them if the heartbeat stops.
+//! - `filter` (`local`, `addresses`): rules that identify links. `processes` and `sockets` find the
+//!   listeners, `detours` detects NAT between nodes, and `marks` clears connection marks.
+//! - `firewall`: the current partition, reapplied to restarted servers
+//! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
+//! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
+//! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
+
+mod addresses;
+mod detours;
+mod examine;
+mod filter;
+mod firewall;
+pub mod keeper;
+mod leftovers;
+mod liveness;
+mod local;
+mod marks;
+mod nemesis;
+mod probers;
+mod processes;
+mod rounds;
+mod server;
+mod show;
+mod sockets;
+mod supervisor;
+mod verify;
+
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use futures::future::{join_all, try_join_all};
+use nix::sys::signal::Signal;
+use splitbrain_checkers::history::Name;
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
+
+use crate::backend::access::{self, AccessError, Machine};
+use crate::faults::partition::Nemesis;
+use crate::faults::{self, Fault, MendedBy, Server};
+use crate::plan::{NodeFault, NodePlan, Phase, Plan, Target};
+use crate::sandbox::link_log::LinkLog;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::support::screen::say;
+use addresses::AddressFilter;
+pub use examine::{examine, leads};
+pub use filter::CUT_AT_MOST;
+use filter::Filter;
+use firewall::Firewall;
+use keeper::{Keeper, KeeperError};
+pub use leftovers::{held_here, mend_host};
+use local::LocalFilter;
+pub use marks::clear as clear_marks;
+use nemesis::AttachedNemesis;
+use rounds::Rounds;
+use server::AttachedServer;
+pub use show::{commands, example_rules};
+use supervisor::Supervisor;
+
+/// Nodes with what can be done to each.
+pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
+
+/// How often every machine hears of us. Its guard waits for some 25 s, its kernel for 29 s.
+const BEAT: Duration = Duration::from_secs(5);
+
+/// A cluster whose machines are ours for the time of a run.
+pub struct AttachedCluster {
+    nodes: Vec<NodePlan>,
+    /// One entry per node; `None` if no fault kills or stops it.
+    supervisors: Vec<Option<Supervisor>>,
+    keepers: Arc<Vec<Keeper>>,
+    firewall: Arc<Firewall>,
+    faults: mpsc::UnboundedSender<HarnessFault>,
+    beats: JoinHandle<()>,
+    /// Looks for servers that are started again.
+    looks: OnceLock<JoinHandle<()>>,
+}
+
+/// The machines of a target: one for all nodes that share this host, else one for each node, or
+/// why it cannot be reached.
+pub async fn machines(target: &Target) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
+    let nodes = &target.nodes[..if target.is_local() { 1 } else { target.nodes.len() }];
+    join_all(nodes.iter().map(|node| access::open(&node.name, &node.site))).await
+}
+
+impl AttachedCluster {
+    /// Takes every machine, so that no other run can. Whatever goes wrong from now on is sent to
+    /// `faults`. Has to be [released](AttachedCluster::release).
+    ///
+    /// # Errors
+    /// If a machine is held by another run, cannot be reached or lacks something; then none is
+    /// held any more.
+    pub async fn attach(
+        plan: &Plan,
+        faults: &mpsc::UnboundedSender<HarnessFault>,
+    ) -> Result<AttachedCluster, KeeperError> {
+        let machines = machines(&plan.target).await;
+        let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let supervisors = supervisors(plan, &machines).await?;
+        let owner = owner(plan);
+        let claims = join_all(machines.into_iter().map(|machine| Keeper::claim(machine, &owner)));
+        let (mut keepers, mut refusal) = (Vec::new(), None);
+        for claim in claims.await {
+            match claim {
+                Ok(keeper) => keepers.push(keeper),
+                Err(error) => refusal = refusal.or(Some(error)),
+            }
+        }
+        let keepers = Arc::new(keepers);
+        let made = match refusal {
+            Some(error) => Err(error),
+            None => make_firewall(&plan.target, &keepers).await,
+        };
+        match made {
+            Ok(firewall) => Ok(AttachedCluster {
+                nodes: plan.target.nodes.clone(),
+                supervisors,
+                beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
+                keepers,
+                firewall: Arc::new(firewall),
+                faults: faults.clone(),
+                looks: OnceLock::new(),
+            }),
+            Err(error) => {
+                // What cannot be released now is released by the guards.
+                join_all(keepers.iter().map(Keeper::release)).await;
+                Err(error)
+            }
+        }
+    }
+
+    /// The nemesis of this cluster. Changes of links are written to `links`, a new file.
+    ///
+    /// # Errors
+    /// If the file cannot be made, or nodes cannot try to connect.
+    pub async fn nemesis(
+        &self,
+        plan: &Plan,
+        clock: Clock,
+        links: &Path,
+    ) -> Result<Arc<dyn Nemesis>, HarnessFault> {
+        let failed = |error: io::Error| HarnessFault::History(error.to_string());
+        let links = LinkLog::create(links).map_err(failed)?;
+        // Probers would stay in a restarted node's old network namespace.
+        let prober = match self.nodes.iter().all(|node| signals(plan, node).is_empty()) {
+            true => probers::start(&self.nodes, clock, links.share().map_err(failed)?).await,
+            false => None,
+        };
+        let links = prober.is_none().then_some(links);
+        let attempts = self.firewall.attempts().await;
+        let rounds = Arc::new(Rounds::new(clock, Arc::clone(&self.keepers), attempts, links));
+        rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        let firewall = Arc::clone(&self.firewall);
+        let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
+        self.looks.get_or_init(|| tokio::spawn(looks));
+        let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
+        Ok(Arc::new(AttachedNemesis::new(clock, nodes, firewall, rounds, prober)))
+    }
+
+    /// The nodes, in their order, for whoever does something to them.
+    ///
+    /// # Errors
+    /// If the plan has a pause and a machine cannot pause processes.
+    pub async fn servers(&self, plan: &Plan) -> Result<Servers, KeeperError> {
+        let faults = || plan.workload.phases.iter().flat_map(Phase::node_faults);
+        let is_pause = |fault: &NodeFault| mended_by(fault) == Some(MendedBy::Kernel);
+        if faults().any(is_pause) {
+            // Tried on a process of our own.
+            try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
+        }
+        let server = |(number, node): (usize, &NodePlan)| {
+            let supervisor = self.supervisors[number].clone();
+            let keeper = number.min(self.keepers.len() - 1);
+            let server =
+                AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.firewall);
+            (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
+        };
+        Ok(self.nodes.iter().enumerate().map(server).collect())
+    }
+
+    /// Takes everything out on every machine.
+    ///
+    /// # Errors
+    /// What could not be taken out; the guards go on with that.
+    pub async fn release(self) -> Result<(), HarnessFault> {
+        self.beats.abort();
+        self.looks.get().into_iter().for_each(JoinHandle::abort);
+        let mut result = Ok(());
+        for (keeper, released) in
+            self.keepers.iter().zip(join_all(self.keepers.iter().map(Keeper::release)).await)
+        {
+            match released {
+                Ok(lines) => {
+                    tracing::info!(machine = keeper.machine().name(), ?lines, "released");
+                }
+                Err(error) => {
+                    let message = format!("{error}. The watchdog there retries within 30 s");
+                    result = result.and(Err(HarnessFault::Sandbox(message)));
+                }
+            }
+        }
+        result
+    }
+}
+
+async fn supervisors(
+    plan: &Plan,
+    machines: &[Arc<dyn Machine>],
+) -> Result<Vec<Option<Supervisor>>, KeeperError> {
+    let found = supervisor::find_all(&plan.target, machines, |node| signals(plan, node));
+    found.await.map_err(KeeperError::Unattended)
+}
+
+/// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Changes
+/// nothing. Empty if the run will be rejected before its first fault.
+pub(crate) async fn signalled(plan: &Plan) -> Vec<String> {
+    let nodes = &plan.target.nodes;
+    if nodes.iter().all(|node| signals(plan, node).is_empty()) {
+        return Vec::new();
+    }
+    let machines: Result<Vec<_>, _> = machines(&plan.target).await.into_iter().collect();
+    let Ok(machines) = machines else { return Vec::new() };
+    let found = supervisors(plan, &machines).await.unwrap_or_default().into_iter().zip(nodes);
+    found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect()
+}
+
+/// The signals that the plan's faults may send to a node through its supervisor.
+fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
+    let faults = plan.workload.phases.iter().flat_map(Phase::node_faults);
+    faults.filter_map(|fault| ends(fault, &node.name)).collect()
+}
+
+fn mended_by(fault: &NodeFault) -> Option<MendedBy> {
+    faults::fault(&fault.fault).map(Fault::mended_by)
+}
+
+/// The signal by which a fault may end the processes of that node.
+fn ends(fault: &NodeFault, node: &Name) -> Option<Signal> {
+    let Some(MendedBy::Supervisor(signal)) = mended_by(fault) else { return None };
+    let may_hit =
+        fault.nodes.needs_primary() || fault.nodes.pick(&fault.drawn, None).contains(node);
+    may_hit.then_some(signal)
+}
+
+/// Who we are, in one line that no other run has.
+fn owner(plan: &Plan) -> String {
+    let here = nix::unistd::gethostname().unwrap_or_default();
+    format!(
+        "splitbrain run {} of process {} at {}, since {} ({:08x})",
+        plan.workload.name,
+        std::process::id(),
+        here.to_string_lossy(),
+        chrono::Local::now().format("%Y-%m-%d %H:%M:%S"),
+        rand::random::<u32>()
+    )
+}
+
+/// Finds out how links are told apart, and makes our chain on every machine.
+async fn make_firewall(
+    target: &Target,
+    keepers: &Arc<Vec<Keeper>>,
+) -> Result<Firewall, KeeperError> {
+    let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
+        (true, [keeper]) => Box::new(LocalFilter::new(&target.nodes, keeper).await?),
+        _ => Box::new(AddressFilter::new(&target.nodes, keepers).await?),
+    };
+    let firewall = Firewall::new(Arc::clone(keepers), filter);
+    firewall.set_up().await?;
+    tell(&firewall.strangers().await);
+    Ok(firewall)
+}
+
+/// Says what whoever started the run should know at once.
+fn tell(sentences: &[String]) {
+    for sentence in sentences {
+        tracing::info!("{sentence}");
+        say(format!("splitbrain: {sentence}"));
+    }
+}
+
+/// Tells every machine that we are still there, until one does not hear it.
+async fn beat(keepers: Arc<Vec<Keeper>>, faults: mpsc::UnboundedSender<HarnessFault>) {
+    loop {
+        tokio::time::sleep(BEAT).await;
+        if let Err(error) = try_join_all(keepers.iter().map(Keeper::beat)).await {
+            // A closed channel means that the run is over already.
+            let _ = faults.send(HarnessFault::Sandbox(error.to_string()));
+            return;
+        }
+    }
+}
+
+/// Keeps servers that are started again where the rules see them, until that fails.
+async fn look(
+    firewall: Arc<Firewall>,
+    rounds: Arc<Rounds>,
+    clock: Clock,
+    faults: mpsc::UnboundedSender<HarnessFault>,
+) {
+    loop {
+        tokio::time::sleep(BEAT).await;
+        if let Err(error) = follow(&firewall, &rounds, clock).await {
+            // A closed channel means that the run is over already.
+            let _ = faults.send(HarnessFault::Sandbox(error.to_string()));
+            return;
+        }
+    }
+}
+
+/// Puts servers that were started again where the rules see them, and says so.
+async fn follow(firewall: &Firewall, rounds: &Rounds, clock: Clock) -> Result<(), KeeperError> {
+    let restarts = firewall.follow(clock).await?;
+    if !restarts.is_empty() {
+        rounds.attempt(firewall.attempts().await);
+    }
+    tell(&restarts);
+    Ok(())
+}

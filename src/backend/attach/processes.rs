@@ -1,0 +1,233 @@
+//! Who listens where on this host: from the addresses of nodes to their processes and ports.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use splitbrain_checkers::history::Name;
+
+use super::sockets::{NOT_IN_FILE, Protocol, Socket};
+use crate::plan::{NodePlan, Site};
+
+/// Programs that listen for somebody who is elsewhere: to cut them off cuts nothing else off.
+const STAND_INS: [&str; 6] =
+    ["docker-proxy", "rootlessport", "conmon", "slirp4netns", "ssh", "kubectl"];
+
+/// The processes of a node and where they take connections.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Server {
+    pub name: Name,
+    pub processes: Vec<u32>,
+    pub ports: BTreeMap<Protocol, BTreeSet<u16>>,
+}
+
+/// Finds the processes of every node: those that hold its listening socket, or the one that is
+/// named, and all that they started. `parents` maps every process of the host to its parent.
+///
+/// # Errors
+/// If nobody listens at a node's address, or two nodes are one process.
+pub fn find(
+    nodes: &[NodePlan],
+    sockets: &[Socket],
+    parents: &BTreeMap<u32, u32>,
+) -> Result<Vec<Server>, String> {
+    let mut servers: Vec<Server> = Vec::new();
+    for node in nodes {
+        let roots = roots(node, sockets)?;
+        let processes = descendants(&roots, parents);
+        let shared = |other: &&Server| other.processes.iter().any(|id| processes.contains(id));
+        if let Some(other) = servers.iter().find(shared) {
+            return Err(format!(
+                "{} and {} are the same process. Each node must be a separate process",
+                other.name, node.name
+            ));
+        }
+        let mut ports: BTreeMap<Protocol, BTreeSet<u16>> = BTreeMap::new();
+        let own = sockets.iter().filter(|socket| socket.takes_connections());
+        for socket in own.filter(|socket| socket.is_of(&processes)) {
+            ports.entry(socket.protocol).or_default().extend(socket.local.port);
+        }
+        servers.push(Server { name: node.name.clone(), processes, ports });
+    }
+    Ok(servers)
+}
+
+/// Servers of this host that are no nodes but that nodes talk to, each in one sentence: those to which a
+/// node has connected, and those with the program of a node that have connected to one.
+pub fn strangers(nodes: &[&Server], sockets: &[Socket]) -> Vec<String> {
+    let tcp = sockets.iter().filter(|socket| socket.protocol == Protocol::Tcp);
+    let (listening, open): (Vec<&Socket>, Vec<&Socket>) =
+        tcp.partition(|socket| socket.takes_connections());
+    let node_of = |socket: &Socket| nodes.iter().find(|node| socket.is_of(&node.processes));
+    let node_at = |port: u16| {
+        let at = |node: &&&Server| {
+            node.ports.get(&Protocol::Tcp).is_some_and(|ports| ports.contains(&port))
+        };
+        nodes.iter().find(at)
+    };
+    let programs: BTreeSet<&str> = listening
+        .iter()
+        .filter(|socket| node_of(socket).is_some())
+        .flat_map(|socket| socket.processes.iter().map(|(program, _)| &**program))
+        .collect();
+    let mut found: BTreeMap<u32, (String, BTreeSet<&Name>)> = BTreeMap::new();
+    for stranger in listening.iter().filter(|socket| node_of(socket).is_none()) {
+        let Some((program, process)) = stranger.processes.first() else { continue };
+        let to_it = open.iter().filter(|socket| socket.peer.port == stranger.local.port);
+        let by_it = open
+            .iter()
+            .filter(|socket| programs.contains(&**program) && socket.is_of(&[*process]))
+            .filter_map(|socket| node_at(socket.peer.port?));
+        let names: Vec<&Name> = to_it
+            .filter_map(|socket| node_of(socket))
+            .chain(by_it)
+            .map(|node| &node.name)
+            .collect();
+        if !names.is_empty() {
+            let text = format!("{} ({program}, process {process})", stranger.local);
+            // One that listens at several ports is told once.
+            found.entry(*process).or_insert((text, BTreeSet::new())).1.extend(names);
+        }
+    }
+    let sentence = |(address, names): (String, BTreeSet<&Name>)| {
+        let names: Vec<&str> = names.into_iter().map(|name| &**name).collect();
+        let verb = if names.len() == 1 { "communicates" } else { "communicate" };
+        format!("{} {verb} with {address}, {NOT_IN_FILE}", names.join(" and "))
+    };
+    found.into_values().map(sentence).collect()
+}
+
+/// The processes that hold the listening socket of a node, or the one that is named.
+///
+/// # Errors
+/// If there is none, or only one that listens for a server elsewhere.
+pub fn roots(node: &NodePlan, sockets: &[Socket]) -> Result<Vec<u32>, String> {
+    let (name, ip, port) = (&node.name, node.ip, node.port.unwrap_or_default());
+    if let Site::Local { process: Some(process) } = node.site {
+        return Ok(vec![process]);
+    }
+    let listening = sockets
+        .iter()
+        .filter(|socket| socket.protocol == Protocol::Tcp && socket.listens_at(ip, port));
+    let holders: BTreeSet<&(String, u32)> =
+        listening.flat_map(|socket| &socket.processes).collect();
+    if let Some((program, _)) = holders.iter().find(|(program, _)| STAND_INS.contains(&&**program))
+    {
+        return Err(format!(
+            "{name}: {ip}:{port} belongs to `{program}`, which only forwards connections. \
+             Reach the server with `access: docker`, `namespace` or `ssh`"
+        ));
+    }
+    match holders.is_empty() {
+        true => Err(format!(
+            "{name}: nothing is listening on {ip}:{port}. Start the server or correct its \
+                 address"
+        )),
+        false => Ok(holders.into_iter().map(|(_, id)| *id).collect()),
+    }
+}
+
+/// These processes and all that descend from them.
+fn descendants(roots: &[u32], parents: &BTreeMap<u32, u32>) -> Vec<u32> {
+    let mut found: BTreeSet<u32> = roots.iter().copied().collect();
+    loop {
+        let children = parents.iter().filter(|(_, parent)| found.contains(parent));
+        let new: Vec<u32> = children.map(|(id, _)| *id).filter(|id| !found.contains(id)).collect();
+        if new.is_empty() {
+            // The roots first: the group is made below the first one's.
+            let rest = found.iter().filter(|id| !roots.contains(id));
+            return roots.iter().chain(rest).copied().collect();
+        }
+        found.extend(new);
+    }
+}
+
+/// Every process of this host and its parent.
+pub fn parents() -> BTreeMap<u32, u32> {
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let parent = |entry: std::fs::DirEntry| {
+        let id: u32 = entry.file_name().to_str()?.parse().ok()?;
+        // A process may have ended meanwhile.
+        let text = std::fs::read_to_string(entry.path().join("stat")).ok()?;
+        // `ID (NAME) STATE PARENT ...`; the name may hold anything.
+        let (_, rest) = text.rsplit_once(')')?;
+        Some((id, rest.split_whitespace().nth(1)?.parse().ok()?))
+    };
+    entries.filter_map(parent).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::attach::sockets::parse;
+
+    fn node(name: &str, port: u16, process: Option<u32>) -> NodePlan {
+        let site = Site::Local { process };
+        NodePlan { name: name.into(), ip: [127, 0, 0, 1].into(), port: Some(port), site }
+    }
+
+    fn listening(port: u16, program: &str, process: u32) -> String {
+        format!(
+            "tcp LISTEN 0 9 127.0.0.1:{port} 0.0.0.0:* users:((\"{program}\",pid={process},fd=1))\n"
+        )
+    }
+
+    #[test]
+    fn a_server_is_whoever_listens_with_all_its_children_and_ports() {
+        let said = listening(7001, "store", 5) + &listening(17001, "store", 6);
+        let parents = BTreeMap::from([(5, 1), (6, 5), (7, 6), (8, 1)]);
+        let found = find(&[node("n1", 7001, None)], &parse(&said).unwrap(), &parents).unwrap();
+        let ports = BTreeMap::from([(Protocol::Tcp, BTreeSet::from([7001, 17001]))]);
+        assert_eq!(found, [Server { name: "n1".into(), processes: vec![5, 6, 7], ports }]);
+    }
+
+    #[test]
+    fn what_is_no_node_of_its_own_is_refused() {
+        let said = listening(7001, "store", 5) + &listening(7002, "store", 5);
+        let sockets = parse(&(said + &listening(7004, "docker-proxy", 9))).unwrap();
+        let none = BTreeMap::new();
+        let refused = |nodes: &[NodePlan]| find(nodes, &sockets, &none).unwrap_err();
+        let same = refused(&[node("n1", 7001, None), node("n2", 7002, None)]);
+        assert!(same.contains("n1 and n2 are the same process"), "{same}");
+        assert!(
+            refused(&[node("n1", 7003, None)]).contains("nothing is listening on 127.0.0.1:7003")
+        );
+        assert!(refused(&[node("n1", 7004, None)]).contains("`docker-proxy`"));
+        assert!(find(&[node("n1", 7003, Some(4))], &sockets, &none).is_ok());
+    }
+
+    #[test]
+    fn a_member_that_is_not_in_the_file_is_named_and_clients_are_not() {
+        let open = |from: u16, to: u16, program: &str, process: u32| {
+            format!(
+                "tcp ESTAB 0 0 127.0.0.1:{from} 127.0.0.1:{to} users:((\"{program}\",pid={process},fd=2))\n"
+            )
+        };
+        let said = [
+            listening(7001, "store", 5),
+            listening(7003, "store", 6),
+            listening(7004, "store", 7),
+            listening(80, "shop", 8),
+            open(40001, 7003, "store", 5),
+            open(40002, 7001, "store", 7),
+            open(40003, 7001, "shop", 8),
+        ];
+        let sockets = parse(&said.concat()).unwrap();
+        let nodes = find(&[node("n1", 7001, None)], &sockets, &BTreeMap::new()).unwrap();
+        let told = strangers(&[&nodes[0]], &sockets);
+        assert_eq!(told.len(), 2, "{told:?}");
+        assert!(
+            told[0].starts_with(
+                "n1 communicates with 127.0.0.1:7003 (store, process 6), which is not"
+            )
+        );
+        assert!(
+            told[1].starts_with(
+                "n1 communicates with 127.0.0.1:7004 (store, process 7), which is not"
+            )
+        );
+    }
+
+    #[test]
+    fn this_process_has_a_parent() {
+        assert_eq!(parents()[&std::process::id()], nix::unistd::getppid().as_raw() as u32);
+    }
+}

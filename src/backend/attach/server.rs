@@ -1,0 +1,275 @@
+//! Faults on an attached node's server: pause, and kill or stop if a [`Supervisor`] restarts it.
+
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use nix::sys::signal::Signal;
+use splitbrain_checkers::history::Name;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
+
+use super::firewall::Firewall;
+use super::keeper::{Keeper, KeeperError};
+use super::sockets::Socket;
+use super::supervisor::Supervisor;
+use super::{addresses, processes};
+use crate::backend::access::namespace::NamespaceMachine;
+use crate::faults::{Membership, Server};
+use crate::plan::{NodePlan, Site};
+use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
+
+/// How long processes may take to end when they are killed, and when they are asked to.
+const KILLED_WITHIN: Duration = Duration::from_secs(5);
+const STOPS_WITHIN: Duration = Duration::from_secs(20);
+/// How long their supervisor may take until somebody listens at the node again.
+const BACK_WITHIN: Duration = Duration::from_secs(60);
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// A node and the keeper of its machine.
+pub struct AttachedServer {
+    place: Arc<Place>,
+    supervisor: Option<Supervisor>,
+    /// Waits for the restart and returns its time.
+    returning: Mutex<Option<JoinHandle<io::Result<Instant>>>>,
+}
+
+/// A server after a kill or stop.
+enum State {
+    Up,
+    Down(String),
+    /// Restarted with a different address.
+    Moved(String),
+}
+
+/// Where a node is.
+struct Place {
+    node: NodePlan,
+    keepers: Arc<Vec<Keeper>>,
+    /// The number of its keeper.
+    keeper: usize,
+    firewall: Arc<Firewall>,
+}
+
+impl Place {
+    fn keeper(&self) -> &Keeper {
+        &self.keepers[self.keeper]
+    }
+
+    /// Whether its network may end with its processes.
+    fn has_network(&self) -> bool {
+        self.node.site.namespace_process().is_some()
+    }
+
+    /// The processes that listen now. The server may have been restarted.
+    fn listeners(&self, sockets: &[Socket]) -> Result<Vec<u32>, String> {
+        let mut node = self.node.clone();
+        if let Site::Local { process: Some(named) } = node.site
+            && !processes::parents().contains_key(&named)
+        {
+            node.site = Site::Local { process: None };
+        }
+        processes::roots(&node, sockets)
+    }
+
+    /// Waits until the server listens again and its rules are in place. `had_address` is whether its
+    /// network namespace had the node's address before.
+    ///
+    /// The error is [`TimedOut`](io::ErrorKind::TimedOut) only if the server stayed down.
+    async fn back(
+        self: Arc<Place>,
+        supervisor: Supervisor,
+        had_address: bool,
+    ) -> io::Result<Instant> {
+        let (ended, name) = (Instant::now(), &self.node.name);
+        loop {
+            let (kind, why) = match self.state(&supervisor, had_address).await {
+                Ok(State::Up) => return Ok(Instant::now()),
+                Ok(State::Moved(how)) => {
+                    return Err(io::Error::other(format!(
+                        "{name} restarted with a different address ({how}), so clients and rules \
+                         may refer to the wrong node. Give each node a fixed address"
+                    )));
+                }
+                Ok(State::Down(why)) => (io::ErrorKind::TimedOut, why),
+                Err(why) => (io::ErrorKind::Other, why),
+            };
+            if ended.elapsed() >= BACK_WITHIN {
+                let message = format!(
+                    "{name} IS STILL DOWN after {} s ({why}). Start it manually",
+                    BACK_WITHIN.as_secs()
+                );
+                return Err(io::Error::new(kind, message));
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Also moves the rules to the node's new network namespace, if it has one.
+    async fn state(&self, supervisor: &Supervisor, had_address: bool) -> Result<State, String> {
+        let Some(process) = supervisor.process().await? else {
+            return Ok(State::Down(format!("{supervisor} is not running")));
+        };
+        if let Some((old, new)) = supervisor.moved().await? {
+            return Ok(State::Moved(format!("{new} instead of {old}")));
+        }
+        if self.has_network() {
+            let name = self.keeper().machine().name().to_string();
+            let machine = Arc::new(NamespaceMachine::new(name, process));
+            let followed = self.firewall.follow_node(self.keeper, machine).await;
+            followed.map_err(|error| error.to_string())?;
+        }
+        let sockets = self.keeper().sockets().await.map_err(|error| error.to_string())?;
+        if let Err(why) = self.listeners(&sockets) {
+            return Ok(State::Down(why));
+        }
+        // A server that listens on all addresses is found whichever address it has now.
+        if had_address && !self.has_address().await.map_err(|error| error.to_string())? {
+            return Ok(State::Moved(format!("no longer {}", self.node.ip)));
+        }
+        Ok(State::Up)
+    }
+
+    /// Whether the node has its own network namespace and its address is assigned there.
+    async fn has_address(&self) -> Result<bool, KeeperError> {
+        let ip = self.node.ip.into();
+        Ok(self.has_network() && addresses::of(self.keeper()).await?.contains(&ip))
+    }
+}
+
+impl AttachedServer {
+    /// `keeper` is an index into `keepers`. Without a `supervisor` the server cannot be killed or stopped.
+    pub fn new(
+        node: &NodePlan,
+        supervisor: Option<Supervisor>,
+        keepers: &Arc<Vec<Keeper>>,
+        keeper: usize,
+        firewall: &Arc<Firewall>,
+    ) -> AttachedServer {
+        let (node, keepers, firewall) = (node.clone(), Arc::clone(keepers), Arc::clone(firewall));
+        let place = Arc::new(Place { node, keepers, keeper, firewall });
+        AttachedServer { place, supervisor, returning: Mutex::default() }
+    }
+
+    async fn pause(&self) -> Result<(), KeeperError> {
+        let keeper = self.place.keeper();
+        let processes = self.place.listeners(&keeper.sockets().await?);
+        let processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
+        keeper.pause(&self.place.node.name, &processes).await
+    }
+
+    /// Sends the signal, then SIGKILL if the server takes too long to exit. Returns whether the first
+    /// signal was enough.
+    async fn end(&self, signal: Signal) -> io::Result<bool> {
+        let Some(supervisor) = &self.supervisor else { return refused() };
+        let process = supervisor.process().await.map_err(io::Error::other)?;
+        let down = || io::Error::other(format!("{supervisor} is not running"));
+        let process = process.ok_or_else(down)?;
+        let had_address = self.place.has_address().await.map_err(io::Error::other)?;
+        if self.place.has_network() {
+            self.place.keeper().outlive_node().await.map_err(io::Error::other)?;
+        }
+        let mut tidy = true;
+        let mut ways = vec![(Signal::SIGKILL, KILLED_WITHIN)];
+        if signal != Signal::SIGKILL {
+            ways.insert(0, (signal, STOPS_WITHIN));
+        }
+        for (signal, within) in ways {
+            supervisor.signal(signal).await.map_err(io::Error::other)?;
+            if has_ended(supervisor, process, within).await {
+                let back = Arc::clone(&self.place).back(supervisor.clone(), had_address);
+                *self.returning() = Some(tokio::spawn(back));
+                return Ok(tidy);
+            }
+            tidy = false;
+        }
+        Err(io::Error::other(format!("process {process} did not exit after SIGKILL")))
+    }
+
+    fn returning(&self) -> MutexGuard<'_, Option<JoinHandle<io::Result<Instant>>>> {
+        self.returning.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn has_ended(supervisor: &Supervisor, process: u32, within: Duration) -> bool {
+    let deadline = Instant::now() + within;
+    while supervisor.process().await == Ok(Some(process)) {
+        if Instant::now() >= deadline {
+            return false;
+        }
+        sleep(PAUSE).await;
+    }
+    true
+}
+
+#[async_trait]
+impl Server for AttachedServer {
+    async fn freeze(&self) -> io::Result<()> {
+        self.pause().await.map_err(io::Error::other)
+    }
+
+    async fn thaw(&self) -> io::Result<()> {
+        self.place.keeper().go_on(&self.place.node.name).await.map_err(io::Error::other)
+    }
+
+    async fn kill(&self) -> io::Result<()> {
+        self.end(Signal::SIGKILL).await.map(drop)
+    }
+
+    async fn stop(&self) -> io::Result<bool> {
+        self.end(Signal::SIGTERM).await
+    }
+
+    async fn hurt(&self) -> io::Result<()> {
+        refused()
+    }
+
+    /// That is up to whoever starts them.
+    async fn recover(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    async fn start(&self) -> io::Result<Option<Instant>> {
+        let returning = self.returning().take();
+        let Some(returning) = returning else { return Ok(None) };
+        returning.await?.map(Some)
+    }
+
+    fn membership(&self) -> io::Result<Membership> {
+        refused()
+    }
+
+    async fn join(&self) -> io::Result<()> {
+        refused()
+    }
+
+    async fn answer_name(&self, _of: &Name, _answer: Option<&Name>) -> io::Result<()> {
+        refused()
+    }
+
+    fn keep_on(&self, _processors: &[usize]) -> io::Result<()> {
+        refused()
+    }
+
+    async fn run(&self, _command: &str) -> io::Result<()> {
+        refused()
+    }
+
+    fn disk(&self) -> io::Result<&NodeDisk> {
+        refused()
+    }
+
+    fn memory(&self) -> io::Result<Arc<MemoryGroup>> {
+        refused()
+    }
+
+    fn clock(&self) -> io::Result<NodeClock> {
+        refused()
+    }
+}
+
+/// Plans that ask for more are refused before a run.
+fn refused<T>() -> io::Result<T> {
+    Err(io::Error::other("this fault is not supported on an existing cluster"))
+}

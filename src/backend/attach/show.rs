@@ -1,0 +1,74 @@
+//! What a run would do to the machines of a cluster that runs already, for `splitbrain plan`.
+//! Nothing is looked up: what only the machines know stands there by name.
+
+use std::collections::BTreeSet;
+
+use splitbrain_checkers::partition::Link;
+
+use super::addresses::AddressFilter;
+use super::filter::Filter;
+use super::keeper::{HOLD, PROGRAM};
+use super::local::LocalFilter;
+use crate::backend::access;
+use crate::plan::Target;
+
+const WORDS: [&str; 6] = ["sh", "-c", "KEEPER", "keeper", "VERB", "..."];
+
+/// The rules that cut `links`, for each machine.
+pub fn example_rules(target: &Target, links: &BTreeSet<Link>) -> String {
+    let (filter, local) = sketch(target);
+    let mut text = String::new();
+    for (rules, node) in filter.rules(links).iter().zip(&target.nodes) {
+        let at = if local { "this host" } else { &node.name };
+        text += &format!("{at} iptables-restore --noflush\n");
+        for line in rules.ipv4.lines() {
+            text += &format!("  {line}\n");
+        }
+    }
+    text
+}
+
+/// How links will be told apart, as far as it can be said now.
+fn sketch(target: &Target) -> (Box<dyn Filter>, bool) {
+    match target.is_local() {
+        true => (Box::new(LocalFilter::sketch(&target.nodes)), true),
+        false => (Box::new(AddressFilter::sketch(&target.nodes)), false),
+    }
+}
+
+/// What is run on every machine, as root, word for word.
+pub fn commands(target: &Target) -> String {
+    let (filter, local) = sketch(target);
+    let found = match local {
+        true => {
+            "Determined at the start of the run with `ss -H -tuanp`: each node's cgroup, \
+             its\n\
+             listening ports, and the existing connections between nodes. Each of those\n\
+             connections gets its own rule.\n"
+        }
+        false => {
+            "Determined at the start of the run with `ip -o addr show scope global`: each \
+             node's\n\
+             other addresses, which get their own rules. The ssh connection is never \
+             blocked.\n"
+        }
+    };
+    let mut text = found.to_string()
+        + "ip6tables-restore applies the same rules for IPv6. The jump to splitbrain's chain:\n";
+    let way_in = filter.way_in().into_iter().next().unwrap_or_default().ipv4;
+    way_in.lines().for_each(|line| text += &format!("  {line}\n"));
+    text += "\n\
+         Each step runs this command as root on every machine. VERB is claim, group, \
+         unmark,\n\
+         apply, beat, connect, counters, pause, go-on, guarded or release. `splitbrain \
+         heal`\n\
+         uses heal, places and forget, and `splitbrain doctor` uses look.\n";
+    let lines: BTreeSet<String> =
+        target.nodes.iter().map(|node| access::command_line(&node.site, &WORDS)).collect();
+    lines.iter().for_each(|line| text += &format!("  {line}\n"));
+    for (what, program) in [("KEEPER, the node agent, is", PROGRAM), ("`pause` uses", HOLD)] {
+        text += &format!("{what} this program:\n");
+        program.lines().for_each(|line| text += &format!("  {line}\n"));
+    }
+    text
+}

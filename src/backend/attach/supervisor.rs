@@ -1,0 +1,279 @@
+//! The supervisor that restarts an attached node's server: systemd or a container engine.
+//!
+//! `kill`, `stop` and `restart` require one, because the server must come back even if splitbrain dies.
+//! They signal a whole unit or container, so it must belong to that node alone.
+
+use std::fmt;
+use std::net::Ipv4Addr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use nix::sys::signal::Signal;
+
+use super::{keeper, processes};
+use crate::backend::access::docker::{self, RestartPolicy};
+use crate::backend::access::local::LocalMachine;
+use crate::backend::access::{AccessError, Machine};
+use crate::plan::{Clients, NodePlan, Site, Target};
+
+#[derive(Clone)]
+pub enum Supervisor {
+    Systemd {
+        unit: String,
+        machine: Arc<dyn Machine>,
+    },
+    Engine {
+        container: String,
+        socket: PathBuf,
+        /// The container's address before the run.
+        ip: Option<Ipv4Addr>,
+    },
+}
+
+/// Where a node's server runs.
+enum Placement {
+    Container { name: String, socket: PathBuf },
+    Process(Listener),
+}
+
+/// The processes that listen at a node's address.
+struct Listener {
+    processes: Vec<u32>,
+    unit: Option<String>,
+    /// Where to run `systemctl`.
+    machine: Arc<dyn Machine>,
+}
+
+/// Finds the supervisor of every node that has `signals`, in node order. Changes nothing. `machines` has
+/// one entry per node, or one for all.
+///
+/// # Errors
+/// One line for each node that cannot safely receive its signals.
+pub async fn find_all(
+    target: &Target,
+    machines: &[Arc<dyn Machine>],
+    signals: impl Fn(&NodePlan) -> Vec<Signal>,
+) -> Result<Vec<Option<Supervisor>>, String> {
+    let nodes = &target.nodes;
+    if nodes.iter().all(|node| signals(node).is_empty()) {
+        return Ok(vec![None; nodes.len()]);
+    }
+    // All nodes are located: one that no fault hits may share a unit with one that is hit.
+    let (mut placements, mut errors) = (Vec::new(), Vec::new());
+    for (node, machine) in nodes.iter().zip(machines.iter().cycle()) {
+        match Placement::of(node, machine).await {
+            Ok(placement) => placements.push(placement),
+            Err(error) => errors.push(error),
+        }
+    }
+    if !errors.is_empty() {
+        errors.dedup();
+        return Err(errors.join("\n"));
+    }
+    let mut supervisors = Vec::new();
+    for (node, placement) in nodes.iter().zip(&placements) {
+        let signals = signals(node);
+        if signals.is_empty() {
+            supervisors.push(None);
+            continue;
+        }
+        let others = nodes.iter().zip(&placements).filter(|(other, _)| other.name != node.name);
+        let sharing = others.filter(|(_, other)| placement.is_shared_with(other));
+        let sharing: Vec<&str> = sharing.map(|(other, _)| &*other.name).collect();
+        let found = if target.clients == Clients::Beside {
+            Err("its clients would stay in the old network namespace. Set `clients: outside`"
+                .into())
+        } else {
+            placement.supervisor(&signals, &sharing).await
+        };
+        match found {
+            Ok(supervisor) => supervisors.push(Some(supervisor)),
+            Err(error) => errors.push(format!("{}: {error}", node.name)),
+        }
+    }
+    if errors.is_empty() { Ok(supervisors) } else { Err(errors.join("\n")) }
+}
+
+impl Placement {
+    async fn of(node: &NodePlan, machine: &Arc<dyn Machine>) -> Result<Placement, String> {
+        if let Site::Docker { container, socket, .. } = &node.site {
+            let socket = socket.clone().unwrap_or_else(docker::default_socket);
+            return Ok(Placement::Container { name: container.clone(), socket });
+        }
+        let sockets = keeper::sockets(&**machine).await.map_err(|error| error.to_string())?;
+        let processes = processes::roots(node, &sockets)?;
+        // systemd runs outside the node's network namespace.
+        let machine: Arc<dyn Machine> = match node.site.namespace_process() {
+            Some(_) => Arc::new(LocalMachine::new()),
+            None => Arc::clone(machine),
+        };
+        let unit = unit_of(&*machine, &processes[0].to_string()).await?;
+        Ok(Placement::Process(Listener { processes, unit, machine }))
+    }
+
+    fn is_shared_with(&self, other: &Placement) -> bool {
+        match (self, other) {
+            (Placement::Container { name, .. }, Placement::Container { name: other, .. }) => {
+                name == other
+            }
+            // Units of the same name on different hosts are different units.
+            (Placement::Process(own), Placement::Process(other)) => {
+                own.unit == other.unit && own.machine.name() == other.machine.name()
+            }
+            _ => false,
+        }
+    }
+
+    /// `sharing` names the other nodes in the same unit or container.
+    async fn supervisor(&self, signals: &[Signal], sharing: &[&str]) -> Result<Supervisor, String> {
+        let (name, socket) = match self {
+            Placement::Process(listener) => return listener.supervisor(signals, sharing).await,
+            Placement::Container { name, socket } => (name, socket),
+        };
+        if !sharing.is_empty() {
+            let others = sharing.join(", ");
+            return Err(format!("container {name} also runs {others}. Use one container per node"));
+        }
+        let found = docker::find(socket, name).await?;
+        for signal in signals {
+            engine_restarts(&found.restart, *signal)
+                .map_err(|why| format!("{why}. Run `docker update --restart always {name}`"))?;
+        }
+        Ok(Supervisor::Engine { container: name.clone(), socket: socket.clone(), ip: found.ip })
+    }
+}
+
+impl Listener {
+    async fn supervisor(&self, signals: &[Signal], sharing: &[&str]) -> Result<Supervisor, String> {
+        const OWN_UNIT: &str = "Give the server its own unit with `Restart=always`";
+        let (process, machine) = (self.processes[0], &*self.machine);
+        let Some(unit) = &self.unit else {
+            return Err(format!("process {process} is not in a systemd service. {OWN_UNIT}"));
+        };
+        if !sharing.is_empty() {
+            return Err(format!("{unit} also runs {}. {OWN_UNIT}", sharing.join(", ")));
+        }
+        // A command that we start there is in our unit, or in that of our ssh session.
+        if unit_of(machine, "self").await?.as_ref() == Some(unit) {
+            return Err(format!("{unit} also runs splitbrain. {OWN_UNIT}"));
+        }
+        // Otherwise the unit is a launcher such as cron, supervisord or a CI runner. The signal would
+        // hit all its processes, and restarting it need not bring the server back.
+        let main = property(machine, unit, "MainPID").await?;
+        if !main.parse().is_ok_and(|main| self.processes.contains(&main)) {
+            return Err(format!(
+                "the server (process {process}) is not the main process ({main}) of {unit}, so the \
+                 unit may run other programs. {OWN_UNIT}, and use `exec` in wrapper scripts"
+            ));
+        }
+        let policy = property(machine, unit, "Restart").await?;
+        if !signals.iter().all(|signal| systemd_restarts(&policy, *signal)) {
+            return Err(format!(
+                "{unit} has `Restart={policy}`. Set `Restart=always` with `systemctl edit {unit}`"
+            ));
+        }
+        Ok(Supervisor::Systemd { unit: unit.clone(), machine: Arc::clone(&self.machine) })
+    }
+}
+
+impl Supervisor {
+    /// The server's main process; `None` while it is down.
+    ///
+    /// # Errors
+    /// If the supervisor cannot be queried.
+    pub async fn process(&self) -> Result<Option<u32>, String> {
+        match self {
+            Supervisor::Systemd { unit, machine } => {
+                let main = property(&**machine, unit, "MainPID").await?;
+                Ok(main.parse().ok().filter(|process| *process > 0))
+            }
+            Supervisor::Engine { container, socket, .. } => {
+                Ok(docker::inspect(socket, container).await?.map(|found| found.process))
+            }
+        }
+    }
+
+    /// The old and the new address of a container whose address has changed.
+    ///
+    /// # Errors
+    /// If the engine cannot be queried.
+    pub async fn moved(&self) -> Result<Option<(Ipv4Addr, Ipv4Addr)>, String> {
+        let Supervisor::Engine { container, socket, ip } = self else { return Ok(None) };
+        let now = docker::inspect(socket, container).await?.and_then(|found| found.ip);
+        Ok(ip.zip(now).filter(|(old, new)| old != new))
+    }
+
+    /// Signals all processes of a unit, or the first process of a container. The supervisor treats the
+    /// exit as a crash and restarts the server.
+    ///
+    /// # Errors
+    /// If the signal cannot be sent.
+    pub async fn signal(&self, signal: Signal) -> Result<(), String> {
+        match self {
+            Supervisor::Systemd { unit, machine } => {
+                let option = format!("--signal={signal}");
+                run(&**machine, &["systemctl", "kill", &option, unit]).await.map(drop)
+            }
+            Supervisor::Engine { .. } => {
+                let process = self.process().await?.ok_or(format!("{self} is not running"))?;
+                LocalMachine::new().signal(process, signal).await.map_err(|error| error.to_string())
+            }
+        }
+    }
+}
+
+impl fmt::Display for Supervisor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Supervisor::Systemd { unit, .. } => write!(f, "systemd unit {unit}"),
+            Supervisor::Engine { container, .. } => write!(f, "container {container}"),
+        }
+    }
+}
+
+async fn property(machine: &dyn Machine, unit: &str, name: &str) -> Result<String, String> {
+    let property = format!("--property={name}");
+    let value = run(machine, &["systemctl", "show", "--value", &property, unit]).await?;
+    Ok(value.trim().to_string())
+}
+
+async fn run(machine: &dyn Machine, command: &[&str]) -> Result<String, String> {
+    let output = machine.run(command, b"").await.map_err(|error: AccessError| error.to_string())?;
+    output.text().map_err(|complaint| format!("`{}`: {complaint}", command.join(" ")))
+}
+
+/// `process` is a name in `/proc`.
+async fn unit_of(machine: &dyn Machine, process: &str) -> Result<Option<String>, String> {
+    let groups = machine.read(&format!("/proc/{process}/cgroup")).await;
+    let groups = groups.map_err(|error| error.to_string())?;
+    Ok(unit(&String::from_utf8_lossy(&groups)).map(str::to_string))
+}
+
+/// The system service that a process is in, from its `/proc/PID/cgroup`.
+fn unit(groups: &str) -> Option<&str> {
+    let of_systemd = |line: &&str| line.starts_with("0::") || line.contains(":name=systemd:");
+    let paths = groups.lines().filter(of_systemd).filter_map(|line| line.split(':').nth(2));
+    // The outermost one: a service may have child cgroups, including ours.
+    paths.flat_map(|path| path.split('/')).find(|part| part.ends_with(".service"))
+}
+
+/// Whether systemd restarts a service after this signal.
+fn systemd_restarts(policy: &str, signal: Signal) -> bool {
+    // After SIGTERM the server may exit with status 0.
+    let killed = signal == Signal::SIGKILL;
+    policy == "always" || killed && ["on-failure", "on-abnormal", "on-abort"].contains(&policy)
+}
+
+/// Checks that the engine restarts a container after this signal.
+fn engine_restarts(policy: &RestartPolicy, signal: Signal) -> Result<(), String> {
+    match (&*policy.name, policy.maximum_retry_count) {
+        ("always" | "unless-stopped", _) => Ok(()),
+        ("on-failure", 0) if signal == Signal::SIGKILL => Ok(()),
+        ("on-failure", 0) => Err("the container is restarted only after a failure".into()),
+        ("on-failure", times) => Err(format!("the container is restarted at most {times} times")),
+        _ => Err("the container has no restart policy".into()),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,136 @@
+use std::fmt::Write;
+
+use async_trait::async_trait;
+
+use super::*;
+use crate::analysis::synthetic;
+use crate::backend::access::Output;
+
+/// A host where process 10N listens on port 700N. It rejects any command that changes something.
+struct FakeHost {
+    name: &'static str,
+    /// The units of n1, n2, n3 and splitbrain.
+    units: [&'static str; 4],
+    /// The main process of every unit.
+    main: u32,
+}
+
+#[async_trait]
+impl Machine for FakeHost {
+    fn name(&self) -> &str {
+        self.name
+    }
+
+    async fn run(&self, command: &[&str], _: &[u8]) -> Result<Output, AccessError> {
+        let group = |index: usize| format!("0::/system.slice/{}.service\n", self.units[index]);
+        let text = match command {
+            ["ss", ..] => (1..=3).fold(String::new(), |mut text, n| {
+                let users = format!("users:((\"store\",pid=10{n},fd=1))");
+                writeln!(text, "tcp LISTEN 0 9 127.0.0.1:700{n} 0.0.0.0:* {users}").unwrap();
+                text
+            }),
+            ["cat", _, "/proc/101/cgroup"] => group(0),
+            ["cat", _, "/proc/102/cgroup"] => group(1),
+            ["cat", _, "/proc/103/cgroup"] => group(2),
+            ["cat", _, "/proc/self/cgroup"] => group(3),
+            ["systemctl", "show", _, "--property=MainPID", _] => self.main.to_string(),
+            ["systemctl", "show", _, "--property=Restart", _] => "always".into(),
+            _ => panic!("unexpected command {command:?}"),
+        };
+        Ok(Output { status: 0, stdout: text.into(), stderr: Vec::new() })
+    }
+}
+
+fn host(name: &'static str, units: [&'static str; 4], main: u32) -> Arc<dyn Machine> {
+    Arc::new(FakeHost { name, units, main })
+}
+
+/// The supervisor of n2, if it may receive the signal.
+async fn of_n2(
+    site: Site,
+    machines: &[Arc<dyn Machine>],
+    signal: Signal,
+) -> Result<String, String> {
+    let node = |n: u16| NodePlan {
+        name: format!("n{n}").into(),
+        ip: Ipv4Addr::LOCALHOST,
+        port: Some(7000 + n),
+        site: site.clone(),
+    };
+    let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
+    let target = Target { nodes, clients, ..synthetic::stale_reads().plan.target };
+    let signals = |node: &NodePlan| if &*node.name == "n2" { vec![signal] } else { Vec::new() };
+    let found = find_all(&target, machines, signals).await?;
+    assert!(found[0].is_none() && found[2].is_none());
+    Ok(found[1].as_ref().expect("n2 has signals").to_string())
+}
+
+const LOCAL: Site = Site::Local { process: None };
+
+#[tokio::test]
+async fn a_unit_is_signalled_only_if_it_belongs_to_the_node_alone() {
+    for signal in [Signal::SIGKILL, Signal::SIGTERM] {
+        let found = of_n2(LOCAL, &[host("h", ["a", "b", "a", "ci"], 102)], signal).await;
+        assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
+        for (units, main, reason) in [
+            (["a", "b", "b", "ci"], 102, "n2: b.service also runs n3."),
+            (["a", "ci", "c", "ci"], 102, "n2: ci.service also runs splitbrain."),
+            (["a", "cron", "c", "ci"], 7, "is not the main process (7) of cron.service"),
+            (["a", "b", "c", "ci"], 0, "is not the main process (0) of b.service"),
+        ] {
+            let error = of_n2(LOCAL, &[host("h", units, main)], signal).await.unwrap_err();
+            assert!(error.contains(reason), "{error}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn units_of_the_same_name_on_different_hosts_are_not_shared() {
+    let hosts = ["h1", "h2", "h3"].map(|name| host(name, ["db", "db", "db", "ssh"], 102));
+    let found = of_n2(LOCAL, &hosts, Signal::SIGKILL).await;
+    assert_eq!(found.as_deref(), Ok("systemd unit db.service"));
+}
+
+#[tokio::test]
+async fn a_container_of_several_nodes_is_not_signalled() {
+    let site = Site::Docker { container: "db".into(), process: 1, socket: Some("/none".into()) };
+    let error = of_n2(site, &[host("h", [""; 4], 0)], Signal::SIGKILL).await.unwrap_err();
+    assert!(error.contains("n2: container db also runs n1, n3."), "{error}");
+}
+
+#[test]
+fn a_service_is_known_by_the_group_of_its_process() {
+    for (groups, expected) in [
+        ("0::/system.slice/etcd.service\n", Some("etcd.service")),
+        ("0::/system.slice/system-a.slice/a@1.service/splitbrain-7-n1\n", Some("a@1.service")),
+        ("1:name=systemd:/system.slice/a.service\n0::/splitbrain-7-n1\n", Some("a.service")),
+        ("4:memory:/a.service\n0::/user.slice/user-0.slice/session-1.scope\n", None),
+    ] {
+        assert_eq!(unit(groups), expected, "{groups}");
+    }
+}
+
+#[test]
+fn nobody_is_ended_who_would_stay_down() {
+    use Signal::{SIGKILL, SIGTERM};
+    for (policy, killed, asked) in [
+        ("always", true, true),
+        ("on-failure", true, false),
+        ("on-success", false, false),
+        ("no", false, false),
+    ] {
+        let restarts = |signal| systemd_restarts(policy, signal);
+        assert_eq!((restarts(SIGKILL), restarts(SIGTERM)), (killed, asked), "{policy}");
+    }
+    for (name, times, killed, asked) in [
+        ("unless-stopped", 0, true, true),
+        ("on-failure", 0, true, false),
+        ("on-failure", 3, false, false),
+        ("no", 0, false, false),
+        ("", 0, false, false),
+    ] {
+        let policy = RestartPolicy { name: name.into(), maximum_retry_count: times };
+        let restarts = |signal| engine_restarts(&policy, signal).is_ok();
+        assert_eq!((restarts(SIGKILL), restarts(SIGTERM)), (killed, asked), "{name} {times}");
+    }
+}

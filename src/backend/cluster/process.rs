@@ -1,0 +1,344 @@
+//! One process of a node: start it, watch it, restart it, kill it.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write};
+use std::ops::Range;
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::process::ExitStatus;
+use std::sync::{Arc, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+use tokio::process::Child;
+use tokio::sync::{Mutex, Notify, mpsc};
+use tokio::task::JoinHandle;
+use tokio::time::{sleep, timeout};
+
+use super::monitor::{ExitKind, Monitor, Observed, Reaction};
+use super::{command, family};
+use crate::sandbox::Network;
+use crate::store::node_logs::{LogFile, Logs};
+use crate::support::error::{HarnessFault, LastWords};
+
+/// Lines of a log that an error quotes.
+const TAIL_LINES: usize = 12;
+/// Delay before a process that exited by itself is restarted.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// How a process is started and restarted.
+pub struct Launch {
+    pub log: LogFile,
+    /// The `nodes/` directory of the results.
+    pub nodes: PathBuf,
+    /// Shell command, with all placeholders filled in.
+    pub command: String,
+    pub environment: BTreeMap<String, String>,
+    pub data: PathBuf,
+    /// Gets a line for each exit.
+    pub endings: PathBuf,
+    pub restart: bool,
+    pub network: Arc<Network>,
+}
+
+/// Where the watchers of processes report.
+#[derive(Clone)]
+pub struct Reporting {
+    pub monitor: Arc<Monitor>,
+    /// Ends the run as a harness error.
+    pub faults: mpsc::UnboundedSender<HarnessFault>,
+}
+
+/// A process that has been started.
+pub struct RunningProcess {
+    watched: Arc<Watched>,
+    watcher: Mutex<JoinHandle<()>>,
+}
+
+/// What the watcher shares with the faults.
+struct Watched {
+    launch: Launch,
+    state: std::sync::Mutex<State>,
+    /// Notified when `wanted` changes.
+    changed: Notify,
+}
+
+struct State {
+    /// Its process group.
+    group: Pid,
+    /// Set before we signal it, so that the exit is not taken for a crash.
+    wanted: Wanted,
+    /// The command for the next start, if not the usual one.
+    next: Option<String>,
+    /// The size of its log when it last started.
+    log_start: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wanted {
+    Up,
+    /// A fault stops it and will restart it.
+    Down,
+    /// It exited on a fault, and restarts when that is over.
+    Excused,
+    /// Restart it as soon as its exit is noticed.
+    Again,
+    /// The run is over.
+    Gone,
+}
+
+impl RunningProcess {
+    /// Starts it in the namespaces of its node.
+    pub fn start(launch: Launch, reporting: &Reporting) -> io::Result<RunningProcess> {
+        let child = launch.spawn(&launch.command)?;
+        let state = State { group: group(&child), wanted: Wanted::Up, next: None, log_start: 0 };
+        let state = std::sync::Mutex::new(state);
+        let watched = Arc::new(Watched { launch, state, changed: Notify::new() });
+        let watcher = tokio::spawn(Arc::clone(&watched).watch(child, reporting.clone()));
+        Ok(RunningProcess { watched, watcher: Mutex::new(watcher) })
+    }
+
+    /// Its process group.
+    pub fn group(&self) -> Pid {
+        self.watched.state().group
+    }
+
+    /// Its next exit is a fault's doing, and it stays down until [`let_up`](Self::let_up).
+    pub fn keep_down(&self) {
+        self.watched.state().wanted = Wanted::Down;
+    }
+
+    /// Restarts it if a fault has brought it down. A running process is left alone, so that its
+    /// next exit is still a crash.
+    pub fn let_up(&self) {
+        let mut state = self.watched.state();
+        if matches!(state.wanted, Wanted::Down | Wanted::Excused) {
+            state.wanted = Wanted::Again;
+            self.watched.changed.notify_one();
+        }
+    }
+
+    /// Restarts it, this once with another command.
+    pub fn let_up_by(&self, command: String) {
+        self.watched.state().next = Some(command);
+        self.let_up();
+    }
+
+    /// The tail of its log.
+    pub fn last_words(&self) -> LastWords {
+        self.watched.launch.last_words(None)
+    }
+
+    /// The bytes of its log since it last started.
+    pub fn current_log(&self) -> Range<u64> {
+        self.watched.current_log()
+    }
+
+    /// Kills its process group at the end of the run.
+    pub fn end(&self) {
+        let mut state = self.watched.state();
+        state.wanted = Wanted::Gone;
+        self.watched.changed.notify_one();
+        if state.group.as_raw() > 0 {
+            // An error means that the group is gone already.
+            let _ = killpg(state.group, Signal::SIGKILL);
+        }
+    }
+
+    /// Waits until it has exited for good.
+    pub async fn ended(&self) {
+        // An error means that the watcher was cancelled with the runtime.
+        let _ = (&mut *self.watcher.lock().await).await;
+    }
+}
+
+impl Watched {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn current_log(&self) -> Range<u64> {
+        let (start, end) = (self.state().log_start, self.launch.log_size());
+        // A process that reopens /dev/stdout truncates the log.
+        if start <= end { start..end } else { 0..end }
+    }
+
+    async fn watch(self: Arc<Self>, mut child: Child, reporting: Reporting) {
+        let launch = &self.launch;
+        loop {
+            let exit = child.wait().await;
+            let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
+            let wanted = self.state().wanted;
+            match wanted {
+                Wanted::Gone => return launch.note(&format!("{status}, at the end of the run")),
+                Wanted::Down | Wanted::Excused | Wanted::Again => {
+                    launch.note(&format!("{status}, by a fault"));
+                }
+                Wanted::Up => {
+                    let log = self.current_log();
+                    if !self.react(exit.ok(), status, log, &reporting).await {
+                        return;
+                    }
+                }
+            }
+            match self.restart(&reporting.monitor).await {
+                Ok(Some(restarted)) => child = restarted,
+                Ok(None) => return,
+                Err(error) => {
+                    let why = format!("cannot restart {}: {error}", launch.log.label());
+                    // A closed channel means that the run is over already, here and below.
+                    let _ = reporting.faults.send(HarnessFault::Sandbox(why));
+                    return;
+                }
+            }
+            tracing::info!("{} restarted", launch.log.label());
+        }
+    }
+
+    /// Handles an exit that we did not command. Returns whether the process is to be restarted.
+    async fn react(
+        &self,
+        exit: Option<ExitStatus>,
+        status: String,
+        log: Range<u64>,
+        reporting: &Reporting,
+    ) -> bool {
+        let launch = &self.launch;
+        let reaction = reporting.monitor.exited(Observed {
+            node: launch.log.node.clone(),
+            process: launch.log.process.clone(),
+            status: status.clone(),
+            kind: exit.map_or(ExitKind::Other, |exit| self.kind(exit)),
+            restarts: launch.restart,
+            log: log.clone(),
+        });
+        let by = if reaction == Reaction::AwaitHeal { "by a fault" } else { "on its own" };
+        launch.note(&format!("{status}, {by}"));
+        match reaction {
+            Reaction::Restart => {
+                sleep(PAUSE).await;
+                true
+            }
+            Reaction::AwaitHeal => {
+                let mut state = self.state();
+                if state.wanted == Wanted::Up {
+                    state.wanted = Wanted::Excused;
+                }
+                true
+            }
+            Reaction::StayDown => false,
+            Reaction::Abort(why) => {
+                let died =
+                    HarnessFault::NodeDied { status, last_words: launch.last_words(Some(log)) };
+                let fault = match why {
+                    Some(why) => HarnessFault::Sandbox(format!("{died}\n{why}")),
+                    None => died,
+                };
+                let _ = reporting.faults.send(fault);
+                false
+            }
+        }
+    }
+
+    fn kind(&self, exit: ExitStatus) -> ExitKind {
+        const SIGKILL: i32 = Signal::SIGKILL as i32;
+        let left_children = || family::of(&[self.state().group]).is_ok_and(|rest| !rest.is_empty());
+        match (exit.code(), exit.signal()) {
+            // A shell reports the signal of its child as 128 + signal.
+            (Some(code), _) if code == 128 + SIGKILL => ExitKind::Killed,
+            (_, Some(SIGKILL)) => ExitKind::Killed,
+            (Some(0), _) if self.launch.log.process.is_some() || left_children() => {
+                ExitKind::Finished
+            }
+            _ => ExitKind::Other,
+        }
+    }
+
+    /// Starts it again as soon as no fault keeps it down. `None` if the run ends first.
+    async fn restart(&self, monitor: &Monitor) -> io::Result<Option<Child>> {
+        let mut has_paused = false;
+        loop {
+            let is_healed = has_paused && !monitor.is_impaired(&self.launch.log.node);
+            {
+                // Locked, so that nobody kills the old group while there is a new one.
+                let mut state = self.state();
+                match state.wanted {
+                    Wanted::Gone => return Ok(None),
+                    Wanted::Down => {}
+                    Wanted::Excused if !is_healed => {}
+                    Wanted::Up | Wanted::Again | Wanted::Excused => {
+                        let next = state.next.take();
+                        state.log_start = self.launch.log_size();
+                        let child =
+                            self.launch.spawn(next.as_ref().unwrap_or(&self.launch.command))?;
+                        (state.group, state.wanted) = (group(&child), Wanted::Up);
+                        return Ok(Some(child));
+                    }
+                }
+            }
+            has_paused = timeout(PAUSE, self.changed.notified()).await.is_err();
+        }
+    }
+}
+
+impl Launch {
+    fn log_path(&self) -> PathBuf {
+        self.nodes.join(self.log.path())
+    }
+
+    fn log_size(&self) -> u64 {
+        self.log_path().metadata().map_or(0, |file| file.len())
+    }
+
+    fn spawn(&self, command: &str) -> io::Result<Child> {
+        let output = File::options().create(true).append(true).open(self.log_path())?;
+        let entry = self.network.entry(&self.log.node);
+        command::at_node(command, &self.data, entry)
+            .envs(&self.environment)
+            .stdout(output.try_clone()?)
+            .stderr(output)
+            .process_group(0)
+            .spawn()
+    }
+
+    fn note(&self, ending: &str) {
+        let file = File::options().create(true).append(true).open(&self.endings);
+        if let Err(error) = file.and_then(|mut file| writeln!(file, "{ending}")) {
+            tracing::warn!("{}: {error}", self.endings.display());
+        }
+    }
+
+    /// The last lines of the log. `exited` is the output of a process that exited: its panic line
+    /// comes first if a stack trace has pushed it out of the tail.
+    fn last_words(&self, exited: Option<Range<u64>>) -> LastWords {
+        let content = std::fs::read(self.log_path()).unwrap_or_default();
+        let text = String::from_utf8_lossy(&content);
+        let lines: Vec<&str> = text.lines().collect();
+        let skipped = lines.len().saturating_sub(TAIL_LINES);
+        let mut tail = lines[skipped..].join("\n");
+        let panic =
+            exited.and_then(|bytes| Logs::without_times(&self.nodes).panic_line(&self.log, &bytes));
+        if let Some(panic) = panic.filter(|panic| panic.number <= skipped) {
+            tail = format!("{}\n...\n{tail}", panic.text);
+        }
+        LastWords { node: self.log.node.to_string(), log: self.log_path(), tail }
+    }
+}
+
+fn group(child: &Child) -> Pid {
+    Pid::from_raw(child.id().map_or(0, |id| id as i32))
+}
+
+/// `exit code 2`, `signal SIGABRT`.
+fn describe(status: ExitStatus) -> String {
+    match (status.code(), status.signal()) {
+        (Some(code), _) => format!("exit code {code}"),
+        (None, Some(signal)) => match Signal::try_from(signal) {
+            Ok(signal) => format!("signal {signal}"),
+            Err(_) => format!("signal {signal}"),
+        },
+        (None, None) => "unknown status".into(),
+    }
+}

@@ -1,0 +1,258 @@
+//! The sweeper deletes a run's keys and tables from an existing cluster, however the run ends.
+//!
+//! It is a separate process, `splitbrain sweep`, and is told each key before its first use. It starts
+//! deleting when the run has released the cluster. If the run crashes, a partition may still be in place and
+//! deleted keys could return from its other side, so the sweeper first waits until any partition has expired.
+
+use std::env;
+use std::io::{self, BufRead, Read, Write};
+use std::path::Path;
+use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::{Mutex, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use nix::unistd::setsid;
+use serde_json::Value as Json;
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::{Cluster, Driver, Node};
+use tokio::runtime::Builder;
+use tokio::time::timeout;
+
+use crate::backend::access::namespace;
+use crate::backend::attach::CUT_AT_MOST;
+use crate::plan::drivers::{self, NewTables};
+use crate::plan::{Clients, Plan, Site};
+use crate::store::RunFolder;
+
+/// How long failed deletions are retried after a normal end of the run, and after a crash.
+const TOLD: Duration = Duration::from_secs(10);
+const SILENT: Duration = Duration::from_secs(30);
+/// The timeout for one key, and the pause before the remaining keys are retried.
+const ONE_KEY: Duration = Duration::from_secs(2);
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The process that deletes the keys of this run.
+#[derive(Debug)]
+pub struct Sweeper {
+    process: Mutex<Child>,
+    /// A key a line; an empty line says that no link is cut any more.
+    keys: Mutex<Option<ChildStdin>>,
+}
+
+impl Sweeper {
+    /// Starts it for the run in this directory, and waits until it has noted which tables exist.
+    ///
+    /// # Errors
+    /// The system's.
+    pub fn start(folder: &RunFolder, plan: &Plan) -> io::Result<Sweeper> {
+        // Without the variables by which whoever started the run may find what it has left.
+        let mut kept = vec!["PATH", "HOME", "SSL_CERT_FILE", "SSL_CERT_DIR"];
+        kept.extend(variables(&plan.target.driver_config));
+        let kept = kept.into_iter().filter_map(|name| Some((name, env::var_os(name)?)));
+        let mut process = Command::new("/proc/self/exe")
+            .arg("sweep")
+            .arg(folder.path())
+            .env_clear()
+            .envs(kept)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            // Whoever reads that of the run may wait until nobody holds it.
+            .stderr(Stdio::null())
+            .spawn()?;
+        // An early exit is reported by `sweep`.
+        let _ = process.stdout.as_mut().map(|output| output.read(&mut [0]));
+        let keys = Mutex::new(process.stdin.take());
+        Ok(Sweeper { process: Mutex::new(process), keys })
+    }
+
+    /// Has to be called before the key is used.
+    pub fn hear(&self, key: &Name) {
+        self.say(key);
+    }
+
+    /// Lets it delete the keys, and waits for that. `healed`: no link is cut any more. Returns how many
+    /// remain.
+    ///
+    /// # Errors
+    /// What remains and why, or that deletion is postponed.
+    pub fn sweep(&self, healed: bool) -> Result<usize, String> {
+        if healed {
+            self.say("");
+        }
+        drop(self.keys.lock().unwrap_or_else(PoisonError::into_inner).take());
+        if !healed {
+            return Err(
+                "they will be deleted within a minute, once any partition has expired".into()
+            );
+        }
+        let mut process = self.process.lock().unwrap_or_else(PoisonError::into_inner);
+        let said = process.stdout.take().map(io::read_to_string).transpose();
+        // It ends with what it says; the kernel forgets it with us.
+        let _ = process.wait();
+        let said = said.ok().flatten().unwrap_or_default();
+        match said.trim() {
+            "" => Err("they may remain, because the sweeper process was terminated".to_string()),
+            said => said.parse().map_err(|_| said.to_string()),
+        }
+    }
+
+    fn say(&self, line: &str) {
+        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        // If it was ended, that shows when it is to sweep.
+        let _ = keys.as_mut().map(|keys| keys.write_all(format!("{line}\n").as_bytes()));
+    }
+}
+
+/// The environment's variables that a driver's section refers to.
+fn variables(section: &Json) -> Vec<&str> {
+    match section {
+        Json::Object(map) => map
+            .iter()
+            .flat_map(|(name, value)| match value {
+                Json::String(variable) if name == "env" => vec![variable.as_str()],
+                other => variables(other),
+            })
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// The sweeper process of the run in this directory. Returns its report: `0`, or what remains and why.
+///
+/// # Errors
+/// The plan cannot be read, or its driver cannot be created.
+pub fn serve(folder: &Path) -> Result<String, String> {
+    // Detaches from the terminal's signals. An error means that it is a session leader already.
+    let _ = setsid();
+    let plan = RunFolder::open(folder).and_then(|folder| folder.plan());
+    let plan = plan.map_err(|error| error.to_string())?;
+    let driver = &drivers::driver(&plan.target)?;
+    let mut cluster = drivers::cluster(&plan.target);
+    cluster.surroundings.timeout = ONE_KEY;
+    let cluster = &cluster;
+    let beside = plan.target.clients == Clients::Beside;
+    let places = plan.target.nodes.iter().map(|node| beside.then_some(&node.site));
+    let nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
+    let tables = match driver.tables().is_empty() {
+        true => None,
+        false => Some(at_any(&nodes, |node| NewTables::find(&**driver, cluster, node))),
+    };
+    // The run waits for this byte before its clients create a table. An error means that the run is gone.
+    let _ = writeln!(io::stdout());
+    let (mut keys, mut healed) = (Vec::new(), false);
+    for line in io::stdin().lock().lines().map_while(Result::ok) {
+        match line.as_str() {
+            "" => healed = true,
+            key => keys.push(Name::from(key)),
+        }
+    }
+    if !healed {
+        thread::sleep(CUT_AT_MOST);
+    }
+    let has_begun = !keys.is_empty();
+    // Only the clients of the run's data type know where its keys are stored.
+    let typed = plan.workload.data_type.driver(driver.clone(), &plan.target.operations);
+    let patience = if healed { TOLD } else { SILENT };
+    let dropped = delete_all(&*typed, cluster, &nodes, keys, patience).and_then(|()| {
+        let dropped = match &tables {
+            Some(Ok(new)) => at_any(&nodes, |node| new.drop_empty(&**driver, cluster, node)),
+            Some(Err(why)) if has_begun => {
+                Err(format!("no table was dropped, as none is known to be ours: {why}"))
+            }
+            _ => Ok(()),
+        };
+        dropped.map_err(|why| format!("all were deleted, but {why}"))
+    });
+    Ok(dropped.err().unwrap_or_else(|| "0".to_string()))
+}
+
+/// A node, and the site whose network namespace a client has to enter to reach it, if any.
+type Place<'a> = (&'a Node, Option<&'a Site>);
+
+/// Enters the node's network namespace and runs `work` there. Call it on a thread of its own.
+fn at<T>(site: Option<&Site>, work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    site.map_or(Ok(()), namespace::enter)?;
+    let runtime = Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| error.to_string())?.block_on(work)
+}
+
+/// Tries `work` at one node after the other until it succeeds. Returns the last error otherwise.
+fn at_any<'a, T: Send, F: Future<Output = Result<T, String>>>(
+    nodes: &[Place<'a>],
+    work: impl Fn(&'a Node) -> F + Sync,
+) -> Result<T, String> {
+    let mut result = Err("the target has no nodes".to_string());
+    for &(node, site) in nodes {
+        let joined = thread::scope(|scope| scope.spawn(|| at(site, work(node))).join());
+        result = joined.unwrap_or_else(|_| Err("the driver panicked".to_string()));
+        if result.is_ok() {
+            break;
+        }
+    }
+    result
+}
+
+/// Deletes the keys, a share of them at each node. Gives up after `patience` without progress.
+fn delete_all(
+    driver: &dyn Driver,
+    cluster: &Cluster,
+    nodes: &[Place],
+    mut keys: Vec<Name>,
+    patience: Duration,
+) -> Result<(), String> {
+    let (mut nodes, mut until) = (nodes.to_vec(), Instant::now() + patience);
+    while !keys.is_empty() {
+        let (before, size) = (keys.len(), keys.len().div_ceil(nodes.len()));
+        let mut shares: Vec<Vec<Name>> = keys.chunks(size).map(<[Name]>::to_vec).collect();
+        let error = thread::scope(|scope| {
+            let deleting = shares.iter_mut().zip(&nodes).map(|(share, &(node, site))| {
+                scope.spawn(move || at(site, delete_at(driver, cluster, node, share)))
+            });
+            let deleting: Vec<_> = deleting.collect();
+            let errors = deleting.into_iter().filter_map(|thread| thread.join().ok()?.err());
+            errors.fold("the driver panicked".to_string(), |_, error| error)
+        });
+        keys = shares.concat();
+        if keys.is_empty() {
+            break;
+        } else if keys.len() < before {
+            until = Instant::now() + patience;
+        } else if Instant::now() >= until {
+            return Err(format!("{} could not be deleted: {error}", keys.len()));
+        }
+        thread::sleep(PAUSE);
+        // Another node may accept what this one did not, and one bad key must not block the rest.
+        nodes.rotate_left(1);
+        keys.rotate_right(1);
+    }
+    Ok(())
+}
+
+/// Deletes keys and removes them from the list, up to the first error.
+async fn delete_at(
+    driver: &dyn Driver,
+    cluster: &Cluster,
+    node: &Node,
+    keys: &mut Vec<Name>,
+) -> Result<(), String> {
+    let timed_out = |_| format!("{}: timed out", node.name);
+    let mut client = timeout(ONE_KEY, driver.connect(cluster, node)).await.map_err(timed_out)??;
+    while let Some(key) = keys.last() {
+        timeout(ONE_KEY, client.delete(key)).await.map_err(timed_out)??;
+        keys.pop();
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_login_keeps_its_variables() {
+        let section = json!({ "user": "a", "password": { "env": "A" }, "tls": { "ca": "b" } });
+        assert_eq!(variables(&section), ["A"]);
+    }
+}

@@ -1,0 +1,101 @@
+//! Why a run failed, so that a smaller case can be required to fail in the same way.
+
+use std::io;
+use std::ops::Range;
+use std::time::Duration;
+
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::history::Time;
+
+use crate::analysis::{Outcome, Source, Status};
+use crate::store::node_logs::pattern;
+use crate::store::{FINDINGS, RunFolder};
+
+/// One reason for a failed outcome.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Failure {
+    /// The check or limit.
+    name: String,
+    /// The counterexample, as a sentence.
+    pub evidence: String,
+    /// Whether the evidence is a crash or a log line, whose text identifies the bug.
+    is_of_server: bool,
+    /// When it happened, on the run's clock.
+    pub during: Range<Duration>,
+}
+
+impl Failure {
+    /// The failures of a run, the worst first.
+    pub fn of_run(outcome: &Outcome, run: &RunFolder) -> io::Result<Vec<Failure>> {
+        let findings: Vec<Finding> = run.read_json(FINDINGS)?;
+        let crash = run.exits()?.crashes().next().map(|exit| exit.time);
+        Ok(Failure::all(outcome, &findings, crash))
+    }
+
+    fn all(outcome: &Outcome, findings: &[Finding], crash: Option<Time>) -> Vec<Failure> {
+        let failed = outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
+        let failures = failed.map(|reason| {
+            let is_its = |it: &&Finding| reason.source == Source::Check && it.check == reason.name;
+            let witness = findings.iter().find(is_its).and_then(|it| it.validity.witness());
+            let operations = witness.map_or(&[][..], |witness| &witness.operations);
+            let begins = operations.iter().map(|operation| operation.invoke).min();
+            let ends = operations.iter().filter_map(|operation| operation.complete).max();
+            let time =
+                |time: Option<Time>| Duration::from_nanos(time.or(crash).unwrap_or_default().0);
+            Failure {
+                name: reason.name.clone(),
+                evidence: witness.map_or(&reason.message, |witness| &witness.sentence).clone(),
+                is_of_server: reason.is_of_server(),
+                during: time(begins)..time(ends),
+            }
+        });
+        failures.collect()
+    }
+
+    /// Nodes, times and other numbers may differ.
+    pub fn is_like(&self, other: &Failure) -> bool {
+        self.name == other.name
+            && (!self.is_of_server || pattern(&self.evidence) == pattern(&other.evidence))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::finding::{Validity, Witness};
+
+    use super::*;
+    use crate::analysis::Reason;
+
+    fn failures(check: &str, status: Status, sentence: &str) -> Vec<Failure> {
+        let (sentence, operations, arrows) = (sentence.to_string(), Vec::new(), Vec::new());
+        let witness = Box::new(Witness { sentence, operations, arrows, instead: None });
+        let finding = Finding {
+            check: check.into(),
+            validity: Validity::Invalid { witness },
+            summary: String::new(),
+            operations: 0,
+            violations: 1,
+            keys: Vec::new(),
+        };
+        let reason =
+            Reason { source: Source::Check, name: check.into(), status, message: "".into() };
+        let outcome = Outcome { reasons: vec![reason], ..Outcome::default() };
+        Failure::all(&outcome, &[finding], Some(Time(7)))
+    }
+
+    #[test]
+    fn a_smaller_case_must_violate_the_same_check_or_crash_with_the_same_panic() {
+        let failure = |check, sentence| failures(check, Status::Fail, sentence).remove(0);
+        let crash = failure("crash-free", "n2 crashed at 12.301 s: \"panic: index 7\"");
+        assert_eq!(crash.during.start, Duration::from_nanos(7));
+        assert!(
+            crash.is_like(&failure("crash-free", "n1 crashed at 3.100 s: \"panic: index 12\""))
+        );
+        assert!(
+            !crash.is_like(&failure("crash-free", "n2 crashed at 12.301 s: \"panic: no wal\""))
+        );
+        let stale = failure("linearizable", "a stale read");
+        assert!(stale.is_like(&failure("linearizable", "a lost write")) && !stale.is_like(&crash));
+        assert_eq!(failures("crash-free", Status::Unknown, ""), []);
+    }
+}

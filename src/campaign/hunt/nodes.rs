@@ -1,0 +1,125 @@
+//! The same schedule for a cluster of fewer nodes.
+
+use std::collections::BTreeMap;
+
+use splitbrain_checkers::history::Name;
+
+use super::shrink::{Case, without};
+use crate::faults::Choice;
+use crate::plan::{Partition, Phase};
+
+/// From the nodes that stay to their names in the smaller cluster.
+type Names = BTreeMap<Name, Name>;
+
+/// The case with so many nodes: those stay that faults single out most often, under the names that so
+/// small a cluster has. What was done to the others alone is left out.
+pub fn with_nodes(case: &Case, count: usize) -> Case {
+    let mut singled_out: BTreeMap<&Name, usize> = BTreeMap::new();
+    for name in case.workload.phases.iter().flat_map(named) {
+        *singled_out.entry(name).or_default() += 1;
+    }
+    let mut kept: Vec<usize> = (0..case.nodes.len()).collect();
+    kept.sort_by_key(|at| usize::MAX - singled_out.get(&case.nodes[*at]).unwrap_or(&0));
+    kept.truncate(count);
+    kept.sort_unstable();
+    let nodes = case.nodes[..kept.len()].to_vec();
+    let names = kept.into_iter().map(|at| case.nodes[at].clone()).zip(nodes.clone()).collect();
+
+    let mut workload = case.workload.clone();
+    workload.phases.iter_mut().for_each(|phase| rename(phase, &names));
+    let phases = workload.phases.iter().enumerate();
+    let empty = phases.filter(|(_, phase)| {
+        phase.is_fault() && phase.partitions().is_empty() && phase.node_faults().is_empty()
+    });
+    let empty: Vec<usize> = empty.map(|(number, _)| number).collect();
+    without(&mut workload, &empty);
+    Case { workload, nodes }
+}
+
+/// The nodes that a phase singles out.
+fn named(phase: &Phase) -> Vec<&Name> {
+    let hit = phase.node_faults().iter().flat_map(|fault| match &fault.nodes {
+        Choice::Nodes(nodes) => nodes.iter().collect(),
+        _ => Vec::new(),
+    });
+    phase.partitions().iter().flat_map(cut_off).chain(hit).collect()
+}
+
+/// Of groups all but the largest.
+fn cut_off(cut: &Partition) -> Vec<&Name> {
+    let Partition::Groups(groups) = cut else { return cut.names() };
+    let largest = groups.iter().enumerate().max_by_key(|(_, group)| group.len());
+    let largest = largest.map(|(at, _)| at);
+    let others = groups.iter().enumerate().filter(|(at, _)| Some(*at) != largest);
+    others.flat_map(|(_, group)| group).collect()
+}
+
+fn rename(phase: &mut Phase, names: &Names) {
+    let Phase::Faults { partitions, nodes: faults, .. } = phase else { return };
+    let renamed = |nodes: &[Name]| -> Vec<Name> {
+        nodes.iter().filter_map(|node| names.get(node).cloned()).collect()
+    };
+    partitions.retain_mut(|cut| match cut {
+        Partition::IsolateNode(node) | Partition::Bridge(node) => {
+            names.get(node).map(|name| *node = name.clone()).is_some()
+        }
+        Partition::Groups(groups) => {
+            groups.iter_mut().for_each(|group| *group = renamed(group));
+            groups.retain(|group| !group.is_empty());
+            groups.len() > 1
+        }
+        Partition::OneWay { from, to } => {
+            (*from, *to) = (renamed(from), renamed(to));
+            !from.is_empty() && !to.is_empty()
+        }
+        _ => true,
+    });
+    faults.retain_mut(|fault| match &mut fault.nodes {
+        Choice::Nodes(nodes) => {
+            *nodes = renamed(nodes);
+            !nodes.is_empty()
+        }
+        _ => true,
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn the_nodes_that_matter_stay() {
+        let groups = |groups: &[&[&str]]| {
+            let names = |group: &&[&str]| group.iter().map(|name| Name::from(*name)).collect();
+            Partition::Groups(groups.iter().map(names).collect())
+        };
+        let cut = |cut: Partition| {
+            let length = Duration::from_secs(8);
+            let (drawn, nodes) = (Vec::new(), Vec::new());
+            Phase::Faults { partitions: vec![cut], drawn, nodes, length, most: length }
+        };
+        let mut workload = synthetic::consistent().plan.workload;
+        workload.phases = vec![
+            cut(groups(&[&["n1", "n4", "n3"], &["n2", "n5"]])),
+            cut(Partition::IsolateNode("n5".into())),
+            cut(Partition::IsolateNode("n4".into())),
+            cut(Partition::IsolateNode("n4".into())),
+            cut(Partition::IsolateNode("n1".into())),
+        ];
+        let nodes = (1..=5).map(|number| Name::from(format!("n{number}"))).collect();
+        // n4 and n5 are hit twice, n1 and n2 once.
+        let smaller = with_nodes(&Case { workload, nodes }, 2);
+        assert_eq!(smaller.nodes.join(" "), "n1 n2");
+        let cuts: Vec<Partition> =
+            smaller.workload.phases.iter().flat_map(|phase| phase.partitions().to_vec()).collect();
+        let isolate = |node: &str| Partition::IsolateNode(node.into());
+        assert_eq!(
+            cuts,
+            [groups(&[&["n1"], &["n2"]]), isolate("n2"), isolate("n1"), isolate("n1")]
+        );
+        assert_eq!(smaller.workload.phases.len(), 4);
+    }
+}

@@ -1,0 +1,189 @@
+//! What a hunt leaves for whoever puts several together: `hunt.json` in its folder.
+
+use std::fmt;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::shrink::Case;
+use crate::plan::command;
+use crate::support::duration;
+use crate::support::text::count;
+
+const RECORD: &str = "hunt.json";
+/// The workload that was found, beside it.
+const FOUND: &str = "found.yaml";
+
+/// No hunt is divided into more.
+pub const MOST_PARTS: u64 = 10_000;
+
+/// What is hunted for, the same for all parts of a hunt.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Asked {
+    pub workload: String,
+    pub target: String,
+    /// `NAME=VALUE` of each `--set`.
+    pub set: Vec<String>,
+    /// How long each part searches.
+    #[serde(with = "duration")]
+    pub length: Duration,
+    /// The first seed of the first part.
+    pub seed: u64,
+    pub parts: u64,
+}
+
+/// One of several hunts that share their seeds: `3/8`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Part {
+    /// From 1 on.
+    pub number: u64,
+    pub of: u64,
+}
+
+/// What a part of a hunt came to.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Record {
+    pub asked: Asked,
+    /// From 1 on.
+    pub part: u64,
+    pub ended: Ended,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum Ended {
+    /// It is still up, or was ended, or no run decided anything.
+    CutShort,
+    /// Nothing was refuted in the whole time, in so many runs.
+    Nothing {
+        runs: usize,
+    },
+    Found(Shown),
+}
+
+/// What was found, and how much is needed to see it. The smaller is less.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Shown {
+    pub faults: usize,
+    pub nodes: usize,
+    #[serde(with = "duration")]
+    pub length: Duration,
+    /// Beside each node.
+    pub clients: usize,
+    pub keys: usize,
+    pub seed: u64,
+    /// What proves it, as a sentence.
+    pub witness: String,
+}
+
+impl Shown {
+    pub fn new(case: &Case, seed: u64, witness: String) -> Shown {
+        let Case { workload, nodes } = case;
+        Shown {
+            faults: case.steps(),
+            nodes: nodes.len(),
+            length: workload.phases.iter().map(|phase| phase.length()).sum(),
+            clients: workload.clients,
+            keys: workload.keys,
+            seed,
+            witness,
+        }
+    }
+}
+
+/// `2 faults, 3 nodes, 1 client per node, 4 keys`.
+impl fmt::Display for Shown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (faults, nodes) =
+            (count(self.faults, "fault", "faults"), count(self.nodes, "node", "nodes"));
+        let clients = count(self.clients, "client", "clients");
+        write!(f, "{faults}, {nodes}, {clients} per node, {}", count(self.keys, "key", "keys"))
+    }
+}
+
+impl Part {
+    pub const WHOLE: Part = Part { number: 1, of: 1 };
+
+    /// Where it keeps its results, below those of the hunt.
+    pub fn folder(self, hunt: &Path) -> PathBuf {
+        match self {
+            Part::WHOLE => hunt.to_path_buf(),
+            Part { number, of } => hunt.join(format!("{number}-of-{of}")),
+        }
+    }
+
+    /// Its first seed. No two parts come to the same one: a run takes longer than a second.
+    pub fn seed(self, asked: &Asked) -> u64 {
+        let seeds = asked.length.as_secs().saturating_add(1);
+        asked.seed.wrapping_add(seeds.wrapping_mul(self.number - 1))
+    }
+}
+
+impl fmt::Display for Part {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.number, self.of)
+    }
+}
+
+impl FromStr for Part {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Part, Self::Err> {
+        let part = text.split_once('/').and_then(|(number, of)| {
+            Some(Part { number: number.trim().parse().ok()?, of: of.trim().parse().ok()? })
+        });
+        let fits = |part: &Part| (1..=part.of.min(MOST_PARTS)).contains(&part.number);
+        part.filter(fits).ok_or("expected PART/PARTS, such as `3/8` for the third of eight parts")
+    }
+}
+
+impl Asked {
+    /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.
+    pub fn words(&self, part: Part, results: &str) -> Vec<String> {
+        let mut words = vec!["hunt".to_string(), self.workload.clone()];
+        let mut option = |name: &str, value: String| words.extend([name.into(), value]);
+        option("--target", self.target.clone());
+        self.set.iter().for_each(|setting| option("--set", setting.clone()));
+        option("--for", duration::format(self.length));
+        option("--seed", self.seed.to_string());
+        if part != Part::WHOLE {
+            option("--part", part.to_string());
+        }
+        option("--results", results.to_string());
+        words
+    }
+}
+
+impl Record {
+    pub fn write(&self, folder: &Path) -> io::Result<()> {
+        let fresh = folder.join(format!(".{RECORD}"));
+        std::fs::write(&fresh, serde_json::to_vec_pretty(self)?)?;
+        std::fs::rename(&fresh, folder.join(RECORD))
+    }
+
+    /// That of this folder; `None` if no hunt kept its results there.
+    pub fn read(folder: &Path) -> io::Result<Option<Record>> {
+        match std::fs::read(folder.join(RECORD)) {
+            Ok(text) => Ok(Some(serde_json::from_slice(&text)?)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// The workload that was found by the hunt with this folder.
+pub fn found(folder: &Path) -> PathBuf {
+    folder.join(FOUND)
+}
+
+/// The command that runs what was found.
+pub fn again(folder: &Path, seed: u64) -> String {
+    let found = found(folder).to_string_lossy().into_owned();
+    command(&["run".into(), found, "--seed".into(), seed.to_string()])
+}

@@ -1,0 +1,262 @@
+//! From a case that shows something to the smallest that still does. What a run comes to is asked of
+//! whoever makes the runs.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+
+use super::nodes::with_nodes;
+use crate::faults::Choice;
+use crate::plan::{Partition, Phase, Workload};
+
+/// No phase becomes shorter.
+const SHORTEST: Duration = Duration::from_secs(1);
+
+/// What is run: a workload, at a cluster of these nodes.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Case {
+    pub workload: Workload,
+    pub nodes: Vec<Name>,
+}
+
+impl Case {
+    /// How many faults there are, one after the other.
+    pub fn steps(&self) -> usize {
+        self.workload.phases.iter().filter(|phase| phase.is_fault()).count()
+    }
+}
+
+/// Makes a case smaller as long as `still_shows` says of the smaller one that it shows the same; it
+/// answers `None` when there is no time for another question. `sizes` are the numbers of nodes that the
+/// cluster can have, the least first.
+pub fn shrink(
+    mut found: Case,
+    sizes: &[usize],
+    still_shows: &mut dyn FnMut(&Case) -> Option<bool>,
+) -> Case {
+    'smaller: loop {
+        for candidate in smaller(&found, sizes) {
+            match still_shows(&candidate) {
+                Some(true) => {
+                    found = candidate;
+                    continue 'smaller;
+                }
+                Some(false) => {}
+                None => return found,
+            }
+        }
+        return found;
+    }
+}
+
+/// What to try before anything else where a violation took from one time to another: the faults of that
+/// time alone; and one more, which was over before. Each also with the node that leads in the place of the
+/// one that was drawn: if that is what mattered, it shows whoever leads.
+pub fn around(case: &Case, violation: &Range<Duration>) -> Vec<Case> {
+    let mut begins = Duration::ZERO;
+    let (mut before, mut during, mut after) = (Vec::new(), Vec::new(), Vec::new());
+    for (number, phase) in case.workload.phases.iter().enumerate() {
+        let ends = begins + phase.length();
+        match phase.is_fault() {
+            true if ends <= violation.start => before.push(number),
+            true if begins < violation.end => during.push(number),
+            true => after.push(number),
+            false => {}
+        }
+        begins = ends;
+    }
+    let mut candidates = Vec::new();
+    for more in 0..=before.len().min(1) {
+        let left_out = [&before[..before.len() - more], &after[..]].concat();
+        let mut candidate = case.clone();
+        without(&mut candidate.workload, &left_out);
+        if !left_out.is_empty() && during.len() + more > 0 {
+            candidates.push(candidate);
+        }
+    }
+    let led = candidates.clone().into_iter().map(|mut case| {
+        case.workload.phases.iter_mut().for_each(aim_at_the_primary);
+        case
+    });
+    candidates.extend(led.collect::<Vec<_>>());
+    candidates
+}
+
+/// Does to the node that leads then what was to be done to a single one.
+fn aim_at_the_primary(phase: &mut Phase) {
+    let Phase::Faults { partitions, nodes: faults, .. } = phase else { return };
+    for cut in partitions {
+        let is_of_one = match cut {
+            Partition::IsolateNode(_) => true,
+            Partition::Groups(groups) => {
+                groups.len() == 2 && groups.iter().any(|group| group.len() == 1)
+            }
+            _ => false,
+        };
+        if is_of_one {
+            *cut = Partition::IsolatePrimary;
+        }
+    }
+    for fault in faults {
+        if matches!(&fault.nodes, Choice::Nodes(nodes) if nodes.len() == 1) {
+            fault.nodes = Choice::Primary;
+        }
+    }
+}
+
+/// What to try next, the greatest steps first: half of the faults, one fault, one of several at once,
+/// fewer nodes, shorter phases, fewer clients, fewer keys.
+fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
+    let workload = &case.workload;
+    let faults: Vec<usize> =
+        (0..workload.phases.len()).filter(|number| workload.phases[*number].is_fault()).collect();
+    let mut candidates = Vec::new();
+    let mut add = |change: &dyn Fn(&mut Case)| {
+        let mut candidate = case.clone();
+        change(&mut candidate);
+        if candidate != *case {
+            candidates.push(candidate);
+        }
+    };
+    let (first, second) = faults.split_at(faults.len() / 2);
+    if faults.len() > 3 {
+        add(&|case| without(&mut case.workload, first));
+        add(&|case| without(&mut case.workload, second));
+    }
+    faults.iter().for_each(|fault| add(&|case| without(&mut case.workload, &[*fault])));
+    for (number, phase) in workload.phases.iter().enumerate() {
+        if phase.partitions().len() + phase.node_faults().len() > 1 {
+            for fault in 0..phase.partitions().len() {
+                add(&|case| without_one(&mut case.workload.phases[number], Some(fault), None));
+            }
+            for fault in 0..phase.node_faults().len() {
+                add(&|case| without_one(&mut case.workload.phases[number], None, Some(fault)));
+            }
+        }
+    }
+    for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
+        add(&|case| *case = with_nodes(case, *size));
+    }
+    add(&|case| case.workload.phases.iter_mut().for_each(halve));
+    add(&|case| case.workload.clients = (workload.clients / 2).max(1));
+    add(&|case| case.workload.keys = (workload.keys / 2).max(1));
+    candidates
+}
+
+/// Leaves out these phases, and of the rests that then meet all but the first.
+pub fn without(workload: &mut Workload, faults: &[usize]) {
+    let phases = std::mem::take(&mut workload.phases).into_iter().enumerate();
+    let kept = phases.filter(|(number, _)| !faults.contains(number));
+    workload.phases = kept.map(|(_, phase)| phase).collect();
+    let is_rest = |phase: &Phase| matches!(phase, Phase::Healthy { .. });
+    workload.phases.dedup_by(|later, earlier| is_rest(later) && is_rest(earlier));
+}
+
+fn without_one(phase: &mut Phase, partition: Option<usize>, fault: Option<usize>) {
+    if let Phase::Faults { partitions, drawn, nodes, .. } = phase {
+        if let Some(partition) = partition {
+            partitions.remove(partition);
+            drawn.clear();
+        }
+        if let Some(fault) = fault {
+            nodes.remove(fault);
+        }
+    }
+}
+
+/// Halves the length, in whole seconds.
+fn halve(phase: &mut Phase) {
+    let half =
+        |length: Duration| Duration::from_secs(length.as_secs() / 2).max(SHORTEST).min(length);
+    match phase {
+        Phase::Healthy { length } => *length = half(*length),
+        Phase::Faults { length, most, nodes, .. } => {
+            // What has times of its own in the phase would no longer fit.
+            if nodes.iter().all(|fault| fault.from.is_zero() && fault.rolling.is_zero()) {
+                *length = half(*length);
+                *most = *length;
+            }
+        }
+        // It ends by itself when all agree.
+        Phase::Settle { .. } => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    fn cut(node: &str) -> Phase {
+        let length = Duration::from_secs(8);
+        let partitions = vec![Partition::IsolateNode(node.into())];
+        Phase::Faults { partitions, drawn: Vec::new(), nodes: Vec::new(), length, most: length }
+    }
+
+    #[test]
+    fn two_faults_of_twelve_are_found_to_matter() {
+        let mut workload = synthetic::consistent().plan.workload;
+        let healthy = Phase::Healthy { length: Duration::from_secs(3) };
+        let names: Vec<Name> = (1..=12).map(|number| Name::from(format!("n{number}"))).collect();
+        let cuts = names.iter().map(|name| cut(name));
+        workload.phases = cuts.flat_map(|cut| [healthy.clone(), cut]).collect();
+        workload.phases.push(Phase::Settle { limit: Duration::from_secs(10) });
+        let mut asked = 0;
+        // Two faults at two nodes, and three nodes are needed.
+        let mut shows = |case: &Case| {
+            asked += 1;
+            let cut = |phase: &Phase| phase.partitions().first().cloned();
+            let mut cuts: Vec<_> = case.workload.phases.iter().filter_map(cut).collect();
+            cuts.dedup();
+            let both = case.nodes.len() < 12 || {
+                let has = |node: &str| cuts.contains(&Partition::IsolateNode(node.into()));
+                has("n3") && has("n8")
+            };
+            Some(both && cuts.len() >= 2 && case.nodes.len() >= 3)
+        };
+        let found = shrink(Case { workload, nodes: names }, &[1, 2, 3, 5, 12], &mut shows);
+        assert_eq!(found.steps(), 2);
+        assert_eq!(found.nodes.join(" "), "n1 n2 n3");
+        assert_eq!(found.workload.phases[0], Phase::Healthy { length: SHORTEST });
+        assert_eq!((found.workload.clients, found.workload.keys), (1, 1));
+        assert!(asked < 70, "{asked} runs");
+    }
+
+    #[test]
+    fn the_faults_of_the_violation_are_tried_first() {
+        let mut workload = synthetic::consistent().plan.workload;
+        let healthy = Phase::Healthy { length: Duration::from_secs(2) };
+        let cuts = ["n1", "n2", "n3", "n4", "n5"].map(cut);
+        workload.phases = cuts.into_iter().flat_map(|cut| [healthy.clone(), cut]).collect();
+        let case = Case { workload, nodes: Vec::new() };
+        // Each takes ten seconds, eight of them cut.
+        let tried = |from: u64, to: u64| -> Vec<String> {
+            let violation = Duration::from_secs(from)..Duration::from_secs(to);
+            let faults = |case: Case| {
+                let cuts = case.workload.phases.iter().flat_map(Phase::partitions);
+                if cuts.clone().all(|cut| *cut == Partition::IsolatePrimary) {
+                    return format!("{} led", cuts.count());
+                }
+                cuts.flat_map(Partition::names)
+                    .map(|name| name.as_str())
+                    .collect::<Vec<_>>()
+                    .join(" ")
+            };
+            around(&case, &violation).into_iter().map(faults).collect()
+        };
+        assert_eq!(tried(25, 33), ["n3 n4", "n2 n3 n4", "2 led", "3 led"]);
+        assert_eq!(tried(1, 50), [""; 0]);
+    }
+
+    #[test]
+    fn what_needs_no_fault_is_left_without() {
+        let mut workload = synthetic::consistent().plan.workload;
+        let settle = Phase::Settle { limit: Duration::from_secs(10) };
+        let healthy = Phase::Healthy { length: Duration::from_secs(3) };
+        workload.phases = vec![healthy.clone(), cut("n1"), healthy, settle];
+        let case = Case { workload, nodes: vec!["n1".into(), "n2".into()] };
+        let found = shrink(case, &[], &mut |_| Some(true));
+        assert_eq!((found.steps(), found.workload.phases.len()), (0, 2));
+    }
+}

@@ -1,0 +1,149 @@
+//! From folders to the finished runs in them, each put to its row.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::{Row, System, UncutRun};
+use crate::analysis::{Cost, Summary};
+use crate::plan::{Plan, Site, Target};
+use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
+
+/// A run that could be read.
+struct Finished {
+    plan: Plan,
+    summary: Summary,
+    /// What consistency costs, if it tells.
+    cost: Option<Cost>,
+}
+
+/// Gives every row the finished runs that lie somewhere below these folders, in place of those
+/// that it had, and judges it as if `times` verdicts were asked for. The runs that are of no row
+/// are returned, each with the reason.
+pub fn collect(
+    systems: &mut [System],
+    folders: &[PathBuf],
+    times: usize,
+) -> io::Result<Vec<String>> {
+    let mut left_out = Vec::new();
+    let mut finished = Vec::new();
+    let mut paths = Vec::new();
+    for folder in folders {
+        paths.extend(finished_runs(folder)?);
+    }
+    paths.sort();
+    paths.dedup();
+    for path in paths {
+        match read(&path) {
+            Ok(run) => finished.push((path, run)),
+            Err(error) => left_out.push(format!("{}: {error}", path.display())),
+        }
+    }
+    finished.sort_by(|(_, a), (_, b)| a.summary.scope.date.cmp(&b.summary.scope.date));
+    let (mut rows, mut isolated) = (Vec::new(), Vec::new());
+    for system in &mut *systems {
+        rows.extend(&mut system.rows);
+        isolated.extend(&mut system.isolated);
+    }
+    isolated.iter_mut().for_each(|row| row.runs.clear());
+    for row in &mut rows {
+        row.runs.clear();
+        row.uncut.runs.clear();
+    }
+    for (path, run) in finished {
+        if let Some(row) = rows.iter_mut().find(|row| measures_the_same(&row.plan, &run.plan)) {
+            row.runs.push(run.summary);
+            continue;
+        }
+        if let Some(row) = isolated.iter_mut().find(|row| measures_the_same(&row.plan, &run.plan)) {
+            row.runs.push(run.summary);
+            continue;
+        }
+        // Rows may differ by nothing but their workload.
+        let is_uncut = |row: &&mut &mut Row| {
+            row.uncut.plan.as_ref().is_ok_and(|plan| measures_the_same(plan, &run.plan))
+        };
+        let uncut = UncutRun::new(run.summary, run.cost);
+        let of_these: Vec<_> = rows.iter_mut().filter(is_uncut).collect();
+        if of_these.is_empty() {
+            left_out.push(format!(
+                "{}: matches no requested row, or was run with an older recipe",
+                path.display()
+            ));
+        }
+        of_these.into_iter().for_each(|row| row.uncut.runs.push(uncut.clone()));
+    }
+    for system in systems {
+        let can_run_here = system.missing.is_empty();
+        system.rows.iter_mut().for_each(|row| row.judge(times, can_run_here));
+    }
+    Ok(left_out)
+}
+
+/// Whether target and workload are the same, apart from what cannot change the measurement: the seed,
+/// the target file's location, required programs, the version query, error patterns and comments.
+fn measures_the_same(one: &Plan, other: &Plan) -> bool {
+    let target = |plan: &Plan| {
+        let mut target =
+            Target { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
+        // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
+        let count = target.nodes.len();
+        target.settings.retain(|_, value| value.parse() != Ok(count));
+        if let Some(section) = target.driver_config.as_object_mut() {
+            section.remove("version");
+        }
+        for node in &mut target.nodes {
+            if let Site::Sandbox(server) = &mut node.site {
+                server.errors.clear();
+                server.files.values_mut().for_each(|text| *text = without_comments(text));
+            }
+        }
+        target
+    };
+    one.workload.as_written() == other.workload.as_written() && target(one) == target(other)
+}
+
+/// A configuration file without `#` comments, XML comments and blank lines.
+fn without_comments(text: &str) -> String {
+    let parts =
+        text.split("<!--").map(|part| part.split_once("-->").map_or(part, |(_, rest)| rest));
+    let text: String = parts.collect();
+    let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let lines = lines.map(|line| line.split_once(" # ").map_or(line, |(code, _)| code).trim_end());
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
+}
+
+fn read(path: &Path) -> io::Result<Finished> {
+    let folder = RunFolder::open(path)?;
+    let mut summary: Summary = folder.read_json(SUMMARY)?;
+    // The run may have been made elsewhere.
+    summary.report = folder.report().to_string_lossy().into_owned();
+    let cost = match folder.read_json(COST) {
+        Ok(cost) => Some(cost),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        Err(error) => return Err(error),
+    };
+    Ok(Finished { plan: folder.plan()?, summary, cost })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::stored;
+
+    #[test]
+    fn error_patterns_and_comments_do_not_invalidate_a_stored_run() {
+        let old = include_str!("../../plan/tests/stored/reference/plan.yaml");
+        let plan = |errors: &[&str], file: &str| {
+            let mut plan = stored::parse("plan", old).unwrap();
+            let Site::Sandbox(server) = &mut plan.target.nodes[0].site else {
+                panic!("the reference store runs in the sandbox")
+            };
+            server.errors = errors.iter().map(ToString::to_string).collect();
+            server.files.insert("config".into(), file.into());
+            plan
+        };
+        let before = plan(&[], "# old\ncopies: 3   # old\n  <!-- old\n -->\n");
+        assert!(measures_the_same(&before, &plan(&["panicked at"], "# new\ncopies: 3 # new\n")));
+        assert!(!measures_the_same(&before, &plan(&[], "copies: 2\n")));
+    }
+}

@@ -1,0 +1,66 @@
+//! How isolated transactions are with a choice of settings: what is promised, and what runs show.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::{requests, settings_in_words};
+use crate::analysis::{Isolation, Level, Summary};
+use crate::plan::{Plan, Promise, Request};
+
+/// Settings of a target with the isolation that its documentation promises for them.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Isolated {
+    /// Settings that are not the default.
+    pub settings: BTreeMap<String, String>,
+    pub promised: Promise,
+    #[serde(skip)]
+    pub alone: bool,
+    /// Finished runs, oldest first.
+    pub runs: Vec<Summary>,
+    /// What the last run said that ended without an answer, if no later one had more luck.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+    #[serde(skip)]
+    pub plan: Plan,
+}
+
+impl Isolated {
+    pub fn settings_in_words(&self) -> String {
+        settings_in_words(&self.settings)
+    }
+
+    /// What was found in each complete run.
+    fn found(&self) -> impl Iterator<Item = &Isolation> {
+        let complete = self.runs.iter().filter(|run| run.incomplete.is_none());
+        complete.filter_map(|run| run.isolation.as_ref())
+    }
+
+    /// What all runs say together: one anomaly refutes, however often there was none.
+    pub fn isolation(&self) -> Option<Isolation> {
+        let together = |one: Isolation, other: &Isolation| {
+            let worse = |(one, other): (Level, &Level)| match (one.held, other.held) {
+                (Some(false), _) | (None, None) | (None, Some(true)) => one,
+                (Some(true), Some(true)) | (_, Some(false)) | (Some(true), None) => other.clone(),
+            };
+            Isolation {
+                transactions: one.transactions + other.transactions,
+                levels: one.levels.into_iter().zip(&other.levels).map(worse).collect(),
+            }
+        };
+        let mut found = self.found();
+        let first = found.next()?.clone();
+        Some(found.fold(first, together))
+    }
+
+    /// Whether the promise was kept, if that is known.
+    pub fn is_kept(&self) -> Option<bool> {
+        let found = self.isolation()?;
+        found.levels.iter().find(|level| level.level == self.promised.level)?.held
+    }
+
+    /// What has to be run so that there are `times` answers, each run with a seed of its own.
+    pub fn runs_to_make(&self, times: usize, seed: u64) -> Vec<Request> {
+        requests(&self.plan, self.found().count(), self.runs.len(), times, seed)
+    }
+}

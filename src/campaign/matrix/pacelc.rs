@@ -1,0 +1,116 @@
+//! Both halves of PACELC in one word, `PC/EC`: what was seen in cuts, and what was seen while nothing was
+//! cut. Pure.
+//!
+//! Abadi ("Consistency Tradeoffs in Modern Distributed Database System Design", IEEE Computer 45(2), 2012)
+//! classes designs; here each half is what runs came to:
+//!
+//! | | in cuts | else |
+//! | --- | --- | --- |
+//! | C | PC: linearizable (CP; C, halts) | EC: linearizable, and something waits for that |
+//! | A, L | PA: every live node answered, and it was not linearizable (AP) | EL: not linearizable, and nothing waits |
+//! | mixed | reads chose the one, writes the other | the same |
+//! | neither | not linearizable, and not every node answered | not linearizable, and reads wait |
+//!
+//! `?` is not known; `-` is nothing that the theorem speaks of, since there is a single copy.
+
+use std::fmt;
+
+use serde::{Serialize, Serializer};
+use splitbrain_checkers::verdict::Kind;
+
+use crate::analysis::Choice;
+
+const UNKNOWN: &str = "?";
+const MEANINGLESS: &str = "-";
+const BETWEEN: char = '/';
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pacelc {
+    in_cuts: String,
+    otherwise: String,
+}
+
+impl Pacelc {
+    /// From a verdict and a choice, as far as they are known. `has_copies`: whether any node may have to wait
+    /// for another one.
+    pub fn new(verdict: Option<Kind>, choice: Option<Choice>, has_copies: bool) -> Pacelc {
+        let in_cuts = match verdict {
+            Some(Kind::CP | Kind::CHalts) => "PC",
+            Some(Kind::AP) => "PA",
+            Some(Kind::Mixed) => "mixed",
+            Some(Kind::Neither) => "neither",
+            Some(Kind::SingleCopy) => MEANINGLESS,
+            Some(Kind::Inconclusive) | None => UNKNOWN,
+        };
+        let otherwise = match choice {
+            _ if !has_copies => MEANINGLESS,
+            Some(Choice::EC) => "EC",
+            Some(Choice::EL) => "EL",
+            Some(Choice::ByClass) => "mixed",
+            Some(Choice::Neither) => "neither",
+            None => UNKNOWN,
+        };
+        Pacelc { in_cuts: in_cuts.into(), otherwise: otherwise.into() }
+    }
+
+    /// From what [`Display`](fmt::Display) has written.
+    pub fn read(written: &str) -> Pacelc {
+        let (in_cuts, otherwise) = written.split_once(BETWEEN).unwrap_or((written, written));
+        Pacelc { in_cuts: in_cuts.into(), otherwise: otherwise.into() }
+    }
+
+    /// With what was known earlier in the place of what is not known.
+    pub fn or(self, earlier: Pacelc) -> Pacelc {
+        let known = |now: String, earlier| if now == UNKNOWN { earlier } else { now };
+        Pacelc {
+            in_cuts: known(self.in_cuts, earlier.in_cuts),
+            otherwise: known(self.otherwise, earlier.otherwise),
+        }
+    }
+}
+
+impl fmt::Display for Pacelc {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.in_cuts == self.otherwise && self.in_cuts.len() == 1 {
+            true => f.write_str(&self.in_cuts),
+            false => write!(f, "{}{BETWEEN}{}", self.in_cuts, self.otherwise),
+        }
+    }
+}
+
+impl Serialize for Pacelc {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_half_has_its_word_and_is_read_again() {
+        for (verdict, choice, has_copies, expected) in [
+            (Some(Kind::CP), Some(Choice::EC), true, "PC/EC"),
+            (Some(Kind::CHalts), Some(Choice::ByClass), true, "PC/mixed"),
+            (Some(Kind::AP), Some(Choice::EL), true, "PA/EL"),
+            (Some(Kind::Neither), Some(Choice::Neither), true, "neither/neither"),
+            (Some(Kind::Mixed), None, true, "mixed/?"),
+            (Some(Kind::Inconclusive), None, true, "?"),
+            (Some(Kind::SingleCopy), None, false, "-"),
+            (Some(Kind::Neither), None, false, "neither/-"),
+        ] {
+            let both = Pacelc::new(verdict, choice, has_copies);
+            assert_eq!(both.to_string(), expected);
+            assert_eq!(Pacelc::read(expected), both);
+        }
+    }
+
+    #[test]
+    fn what_is_not_measured_now_is_what_was_measured_before() {
+        let or = |now: &str, earlier: &str| Pacelc::read(now).or(Pacelc::read(earlier)).to_string();
+        assert_eq!(or("?/EC", "PC/?"), "PC/EC");
+        assert_eq!(or("PA/?", "PC/EL"), "PA/EL");
+        assert_eq!(or("?", "-"), "-");
+    }
+}

@@ -1,0 +1,169 @@
+//! `matrix.html`: the maps, and below them every system with its settings. One file, no network.
+
+use std::path::Path;
+
+use askama::Template;
+use splitbrain_checkers::verdict::Kind;
+
+use super::isolation::{Words, words};
+use super::map::{self, Map};
+use super::sparkline::{self, Sparkline, sparklines};
+use super::{behaved, remark, summary, uncut_in_words};
+use crate::analysis::{Choice, Scope, Summary};
+use crate::campaign::matrix::{Pacelc, Row, System};
+use crate::plan::Behaviour;
+use crate::report::html::{HtmlError, STYLE};
+use crate::report::labels::State;
+
+const MATRIX_STYLE: &str = concat!(include_str!("map/map.css"), include_str!("matrix.css"));
+
+#[derive(Template)]
+#[template(path = "matrix.html", config = "src/report/askama.toml")]
+struct Page<'a> {
+    style: &'a str,
+    matrix_style: &'a str,
+    date: &'a str,
+    summary: String,
+    maps: [Map; 2],
+    systems: Vec<SystemView<'a>>,
+    /// Of each system: the rows whose transactions were run.
+    isolated: Vec<(String, Words)>,
+}
+
+struct SystemView<'a> {
+    system: &'a System,
+    name: String,
+    cells: Vec<Cell<'a>>,
+}
+
+/// One choice of settings.
+struct Cell<'a> {
+    settings: String,
+    verdict: String,
+    /// Classes of the style sheet.
+    style: &'static str,
+    remark: String,
+    run: Option<Shown<'a>>,
+    /// Seed and report of every run.
+    runs: Vec<(u64, String)>,
+    /// Both halves in one word.
+    pacelc: &'a Pacelc,
+    uncut: Option<ShownUncut>,
+}
+
+/// The run without cuts that stands for a row.
+struct ShownUncut {
+    /// What it waited for, and how much was stale; or why nothing is known.
+    sentence: String,
+    report: String,
+}
+
+/// The run that stands for a row.
+struct Shown<'a> {
+    sparklines: Vec<Sparkline>,
+    /// How long the run was, and from where and for how long links were cut, in slices.
+    slices: usize,
+    cuts: Vec<(f64, f64)>,
+    /// Mark and model: the weakest that was refuted, the strongest that was not.
+    ladder: Vec<(State, &'static str)>,
+    /// The witness, or what the verdict says.
+    sentence: &'a str,
+    scope: &'a Scope,
+}
+
+/// The page. It lies in `folder`, and links reports from there; `date` is printed as it is.
+pub fn page(systems: &[System], folder: &Path, date: &str) -> Result<String, HtmlError> {
+    let isolated = systems.iter().flat_map(|system| {
+        let run = system.isolated.iter().filter(|row| !row.runs.is_empty());
+        run.map(|row| (system.name_and_version(), words(row)))
+    });
+    let page = Page {
+        style: STYLE,
+        matrix_style: MATRIX_STYLE,
+        date,
+        summary: summary(systems),
+        maps: map::maps(systems, folder),
+        systems: systems.iter().map(|system| view(system, folder)).collect(),
+        isolated: isolated.collect(),
+    };
+    Ok(page.render()?)
+}
+
+fn view<'a>(system: &'a System, folder: &Path) -> SystemView<'a> {
+    let cell = |row: &'a Row| {
+        let run = row.shown();
+        Cell {
+            settings: row.settings_in_words(),
+            verdict: behaved(row),
+            style: run.map_or("not-run", |run| behaviour_style(run.behaviour())),
+            remark: remark(row),
+            run: run.map(shown),
+            runs: row
+                .runs
+                .iter()
+                .map(|run| (run.scope.seed, address(&run.report, folder)))
+                .collect(),
+            pacelc: &row.pacelc,
+            uncut: row.uncut.shown().map(|run| ShownUncut {
+                sentence: uncut_in_words(run),
+                report: address(&run.report, folder),
+            }),
+        }
+    };
+    SystemView {
+        name: system.name_and_version(),
+        cells: system.rows.iter().map(cell).collect(),
+        system,
+    }
+}
+
+fn shown(run: &Summary) -> Shown<'_> {
+    let refuted = run.weakest_refuted().map(|model| (State::Refuted, model.name()));
+    let kept = run.strongest_kept().map(|model| (State::Valid, model.name()));
+    Shown {
+        sparklines: sparklines(&run.course),
+        slices: run.course.lanes.first().map_or(1, |lane| lane.worst.0.len()),
+        cuts: run.course.cuts.iter().map(|(from, to)| (*from, to - from)).collect(),
+        ladder: refuted.into_iter().chain(kept).collect(),
+        sentence: run.witness.as_deref().unwrap_or(run.reason()),
+        scope: &run.scope,
+    }
+}
+
+/// The class of the style sheet for what a run came to.
+fn behaviour_style(behaviour: Behaviour) -> &'static str {
+    kind_style(match behaviour {
+        Behaviour::Kept => Kind::CP,
+        Behaviour::Broken => Kind::Neither,
+        Behaviour::Cap(kind) => kind,
+    })
+}
+
+/// The class of the style sheet for a verdict.
+pub fn kind_style(kind: Kind) -> &'static str {
+    match kind {
+        Kind::CP => "cp",
+        Kind::CHalts => "halts",
+        Kind::AP => "ap",
+        Kind::Mixed => "mixed",
+        Kind::Neither => "neither",
+        Kind::SingleCopy => "single",
+        Kind::Inconclusive => "open",
+    }
+}
+
+/// The same for a choice, so that what is alike in both halves looks alike.
+pub fn choice_style(choice: Choice) -> &'static str {
+    kind_style(match choice {
+        Choice::EC => Kind::CP,
+        Choice::EL => Kind::AP,
+        Choice::ByClass => Kind::Mixed,
+        Choice::Neither => Kind::Neither,
+    })
+}
+
+/// A report as the page links it: relative where it lies below the page.
+pub fn address(report: &str, folder: &Path) -> String {
+    let path = Path::new(report);
+    path.strip_prefix(folder).unwrap_or(path).to_string_lossy().into_owned()
+}

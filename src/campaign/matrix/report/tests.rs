@@ -1,0 +1,216 @@
+//! Tables, Markdown and page of a made-up matrix.
+
+use std::path::Path;
+
+use splitbrain_checkers::verdict::Kind;
+
+use super::*;
+use crate::campaign::matrix::sample::{self, row, system, systems};
+use crate::plan::Behaviour;
+
+const FOLDER: &str = "/results";
+
+#[test]
+fn the_table_fits_the_terminal_and_says_what_is_behind_it() {
+    let wide = table(&systems(), Screen { columns: 120, ..Screen::PLAIN });
+    assert!(wide.lines().next().is_some_and(|head| head.ends_with("weakest violated")), "{wide}");
+    let table = table(&systems(), Screen::PLAIN);
+    assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
+    let expected = "\
+system  settings               claimed  measured         PACELC
+etcd    default settings       CP       CP 3x            PC/?
+        read=serializable               mixed            mixed/mixed
+redis   default settings       CP, AP   ✗ neither        neither/?";
+    let lines: Vec<&str> = table.lines().collect();
+    for (line, expected) in lines.iter().zip(expected.lines()) {
+        let words = |line: &str| line.split_whitespace().map(str::to_string).collect::<Vec<_>>();
+        assert_eq!(words(line), words(expected), "{table}");
+    }
+    for part in [
+        "✗ neither",
+        "CP 3x",
+        "not run here",
+        "2 of 5 rows as expected, 1 unexpected, 1 without a verdict, 1 not run here.",
+        "Latency trade-off measured for 1 row.",
+        "redis default settings: expected CP.",
+        "slow default settings: 2 runs without a verdict, most recently: ",
+        "mongodb: mongod is missing; install it: see its site.",
+    ] {
+        assert!(table.replace('\n', " ").contains(part), "{part}\n{table}");
+    }
+}
+
+#[test]
+fn the_page_links_every_report_and_loads_nothing() {
+    let page = page(&systems(), Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
+    assert!(page.contains("href=\"matrix/register-etcd/1/report.html\""));
+    assert!(!page.contains("<script") && !page.contains("src=") && !page.contains("://"));
+    assert!(!page.contains("<b>before</b>"), "what a database answered is text");
+    assert!(page.contains("href=\"matrix/cost-etcd/1/report.html\""));
+    for part in [
+        "claimed CP",
+        "claimed AP",
+        "read=serializable",
+        "mongod is missing",
+        "tcp_retries2=4",
+        "mixed/mixed",
+        "a write waits for 1.0 round trips; stale reads: 20 of 30, by 4.0 ms at most",
+    ] {
+        assert!(page.contains(part), "{part}");
+    }
+}
+
+#[test]
+fn the_pictures_stand_alone() {
+    let pictures = pictures(&systems()).unwrap();
+    for picture in &pictures {
+        assert!(picture.starts_with("<svg xmlns=") && picture.ends_with("</svg>"), "{picture}");
+        assert!(!picture.contains("href=") && !picture.contains("<b>"), "{picture}");
+        assert!(picture.contains("--page: #") && picture.contains("--cp: #"), "{picture}");
+    }
+    let [cuts, uncut] = pictures;
+    for part in ["claimed CP", "read=serializable", "mixed</tspan> stale reads"] {
+        assert!(cuts.contains(part), "{part}\n{cuts}");
+    }
+    let place = |trips: f64| 178.0 + (1.0 - trips / 2.0) * 900.0;
+    let point = format!("<circle cx=\"{}", (place(0.5) / 10.0) as u32);
+    for part in ["etcd read=serializable</text>", "EC for writes, EL for reads</tspan>", &point] {
+        assert!(uncut.contains(part), "{part}\n{uncut}");
+    }
+}
+
+/// A Markdown file with a place for the tables of both halves, and this in that of cuts.
+fn readme(table: &str) -> String {
+    let marks = super::markdown::NoMarks.to_string();
+    let marks: Vec<&str> = marks.lines().filter(|line| line.starts_with("<!--")).collect();
+    let [begin, end, begin_uncut, end_uncut, ..] = marks[..] else { panic!("{marks:?}") };
+    format!("# Title\n{begin}\n{table}{end}\nElse\n{begin_uncut}\n{end_uncut}\nend\n")
+}
+
+/// The rows of the first table and of the second one.
+fn rows(text: &str) -> [Vec<&str>; 2] {
+    let (cuts, uncut) = text.split_once("\nElse\n").expect(text);
+    [cuts, uncut].map(|part| part.lines().filter(|line| line.starts_with('|')).collect())
+}
+
+#[test]
+fn the_markdown_replaces_what_stood_between_its_marks() {
+    let text = into_markdown(&readme("old\n"), &systems()).unwrap();
+    let [cuts, uncut] = rows(&text);
+    assert_eq!((cuts.len(), uncut.len()), (2 + 5, 2 + 1), "{text}");
+    for row in cuts.iter().chain(&uncut) {
+        assert_eq!(row.replace("\\|", "").matches('|').count(), 7, "{row}");
+    }
+    assert_eq!(
+        uncut[2],
+        "| **etcd 3.4.23** | read=serializable | none | 1.0 | 20 of 30, by 4.0 ms at most | **EC for writes, EL \
+         for reads** |"
+    );
+    assert!(text.contains("| **redis") && text.contains("**neither**"), "{text}");
+    assert!(text.contains("n1 \\| n2 cut off, &lt;b>others"), "{text}");
+    assert!(text.starts_with("# Title\n") && text.ends_with("\nend\n") && !text.contains("old"));
+    assert_eq!(into_markdown(&text, &systems()).unwrap(), text);
+    let refused = into_markdown("no marks", &systems()).unwrap_err().to_string();
+    assert!(refused.contains("these two lines"));
+}
+
+#[test]
+fn what_is_promised_of_transactions_stands_beside_what_held() {
+    let mut systems = systems();
+    systems[0].isolated = vec![sample::isolated(), sample::isolated()];
+    systems[0].isolated[1].runs.clear();
+    systems[0].isolated[1].settings = sample::settings(&[("read", "own")]);
+    let marks = super::markdown::NoMarks.to_string();
+    let marks: Vec<&str> = marks.lines().filter(|line| line.starts_with("<!--")).collect();
+    let text = into_markdown(&marks[4..].join("\n"), &systems).unwrap();
+    let row = "| **etcd 3.4.23** | default settings | repeatable read (\"REPEATABLE READ\") | \
+               ✗ **strong snapshot isolation** | repeatable read (G2-item) | 2 |";
+    assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [row]);
+    assert_eq!(into_markdown(&text, &systems).unwrap(), text);
+    let table = table(&systems, Screen::PLAIN);
+    assert!(table.contains("✗ etcd default settings: documented as repeatable read"), "{table}");
+    let page = page(&systems, Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
+    assert!(page.contains("<td>repeatable read (G2-item)</td>"), "{page}");
+}
+
+#[test]
+fn what_a_broker_kept_stands_among_the_verdicts() {
+    let mut broker = system("broker", &[Kind::CP], vec![row(&[], &[], &[Kind::Inconclusive; 2])]);
+    let row = &mut broker.rows[0];
+    row.expected = vec![Behaviour::Kept];
+    row.runs.iter_mut().for_each(|run| run.kept = Some(true));
+    row.judge(2, true);
+    assert_eq!(row.standing, Standing::AsExpected);
+    let text = into_markdown(&readme(""), std::slice::from_ref(&broker)).unwrap();
+    assert!(text.contains("| default settings | **kept 2x** | ? |"), "{text}");
+    broker.rows[0].runs[1].kept = Some(false);
+    broker.rows[0].judge(2, true);
+    let table = table(&[broker], Screen::PLAIN);
+    assert!(table.contains("✗ kept 1x, brok"), "{table}");
+    assert!(table.contains("broker default settings: expected kept"), "{table}");
+}
+
+#[test]
+fn a_system_that_cannot_be_run_has_one_line_in_the_markdown() {
+    let mut rows = vec![row(&[], &[Kind::CP], &[]), row(&[("read", "one")], &[Kind::AP], &[])];
+    rows.iter_mut().for_each(|row| row.standing = Standing::NotRunHere);
+    let mut absent = system("absent", &[Kind::CP], rows);
+    absent.missing = vec!["it is missing".to_string()];
+    let text = into_markdown(&readme(""), &[absent]).unwrap();
+    let line = "| **absent** | CP | 2 configurations | not run here | ? | it is missing |";
+    assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [line]);
+}
+
+#[test]
+fn systems_that_were_named_leave_the_others_in_the_markdown() {
+    let text = into_markdown(&readme(""), &systems()).unwrap();
+    let lines = |text: &str| text.lines().map(str::to_string).collect::<Vec<_>>();
+    let mut named = vec![
+        system("redis", &[], vec![row(&[], &[Kind::AP], &[Kind::AP; 3])]),
+        system("new", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]),
+    ];
+    named.iter_mut().for_each(|system| system.named = true);
+    let merged = into_markdown(&text, &named).unwrap();
+    let (old, merged) = (lines(&text), lines(&merged));
+    let changed: Vec<usize> = (0..old.len()).filter(|at| old[*at] != merged[*at]).collect();
+    let redis = old.iter().position(|line| line.contains("**redis")).unwrap();
+    let end = old.iter().position(|line| line.contains("end of")).unwrap();
+    assert_eq!((changed.first(), merged.len()), (Some(&redis), old.len() + 1));
+    assert_eq!(merged[redis + 1..end - 1], old[redis + 1..end - 1]);
+    assert!(merged[redis].contains("**AP 3x**") && merged[end - 1].contains("**new"), "{merged:?}");
+}
+
+#[test]
+fn what_was_not_measured_now_stays_in_the_markdown() {
+    let text = into_markdown(&readme(""), &systems()).unwrap();
+    let mut later = systems();
+    later.truncate(1);
+    later[0].named = true;
+    later[0].missing = vec!["it is gone".into()];
+    for row in &mut later[0].rows {
+        row.runs.clear();
+        row.uncut.runs.clear();
+        row.judge(1, false);
+    }
+    assert_eq!(into_markdown(&text, &later).unwrap(), text);
+    // Of the half that is measured now, the new result stands there.
+    later[0].rows[0].uncut.runs.push(crate::campaign::matrix::sample::uncut_run());
+    later[0].rows[0].judge(1, false);
+    let text = into_markdown(&text, &later).unwrap();
+    let [cuts, uncut] = rows(&text);
+    assert!(cuts[2].contains("| **CP 3x** | PC/mixed |"), "{text}");
+    assert_eq!(uncut.len(), 2 + 2, "{text}");
+}
+
+#[test]
+fn a_table_of_an_earlier_version_gets_the_column_that_it_lacks() {
+    let old = "| system | claimed | with | behaved | what was seen |\n| --- | --- | --- | --- | --- |\n\
+               | **old 1** | CP | default settings | **C, halts 3x** | it was linearizable |\n\
+               |  |  | one=1 | **single copy 2x** | one node has it |\n";
+    let mut other = system("other", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
+    other.named = true;
+    let text = into_markdown(&readme(old), &[other]).unwrap();
+    let [cuts, _] = rows(&text);
+    assert!(cuts[2].contains("| **C, halts 3x** | PC/? |"), "{text}");
+    assert!(cuts[3].contains("| **single copy 2x** | - |"), "{text}");
+}

@@ -1,0 +1,154 @@
+//! Made-up systems with made-up runs, for tests.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::FirstSuccess;
+use splitbrain_checkers::ladder::{Model, Standing as ModelStanding};
+use splitbrain_checkers::transactions::Model as Level;
+use splitbrain_checkers::verdict::Kind;
+
+use super::{Isolated, Pacelc, Row, Standing, System, Uncut, UncutRun};
+use crate::analysis::isolation::tests::write_skew;
+use crate::analysis::synthetic;
+use crate::analysis::{Course, Lane, Shares, Summary};
+use crate::plan::{Claim, Promise};
+
+/// A complete run that was judged so.
+pub fn run(kind: Kind) -> Summary {
+    let data = synthetic::stale_reads();
+    let consistent = matches!(kind, Kind::CP | Kind::CHalts | Kind::SingleCopy);
+    let refuted = if consistent { 0 } else { 1 + kind as usize };
+    let ladder = Model::STEPS.iter().enumerate().map(|(at, model)| {
+        let is_refuted = at < refuted;
+        (*model, if is_refuted { ModelStanding::Refuted } else { ModelStanding::NotRefuted })
+    });
+    let lane = |class, in_a_cut: u8| Lane {
+        class,
+        worst: Shares((0..80).map(|at| Some(if at % 40 < 15 { 100 } else { in_a_cut })).collect()),
+        best: Shares(vec![Some(100); 80]),
+    };
+    let (reads, writes) = match kind {
+        Kind::AP | Kind::SingleCopy => (100, 100),
+        Kind::Mixed => (100, 0),
+        Kind::Neither => (40, 35),
+        _ => (0, 0),
+    };
+    let [read, write] = [data.availability.classes[0], data.availability.classes[1]];
+    Summary {
+        outcome: None,
+        kind,
+        sentence: format!("etcd 3.4.23 behaved {kind}: with n1 | n2 cut off, <b>others</b> went on."),
+        violated: (!consistent).then(|| "linearizable".to_string()),
+        sides: Vec::new(),
+        recovery: FirstSuccess::After { time: Duration::from_millis(40) },
+        report: "/results/matrix/register-etcd/1/report.html".to_string(),
+        incomplete: None,
+        limits: Vec::new(),
+        severe_log_lines: Default::default(),
+        scope: data.scope,
+        ladder: ladder.collect(),
+        kept: None,
+        isolation: None,
+        witness: (!consistent).then(|| {
+            "w(1) was acknowledged at n3 at 14.996 s; 1.291 s later, r -> nil at n1 still returned a \
+             value that had been overwritten | <b>before</b> it began"
+                .to_string()
+        }),
+        worst_served: (kind != Kind::SingleCopy)
+            .then(|| (f64::from(reads) + f64::from(writes)) / 200.0),
+        course: Course {
+            cuts: vec![(15.0, 40.0), (55.0, 80.0)],
+            lanes: vec![lane(read, reads), lane(write, writes)],
+        },
+    }
+}
+
+/// A row that was run with these results, judged as if one verdict was asked for.
+pub fn row(settings: &[(&str, &str)], expected: &[Kind], runs: &[Kind]) -> Row {
+    let plan = || synthetic::stale_reads().plan;
+    let texts = |(name, value): &(&str, &str)| (name.to_string(), value.to_string());
+    let mut row = Row {
+        settings: settings.iter().map(texts).collect(),
+        workload: "register".to_string(),
+        alone: false,
+        expected: expected.iter().map(|kind| (*kind).into()).collect(),
+        standing: Standing::Unknown,
+        verdicts: Vec::new(),
+        runs: runs.iter().map(|kind| run(*kind)).collect(),
+        failure: None,
+        uncut: Uncut { plan: Ok(plan()), has_copies: true, runs: Vec::new(), failure: None },
+        pacelc: Pacelc::new(None, None, true),
+        plan: plan(),
+    };
+    row.judge(1, true);
+    row
+}
+
+/// A run without cuts in which writes waited, and reads were stale.
+pub fn uncut_run() -> UncutRun {
+    let cost = synthetic::distant().cost;
+    let mut summary = run(Kind::Inconclusive);
+    summary.sentence = "etcd 3.4.23 waited with writes only, and reads were stale".to_string();
+    summary.report = "/results/matrix/cost-etcd/1/report.html".to_string();
+    UncutRun::new(summary, cost)
+}
+
+/// Transactions of which one misses what the other appends, and the other way round.
+pub fn isolated() -> Isolated {
+    let mut run = run(Kind::Inconclusive);
+    run.isolation = Some(write_skew());
+    Isolated {
+        settings: BTreeMap::new(),
+        promised: Promise {
+            level: Level::RepeatableRead,
+            called: Some("REPEATABLE READ".to_string()),
+        },
+        alone: false,
+        runs: vec![run],
+        failure: None,
+        plan: synthetic::stale_reads().plan,
+    }
+}
+
+pub fn system(name: &str, claimed: &[Kind], mut rows: Vec<Row>) -> System {
+    rows.iter_mut().flat_map(|row| &mut row.runs).for_each(|run| run.scope.target = name.into());
+    let says = "linearizable reads, refuses without a majority".to_string();
+    let claim = (!claimed.is_empty()).then(|| Claim { verdicts: claimed.to_vec(), says });
+    System {
+        name: name.to_string(),
+        claim,
+        missing: Vec::new(),
+        named: false,
+        rows,
+        isolated: Vec::new(),
+    }
+}
+
+/// One of everything.
+pub fn systems() -> Vec<System> {
+    let serializable = [("read", "serializable")];
+    let mut systems = vec![
+        system(
+            "etcd",
+            &[Kind::CP],
+            vec![
+                row(&[], &[Kind::CP], &[Kind::CP; 3]),
+                row(&serializable, &[Kind::Mixed], &[Kind::Mixed]),
+            ],
+        ),
+        system("redis", &[Kind::CP, Kind::AP], vec![row(&[], &[Kind::CP], &[Kind::Neither])]),
+        system("slow", &[Kind::AP], vec![row(&[], &[Kind::AP], &[Kind::Inconclusive; 2])]),
+        system("mongodb", &[Kind::CP], vec![row(&[], &[Kind::CP], &[])]),
+    ];
+    systems[0].rows[1].uncut.runs.push(uncut_run());
+    systems[0].rows[1].judge(1, true);
+    systems[3].missing = vec!["mongod is missing; install it: see its site".to_string()];
+    systems[3].rows[0].judge(1, false);
+    systems
+}
+
+/// The settings of a row as [`Row::settings`] has them.
+pub fn settings(settings: &[(&str, &str)]) -> BTreeMap<String, String> {
+    row(settings, &[], &[]).settings
+}

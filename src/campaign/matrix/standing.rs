@@ -1,0 +1,109 @@
+//! What the runs of a row say together.
+
+use std::cmp::Reverse;
+
+use serde::Serialize;
+use splitbrain_checkers::verdict::Kind;
+
+use super::{Pacelc, Row, UncutRun};
+use crate::analysis::{Status, Summary};
+use crate::plan::Behaviour;
+
+/// How a row came out. Another verdict outranks what is unknown, as everywhere.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Standing {
+    AsExpected,
+    /// The system cannot be run on this machine, and nothing came back from another.
+    NotRunHere,
+    /// Not every run that was asked for came to a verdict.
+    Unknown,
+    /// At least one run got a verdict that the design should not get.
+    Another,
+}
+
+/// How many runs got a verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub struct Tally {
+    pub verdict: Behaviour,
+    pub runs: usize,
+}
+
+impl Row {
+    /// Whether a run counts: it is complete, its faults were verified, and it is conclusive unless the
+    /// row expects otherwise. A crash or a violation counts in spite of doubts, so that no retry hides it.
+    fn is_decided(&self, run: &Summary) -> bool {
+        let behaviour = run.behaviour();
+        let conclusive =
+            behaviour != Kind::Inconclusive.into() || self.expected.contains(&behaviour);
+        let is_in_doubt = run.outcome.as_ref().is_some_and(|outcome| {
+            outcome.status != Status::Fail && outcome.doubts().next().is_some()
+        });
+        conclusive && run.incomplete.is_none() && !is_in_doubt || run.server_failure().is_some()
+    }
+
+    /// The runs that came to a verdict, oldest first.
+    pub fn decided(&self) -> impl DoubleEndedIterator<Item = &Summary> {
+        self.runs.iter().filter(|run| self.is_decided(run))
+    }
+
+    /// The runs that came to none, oldest first.
+    pub fn undecided(&self) -> impl DoubleEndedIterator<Item = &Summary> {
+        self.runs.iter().filter(|run| !self.is_decided(run))
+    }
+
+    /// Counts the verdicts and compares them with what is expected, if `times` were asked for, and puts
+    /// both halves together.
+    pub fn judge(&mut self, times: usize, can_run_here: bool) {
+        let mut verdicts: Vec<Tally> = Vec::new();
+        for run in self.decided() {
+            match verdicts.iter_mut().find(|tally| tally.verdict == run.behaviour()) {
+                Some(tally) => tally.runs += 1,
+                None => verdicts.push(Tally { verdict: run.behaviour(), runs: 1 }),
+            }
+        }
+        verdicts.sort_by_key(|tally| Reverse(tally.runs));
+        let decided: usize = verdicts.iter().map(|tally| tally.runs).sum();
+        let is_unexpected = verdicts.iter().any(|tally| !self.expected.contains(&tally.verdict));
+        self.standing = if is_unexpected || self.crashed().is_some() {
+            Standing::Another
+        } else if decided >= times.max(1) {
+            Standing::AsExpected
+        } else if self.runs.is_empty() && !can_run_here {
+            Standing::NotRunHere
+        } else {
+            Standing::Unknown
+        };
+        self.verdicts = verdicts;
+        let choice = self.uncut.shown().and_then(UncutRun::choice);
+        let verdict = self.shown().and_then(|run| run.behaviour().kind());
+        self.pacelc = Pacelc::new(verdict, choice, self.uncut.has_copies);
+    }
+
+    /// The run that stands for the row: the newest with a verdict that was not expected, else with
+    /// the most frequent one, else the newest.
+    pub fn shown(&self) -> Option<&Summary> {
+        let unexpected = self.verdicts.iter().find(|tally| !self.expected.contains(&tally.verdict));
+        let verdict = unexpected.or(self.verdicts.first()).map(|tally| tally.verdict);
+        let of_that = |run: &&Summary| verdict.is_none_or(|verdict| run.behaviour() == verdict);
+        self.crashed().or_else(|| self.decided().rev().find(of_that)).or(self.runs.last())
+    }
+
+    /// The newest run in which a server crashed or logged an error.
+    fn crashed(&self) -> Option<&Summary> {
+        self.runs.iter().rev().find(|run| run.server_failure().is_some())
+    }
+
+    /// `CP`; `CP 3x`; `neither 2x, CP 1x`; `inconclusive`; `not run`.
+    pub fn verdict_in_words(&self) -> String {
+        match (self.verdicts.as_slice(), self.runs.len()) {
+            ([], 0) => "not run".to_string(),
+            ([], _) => Kind::Inconclusive.to_string(),
+            ([Tally { verdict, runs: 1 }], _) => verdict.to_string(),
+            (several, _) => {
+                let each = several.iter().map(|tally| format!("{} {}x", tally.verdict, tally.runs));
+                each.collect::<Vec<_>>().join(", ")
+            }
+        }
+    }
+}

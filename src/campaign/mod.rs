@@ -1,0 +1,7 @@
+//! Commands that make many runs, each in a child process, and what they share.
+
+pub mod child_runs;
+pub mod hunt;
+pub mod interrupt;
+pub mod matrix;
+pub mod schedulers;

@@ -1,0 +1,219 @@
+//! `splitbrain run DIR`: reproduces a recorded run.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use splitbrain_checkers::partition::Partition;
+
+use super::loading::{Planned, with_registry};
+use super::refuse;
+use crate::cli::PlanArguments;
+use crate::plan::{Plan, Request, WORKLOADS, as_recorded, expect, load_target, stored};
+use crate::store::{PLAN, RunFolder};
+use crate::support::exit::Exit;
+
+/// The `plan.yaml` of the recorded run that is named in a workload's place, if one is: by its folder
+/// or by that file.
+pub fn recorded(workload: &str) -> Option<PathBuf> {
+    let path = Path::new(workload);
+    if WORKLOADS.iter().any(|(name, _)| *name == workload) {
+        return None;
+    }
+    if path.is_dir() {
+        return Some(path.join(PLAN));
+    }
+    if !path.is_file() {
+        // A pipe can be read only once.
+        return None;
+    }
+    let tree: serde_json::Value = serde_yaml::from_slice(&fs::read(path).ok()?).ok()?;
+    let has = |key: &str| tree.get(key).is_some();
+    let is_workload = || ["type", "operations", "phases", "check"].into_iter().any(has);
+    let is_called_so = path.file_name().is_some_and(|name| name == PLAN);
+    (has("request") || is_called_so && !is_workload()).then(|| path.to_path_buf())
+}
+
+/// The plan that does the same as the run with this `plan.yaml`; what does not fit has been said on
+/// standard error.
+pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> {
+    let shown = file.display();
+    let folder = file.parent().unwrap_or(Path::new("."));
+    if !file.is_file() {
+        let newest = folder.join("latest");
+        let newest = match newest.join(PLAN).is_file() {
+            true => format!(". The newest run in it is {}", newest.display()),
+            false => String::new(),
+        };
+        let folder = folder.display();
+        return Err(refuse(format!("{folder} is not a run directory: it has no {PLAN}{newest}")));
+    }
+    let text = fs::read_to_string(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
+    let tree: serde_json::Value = serde_yaml::from_str(&text).unwrap_or_default();
+    if ["request", "workload", "target"].iter().any(|key| tree.get(key).is_none()) {
+        return Err(refuse(format!(
+            "{shown} is not a splitbrain plan. Pass a run directory or a workload file"
+        )));
+    }
+    let mut plan = with_registry(|_| stored::parse(&shown.to_string(), &text))?;
+    refuse_changes(&plan, arguments)?;
+    let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
+    as_recorded(&mut plan, &cuts);
+    with_registry(|_| expect::add_to_plan(&mut plan, &arguments.expect))?;
+    let name = Path::new(&plan.request.target).file_name();
+    if let (Some(folder), Some(name)) = (&plan.target.folder, name) {
+        // What was written began in the folder where the run was started.
+        plan.request.target = folder.join(name).to_string_lossy().into_owned();
+    }
+    if plan.target.is_attached() {
+        find_nodes_again(&mut plan)?;
+    }
+    Ok(Planned { plan, cut_before: cuts.into_iter().map(|cut| cut.name).collect() })
+}
+
+/// A recorded run is run as it was.
+fn refuse_changes(plan: &Plan, arguments: &PlanArguments) -> Result<(), Exit> {
+    let PlanArguments { target, set, control, fault, seed, time, .. } = arguments;
+    let given = [
+        ("--set", !set.is_empty()),
+        ("--control", *control),
+        ("--fault", !fault.is_empty()),
+        ("--seed", seed.is_some()),
+        ("--time", time.is_some()),
+    ];
+    let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
+    let same = |target: &String| *target == plan.request.target || *target == plan.target.name;
+    if !target.as_ref().is_none_or(same) {
+        given.push("a different --target");
+    }
+    if given.is_empty() {
+        return Ok(());
+    }
+    Err(refuse(format!(
+        "a recorded run is reproduced unchanged, so it does not accept {}. To change it, start a \
+         new run from this command: {}",
+        given.join(" and "),
+        plan.request.command(plan.seed)
+    )))
+}
+
+/// What the run with this plan cut; nothing for a copy of its plan that lies elsewhere.
+fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
+    match file.parent().filter(|_| file.ends_with(PLAN)) {
+        Some(folder) if folder.as_os_str().is_empty() => {
+            RunFolder::open(Path::new("."))?.partitions()
+        }
+        Some(folder) => RunFolder::open(folder)?.partitions(),
+        None => Ok(Vec::new()),
+    }
+}
+
+/// Where the nodes of a cluster that runs already are now is up to its file, which is checked as for
+/// a new run.
+fn find_nodes_again(plan: &mut Plan) -> Result<(), Exit> {
+    let Request { target, set, .. } = &plan.request;
+    let now = with_registry(|registry| load_target(target, set, registry))?;
+    let (before, names) = (plan.target.node_names(), now.node_names());
+    if before != names {
+        return Err(refuse(format!(
+            "cannot reproduce the run: {target} now has the nodes {}, but the run had {}",
+            names.join(", "),
+            before.join(", ")
+        )));
+    }
+    plan.target.nodes = now.nodes;
+    Ok(())
+}
+
+/// What was cut otherwise than in the recorded run, because another node led.
+pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
+    let pairs =
+        before.iter().zip(cuts).enumerate().filter(|(_, (before, cut))| **before != cut.name);
+    pairs
+        .map(|(number, (before, cut))| {
+            let number = number + 1;
+            format!(
+                "note: partition {number} was `{}`, but `{before}` in the recorded run",
+                cut.name
+            )
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RECORDED: &str = include_str!("../../plan/tests/stored/etcd/plan.yaml");
+
+    fn arguments(workload: &Path) -> PlanArguments {
+        let workload = workload.to_string_lossy().into_owned();
+        let (set, expect) = Default::default();
+        PlanArguments {
+            workload,
+            target: None,
+            set,
+            control: false,
+            seed: None,
+            time: None,
+            expect,
+            fault: Vec::new(),
+        }
+    }
+
+    fn replan(workload: &Path, change: impl FnOnce(&mut PlanArguments)) -> Result<Planned, Exit> {
+        let mut arguments = arguments(workload);
+        change(&mut arguments);
+        planned(&recorded(&arguments.workload).expect("a recorded run"), &arguments)
+    }
+
+    #[test]
+    fn a_run_is_named_by_its_folder_its_plan_or_a_copy_of_that() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = |name: &str, text: &str| {
+            let path = folder.path().join(name);
+            fs::write(&path, text).unwrap();
+            path
+        };
+        let (plan, copy) = (file(PLAN, RECORDED), file("copy.yaml", RECORDED));
+        for path in [folder.path(), &plan, &copy] {
+            let planned = replan(path, |_| {}).expect("a plan");
+            assert_eq!((planned.plan.seed, planned.cut_before.len()), (289_573_478, 0));
+        }
+        assert!(replan(&plan, |arguments| arguments.target = Some("etcd".into())).is_ok());
+        let changes: [fn(&mut PlanArguments); 5] = [
+            |arguments| arguments.target = Some("redis".into()),
+            |arguments| arguments.set = vec!["read=serializable".into()],
+            |arguments| arguments.control = true,
+            |arguments| arguments.seed = Some(1),
+            |arguments| arguments.time = Some("30s".into()),
+        ];
+        for change in changes {
+            assert!(replan(&plan, change).is_err_and(|exit| exit == Exit::BadArguments));
+        }
+        // A workload may be called so too, and what another program calls so is neither.
+        file(PLAN, "type: register\n");
+        assert_eq!(recorded(&plan.to_string_lossy()), None);
+        file(PLAN, "steps: []\n");
+        assert!(replan(&plan, |_| {}).is_err());
+        fs::remove_file(&plan).unwrap();
+        assert!(replan(folder.path(), |_| {}).is_err());
+        assert_eq!(recorded("register"), None);
+        assert_eq!(recorded("/dev/null"), None);
+    }
+
+    #[test]
+    fn another_cut_than_before_is_told() {
+        let line =
+            include_str!("../../plan/tests/stored/reference/partitions.jsonl").lines().last();
+        let cut: Partition = serde_json::from_str(line.unwrap()).unwrap();
+        let told = differences(&["isolate n2 (primary)".into()], std::slice::from_ref(&cut));
+        assert_eq!(
+            told,
+            ["note: partition 1 was `isolate n1 (primary)`, but `isolate n2 (primary)` in the \
+                 recorded run"]
+        );
+        assert!(
+            differences(std::slice::from_ref(&cut.name), std::slice::from_ref(&cut)).is_empty()
+        );
+    }
+}

@@ -1,0 +1,337 @@
+//! `splitbrain check FOLDER`: every file in it, one row each. Nothing is passed over in silence:
+//! what is no history has a row that says so, and so has another form of a history that was checked.
+
+use std::collections::HashSet;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use splitbrain_checkers::checker::Checker;
+use splitbrain_checkers::finding::Validity;
+
+use super::{Answer, Examined, Refusal, examine, read_file, runs};
+use crate::cli::CheckArguments;
+use crate::cli::commands::{fault, refuse};
+use crate::support::exit::Exit;
+use crate::support::progress;
+use crate::support::text::{columns, count, fit, left, plain, right, thousands};
+
+/// Columns of a terminal.
+const WIDTH: usize = 80;
+
+/// Columns that the name of a file may take.
+const NAME_MAX: usize = 34;
+
+pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
+    let files = match runs::files(&arguments.history) {
+        Ok(files) => files,
+        Err(error) => return refuse(format!("{}: {error}", arguments.history.display())),
+    };
+    let table = Table::new(&arguments.history, &files);
+    let bar = progress::files(files.len());
+    if !arguments.json {
+        bar.suspend(|| println!("{}", table.head()));
+    }
+    let (mut rows, mut counts) = (Vec::new(), Counts::default());
+    // Folders of runs of which a history was checked.
+    let mut told: HashSet<&Path> = HashSet::new();
+    for file in &files {
+        let name = table.name(file);
+        bar.set_message(name.clone());
+        let run = file.parent().filter(|_| runs::form(file).is_some());
+        let (row, json) = match run.is_some_and(|run| told.contains(run)) {
+            true => same_run(&name),
+            false => row(file, &name, checker, arguments),
+        };
+        if row.operations.is_some() {
+            told.extend(run);
+        }
+        counts.add(row.answer);
+        if arguments.json {
+            rows.push(json);
+        } else {
+            bar.suspend(|| println!("{}", table.row(&row)));
+        }
+        bar.inc(1);
+    }
+    bar.finish_and_clear();
+    if arguments.json {
+        match serde_json::to_string_pretty(&rows) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+    } else {
+        println!("{}", counts.line());
+        if runs::are_of_clients(&files) {
+            println!(
+                "note: these look like per-client files; --together merges them into one history"
+            );
+        }
+    }
+    match counts.exit() {
+        Exit::BadArguments => {
+            refuse(format!("{}: the directory contains no history", arguments.history.display()))
+        }
+        exit => exit,
+    }
+}
+
+/// What came of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Word {
+    NoHistory,
+    /// Another form of a history that was checked.
+    SameRun,
+    Valid,
+    /// Also if it could not be read, or is a history of something else.
+    Unknown,
+    Invalid,
+}
+
+/// What is said of a file.
+struct Row {
+    name: String,
+    operations: Option<usize>,
+    answer: Word,
+    why: String,
+}
+
+/// As `--json` has a file about which there is no finding.
+#[derive(Serialize)]
+struct Unchecked<'a> {
+    file: &'a str,
+    result: Word,
+    reason: &'a str,
+}
+
+#[derive(Serialize)]
+struct Checked<'a> {
+    file: &'a str,
+    #[serde(flatten)]
+    answer: Answer<'a>,
+}
+
+/// What is said of a history that another file told already.
+fn same_run(name: &str) -> (Row, serde_json::Value) {
+    let why = "another format of a history already checked".to_owned();
+    let row = Row { name: name.to_owned(), operations: None, answer: Word::SameRun, why };
+    let json = Unchecked { file: name, result: row.answer, reason: &row.why };
+    let json = serde_json::to_value(json).unwrap_or_default();
+    (row, json)
+}
+
+/// Checks a file; what is said of it in the table, and as JSON.
+fn row(
+    file: &Path,
+    name: &str,
+    checker: &Checker,
+    arguments: &CheckArguments,
+) -> (Row, serde_json::Value) {
+    let examined = match file.is_file() {
+        true => read_file(file).and_then(|recorded| examine(recorded, checker, arguments)),
+        // A link to a folder may lead back to this one; a pipe may never end.
+        false => Err(Refusal::File(io::Error::other("not a regular file"))),
+    };
+    let mut row =
+        Row { name: name.to_owned(), operations: None, answer: Word::Unknown, why: String::new() };
+    let json = match examined {
+        Ok(Examined { reading, finding, notes }) => {
+            row.operations = Some(reading.history.operations.len());
+            (row.answer, row.why) = match &finding.validity {
+                Validity::Valid => (Word::Valid, finding.check.clone()),
+                Validity::Unknown { reason } => (Word::Unknown, reason.clone()),
+                Validity::Invalid { .. } => (Word::Invalid, finding.summary.clone()),
+            };
+            let answer = Answer::new(&reading, &finding, &notes);
+            serde_json::to_value(Checked { file: name, answer })
+        }
+        Err(refusal) => {
+            row.why = refusal.to_string();
+            if matches!(refusal, Refusal::NoHistory(_)) {
+                row.answer = Word::NoHistory;
+            }
+            serde_json::to_value(Unchecked { file: name, result: row.answer, reason: &row.why })
+        }
+    };
+    (row, json.unwrap_or_default())
+}
+
+impl Word {
+    fn text(self) -> &'static str {
+        match self {
+            Word::NoHistory => "no history",
+            Word::SameRun => "same run",
+            Word::Valid => "valid",
+            Word::Unknown => "unknown",
+            Word::Invalid => "invalid",
+        }
+    }
+}
+
+/// How the table is laid out.
+struct Table<'a> {
+    folder: &'a Path,
+    name_width: usize,
+}
+
+impl<'a> Table<'a> {
+    fn new(folder: &'a Path, files: &[PathBuf]) -> Table<'a> {
+        let mut table = Table { folder, name_width: NAME_MAX };
+        let widest = files.iter().map(|file| columns(&table.name(file))).max().unwrap_or(0);
+        table.name_width = widest.clamp("file".len(), NAME_MAX);
+        table
+    }
+
+    /// The path within the folder.
+    fn name(&self, file: &Path) -> String {
+        plain(&file.strip_prefix(self.folder).unwrap_or(file).to_string_lossy())
+    }
+
+    fn head(&self) -> String {
+        self.line("file", "operations", "result", "details")
+    }
+
+    fn row(&self, row: &Row) -> String {
+        let operations = row.operations.map_or("-".into(), |count| thousands(count as u64));
+        self.line(&row.name, &operations, row.answer.text(), &plain(&row.why))
+    }
+
+    fn line(&self, name: &str, operations: &str, answer: &str, why: &str) -> String {
+        // The folder of a run says more than the name that all histories have.
+        let run = Path::new(name).parent().and_then(Path::to_str).filter(|run| !run.is_empty());
+        let is_long = columns(name) > self.name_width && runs::form(Path::new(name)).is_some();
+        let name = run.filter(|_| is_long).unwrap_or(name);
+        let name = left(&fit_ends(name, self.name_width), self.name_width);
+        let line = format!("{name}  {}  {answer:10}  ", right(operations, 10));
+        let room = WIDTH - columns(&line);
+        line + &fit(why, room)
+    }
+}
+
+/// The text in at most `width` columns; of a longer one both ends, which say the name of a test and
+/// when it was run.
+fn fit_ends(text: &str, width: usize) -> String {
+    if columns(text) <= width {
+        return text.to_owned();
+    }
+    let room = width.saturating_sub(1);
+    let end =
+        text.char_indices().map(|(end, _)| end).rfind(|end| columns(&text[..*end]) <= room / 2);
+    let start = text
+        .char_indices()
+        .map(|(start, _)| start)
+        .find(|start| columns(&text[*start..]) <= room.div_ceil(2));
+    format!("{}…{}", &text[..end.unwrap_or(0)], &text[start.unwrap_or(text.len())..])
+}
+
+/// How many files had each answer.
+#[derive(Default)]
+struct Counts {
+    valid: usize,
+    invalid: usize,
+    unknown: usize,
+    no_history: usize,
+    same_run: usize,
+}
+
+impl Counts {
+    fn add(&mut self, answer: Word) {
+        *match answer {
+            Word::Valid => &mut self.valid,
+            Word::Invalid => &mut self.invalid,
+            Word::Unknown => &mut self.unknown,
+            Word::NoHistory => &mut self.no_history,
+            Word::SameRun => &mut self.same_run,
+        } += 1;
+    }
+
+    fn line(&self) -> String {
+        let Counts { valid, invalid, unknown, no_history, same_run } = self;
+        let files = count(valid + invalid + unknown + no_history + same_run, "file", "files");
+        let same = match same_run {
+            0 => String::new(),
+            _ => format!(", {same_run} same run"),
+        };
+        format!(
+            "{files}: {valid} valid, {invalid} invalid, {unknown} unknown, {no_history} no \
+             history{same}"
+        )
+    }
+
+    /// The worst answer. What is no history has none to give.
+    fn exit(&self) -> Exit {
+        match self {
+            Counts { invalid: 1.., .. } => Exit::Invalid,
+            Counts { unknown: 1.., .. } => Exit::Unknown,
+            Counts { valid: 1.., .. } => Exit::Valid,
+            _ => Exit::BadArguments,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::cli::{Cli, Command};
+
+    #[test]
+    fn a_line_fits_a_terminal() {
+        let table = Table { folder: Path::new("f"), name_width: NAME_MAX };
+        let row = Row {
+            name: format!("deep/{}/ä history.edn", "folder/".repeat(9)),
+            operations: Some(12_345_678),
+            answer: Word::Invalid,
+            why: "a sentence ".repeat(9),
+        };
+        let line = table.row(&row);
+        assert_eq!(columns(&line), WIDTH, "{line}");
+        assert!(line.starts_with("deep/") && line.contains("ä history.edn  12,345,678  invalid"));
+        assert!(line.ends_with('…'), "{line}");
+        let short =
+            Row { name: "a.edn".into(), operations: None, answer: Word::Valid, why: "w".into() };
+        assert!(table.row(&short).ends_with("          -  valid       w"), "{}", table.row(&short));
+    }
+
+    #[test]
+    fn a_run_is_named_by_its_test_and_its_time() {
+        let table = Table { folder: Path::new("store"), name_width: NAME_MAX };
+        let line =
+            table.line("etcd register majority/20240106T150752.000Z/history.edn", "1", "valid", "");
+        assert!(line.starts_with("etcd register ma…40106T150752.000Z "), "{line}");
+    }
+
+    #[test]
+    fn a_store_has_the_answer_of_its_histories() {
+        let store = tempfile::tempdir().unwrap();
+        let run = store.path().join("test/2025");
+        std::fs::create_dir_all(&run).unwrap();
+        std::fs::write(run.join("history.edn"), "").unwrap();
+        let told = "0\t:invoke\t:read\tnil\n0\t:ok\t:read\tnil\n";
+        std::fs::write(run.join("history.txt"), told).unwrap();
+        std::fs::write(run.join("jepsen.log"), "started").unwrap();
+        std::os::unix::fs::symlink("2025", store.path().join("test/latest")).unwrap();
+        let files = runs::files(store.path()).unwrap();
+        assert_eq!(files.len(), 3, "{files:?}");
+        let arguments =
+            ["splitbrain", "check", "--model", "register", store.path().to_str().unwrap()];
+        let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
+        assert_eq!(check(arguments.model.unwrap(), &arguments), Exit::Valid);
+    }
+
+    #[test]
+    fn the_worst_answer_counts_and_no_history_is_none() {
+        let exit = |answers: &[Word]| {
+            let mut counts = Counts::default();
+            answers.iter().for_each(|answer| counts.add(*answer));
+            counts.exit()
+        };
+        assert_eq!(exit(&[Word::Valid, Word::NoHistory]), Exit::Valid);
+        assert_eq!(exit(&[Word::Valid, Word::Unknown]), Exit::Unknown);
+        assert_eq!(exit(&[Word::Unknown, Word::Invalid, Word::Valid]), Exit::Invalid);
+        assert_eq!(exit(&[Word::NoHistory]), Exit::BadArguments);
+        assert_eq!(exit(&[]), Exit::BadArguments);
+    }
+}

@@ -1,0 +1,122 @@
+//! Before a run on an existing cluster: announces what it will do, and asks for consent the first time.
+
+use std::env;
+use std::fs::{self, OpenOptions};
+use std::io::{self, IsTerminal, Write};
+use std::path::PathBuf;
+
+use super::{outlook, refuse, runtime};
+use crate::backend::attach;
+use crate::plan::drivers;
+use crate::plan::{NodePlan, Partition, Phase, Plan};
+use crate::support::duration;
+use crate::support::exit::Exit;
+use crate::support::screen::say;
+
+/// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
+/// user's first run against these nodes has to be confirmed, unless `--yes` was given.
+pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
+    if !plan.target.is_attached() {
+        return Ok(());
+    }
+    drivers::check(&plan.target).map_err(refuse)?;
+    say(announcement(plan, &runtime()?.block_on(attach::signalled(plan))));
+    let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
+    nodes.sort();
+    let nodes = nodes.join(" ");
+    let agreed = agreed();
+    let is_known = |file: &PathBuf| {
+        fs::read_to_string(file).is_ok_and(|lines| lines.lines().any(|line| line == nodes))
+    };
+    if yes || !io::stdin().is_terminal() || agreed.as_ref().is_some_and(is_known) {
+        return Ok(());
+    }
+    eprint!("Continue? [y/N] ");
+    let mut answer = String::new();
+    // Without an answer there is no consent.
+    let _ = io::stdin().read_line(&mut answer);
+    if !["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
+        say("splitbrain: cancelled. Nothing was started. Use `--yes` to skip this prompt.");
+        return Err(Exit::Unknown);
+    }
+    if let Some(file) = agreed {
+        // Else it is asked again the next time.
+        let _ = file.parent().map(fs::create_dir_all);
+        let opened = OpenOptions::new().create(true).append(true).open(file);
+        let _ = opened.and_then(|mut file| writeln!(file, "{nodes}"));
+    }
+    Ok(())
+}
+
+/// `signalled` lists the units and containers that faults may kill or stop.
+fn announcement(plan: &Plan, signalled: &[String]) -> String {
+    let (workload, target) = (&plan.workload, &plan.target);
+    let nodes: Vec<String> =
+        target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
+    let partitions = per_phase(plan, |phase| {
+        let names = phase.cuts().map(|(partition, drawn)| match partition {
+            // The node is chosen during the run.
+            Partition::IsolatePrimary | Partition::IsolateReplica => partition.to_string(),
+            _ => outlook::likely_cut(target, partition, drawn)
+                .map_or_else(|_| partition.to_string(), |cut| cut.name),
+        });
+        names.collect()
+    });
+    let processes =
+        per_phase(plan, |phase| phase.node_faults().iter().map(ToString::to_string).collect());
+    let signalled =
+        (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
+    let rate = match workload.rate {
+        Some(rate) => {
+            format!("{:.0} per second in total", rate * (workload.clients * nodes.len()) as f64)
+        }
+        None => "as fast as the cluster responds".to_string(),
+    };
+    let connections = drivers::cluster(target).connection_limit().map(|limit| {
+        let (most, operations) = (limit.per_server, limit.operations_per_node);
+        format!("at most {most} per server ({operations} concurrent operations per node)")
+    });
+    let driver = drivers::driver(target).ok();
+    let keys = match driver.as_ref().is_some_and(|driver| driver.deletes()) {
+        true => "deleted afterwards",
+        false => "left behind (this driver cannot delete)",
+    };
+    let tables = driver.map(|driver| driver.tables()).filter(|tables| !tables.is_empty());
+    let tables = tables.map(|tables| {
+        format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
+    });
+    let rows = [
+        ("nodes", Some(nodes.join(", "))),
+        ("partitions", partitions.or(Some("none".to_string()))),
+        ("processes", processes),
+        ("signals to", signalled),
+        ("operations", Some(rate)),
+        ("connections", connections),
+        ("keys", Some(format!("new keys with the prefix `splitbrain-`, {keys}"))),
+        ("tables", tables),
+    ];
+    let rows =
+        rows.into_iter().filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
+    format!(
+        "splitbrain: this run affects an existing cluster and its users:{}",
+        rows.collect::<String>()
+    )
+}
+
+/// The faults of each phase that has any, with their longest duration.
+fn per_phase(plan: &Plan, faults: impl Fn(&Phase) -> Vec<String>) -> Option<String> {
+    let describe = |phase: &Phase| {
+        let (faults, longest) = (faults(phase), duration::format(phase.longest()));
+        (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))
+    };
+    let phases: Vec<String> = plan.workload.phases.iter().filter_map(describe).collect();
+    (!phases.is_empty()).then(|| phases.join(", then "))
+}
+
+/// The file with a line for each cluster that the user has confirmed. `None` without a home directory.
+fn agreed() -> Option<PathBuf> {
+    let folder =
+        |name: &str| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let state = folder("XDG_STATE_HOME").or_else(|| Some(folder("HOME")?.join(".local/state")))?;
+    Some(state.join("splitbrain/agreed"))
+}

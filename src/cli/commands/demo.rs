@@ -1,0 +1,290 @@
+//! `splitbrain demo`: the reference cluster in eight modes, or in all with `--all`, as one
+//! table and one page.
+//!
+//! Each mode is a `splitbrain run` of its own in a sandbox of its own, several at once where the
+//! cores allow.
+
+use std::path::{Path, PathBuf};
+use std::slice;
+
+use splitbrain_checkers::verdict::Kind as VerdictKind;
+
+use super::{fault, now, refuse};
+use crate::analysis::Summary;
+use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
+use crate::campaign::interrupt::Interrupt;
+use crate::cli::DemoArguments;
+use crate::plan::Request;
+use crate::report::demo::{DemoRow, page, table};
+use crate::support::exit::Exit;
+use crate::support::screen::{Screen, say};
+
+/// A mode of the reference cluster with the verdict that its design has to get.
+struct Mode {
+    name: &'static str,
+    workload: &'static str,
+    expected: VerdictKind,
+    /// The design, and what follows from it.
+    explanation: &'static str,
+}
+
+/// The modes in the order of the table. Without `--all` there are so many.
+const FIRST: usize = 8;
+const MODES: &[Mode] = &[
+    Mode {
+        name: "single",
+        workload: "single",
+        expected: VerdictKind::SingleCopy,
+        explanation: "One node holds the only copy. There is nothing to partition, so CAP does not apply.",
+    },
+    Mode {
+        name: "primary-sync",
+        workload: "demo",
+        expected: VerdictKind::CHalts,
+        explanation: "The primary waits for every replica before it acknowledges a write. This is consistent, \
+                      but any partition stops writes on both sides.",
+    },
+    Mode {
+        name: "primary-async",
+        workload: "demo",
+        expected: VerdictKind::Mixed,
+        explanation: "The primary acknowledges first and replicates later. Replicas serve stale reads; only \
+                      the primary's side can write.",
+    },
+    Mode {
+        name: "failover-async",
+        workload: "demo",
+        expected: VerdictKind::Neither,
+        explanation: "Like primary-async, but the majority elects a second primary. Acknowledged writes are \
+                      lost when the partition heals.",
+    },
+    Mode {
+        name: "majority",
+        workload: "demo",
+        expected: VerdictKind::CP,
+        explanation: "Raft with read-index reads. The majority stays available and the minority does not.",
+    },
+    Mode {
+        name: "majority-local-reads",
+        workload: "demo",
+        expected: VerdictKind::Mixed,
+        explanation: "Raft with reads from each node's local state. The minority serves stale reads; only \
+                      the majority can write.",
+    },
+    Mode {
+        name: "quorum",
+        workload: "demo-without-cas",
+        expected: VerdictKind::Neither,
+        explanation: "Reads and writes use two of three replicas, without read repair. R + W > N is not \
+                      enough for linearizability: a partial write appears and disappears.",
+    },
+    Mode {
+        name: "gossip-lww",
+        workload: "demo-without-cas",
+        expected: VerdictKind::AP,
+        explanation: "Every node serves every request. After the heal the last write wins and the others are \
+                      lost.",
+    },
+    Mode {
+        name: "abd",
+        workload: "demo-without-cas",
+        expected: VerdictKind::CP,
+        explanation: "Like quorum, but a write first reads the latest version and a read writes back its \
+                      result. This is linearizable without a leader.",
+    },
+    Mode {
+        name: "crdt",
+        workload: "demo-without-cas",
+        expected: VerdictKind::AP,
+        explanation: "Every node serves every request. Sets and counters merge without loss; for a register, \
+                      as here, the last write wins.",
+    },
+    Mode {
+        name: "siblings",
+        workload: "demo-without-cas",
+        expected: VerdictKind::AP,
+        explanation: "Every node serves every request. Concurrent writes are kept as siblings for the reader \
+                      to merge.",
+    },
+    Mode {
+        name: "causal",
+        workload: "demo-without-cas",
+        expected: VerdictKind::AP,
+        explanation: "Every node serves every request, and no client sees an effect before its cause.",
+    },
+    Mode {
+        name: "session",
+        workload: "demo-without-cas",
+        expected: VerdictKind::AP,
+        explanation: "Any replica that is recent enough for the client serves it. Clients read their own \
+                      writes, and reads are monotonic.",
+    },
+    Mode {
+        name: "two-phase-commit",
+        workload: "demo-without-cas",
+        expected: VerdictKind::SingleCopy,
+        explanation: "Rows are sharded over the nodes, and a transaction needs every shard that it touches. \
+                      No side has all rows.",
+    },
+];
+
+pub fn demo(arguments: &DemoArguments) -> Exit {
+    let modes = match chosen(&arguments.mode, arguments.all) {
+        Ok(modes) => modes,
+        Err(what) => return refuse(what),
+    };
+    let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
+    let at_once = arguments.at_once.unwrap_or_else(|| {
+        // Half of a core is enough for a mode: its clients are paced.
+        2 * std::thread::available_parallelism().map_or(1, usize::from)
+    });
+    let results = match std::fs::create_dir_all(&arguments.results)
+        .and_then(|()| arguments.results.canonicalize())
+    {
+        Ok(results) => results,
+        Err(error) => return refuse(format!("{}: {error}", arguments.results.display())),
+    };
+    let runs: Vec<ChildRun> = modes.iter().map(|mode| child_run(mode, seed, &results)).collect();
+    let interrupt = match Interrupt::listen() {
+        Ok(interrupt) => interrupt,
+        Err(error) => return fault(error),
+    };
+    let mut outcomes = child_runs::play(&runs, at_once, &interrupt, &|_, _| {});
+    repeat_undecided(&runs, &mut outcomes, &interrupt);
+    let (mut finished, mut others) = (Vec::new(), Vec::new());
+    for (mode, outcome) in modes.into_iter().zip(outcomes) {
+        match outcome {
+            Some(outcome) => finished.push((mode, outcome)),
+            None => others.push(mode.name),
+        }
+    }
+    if others.is_empty() {
+        return conclude(finished, seed, &results, arguments.json);
+    }
+    let recorded = format!("their partial recordings are in {}", results.join("demo").display());
+    let others = format!("interrupted before {} had finished; {recorded}", others.join(", "));
+    if finished.is_empty() {
+        say(format!("splitbrain: {others}"));
+        return Exit::Unknown;
+    }
+    let exit = conclude(finished, seed, &results, arguments.json);
+    say(format!("splitbrain: {others}"));
+    if exit == Exit::Valid { Exit::Unknown } else { exit }
+}
+
+/// Runs the modes without a verdict again, one at a time: several at once may be too many for the
+/// machine.
+fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interrupt: &Interrupt) {
+    for _ in 0..REPEATS {
+        for (run, outcome) in runs.iter().zip(outcomes.iter_mut()) {
+            let why = match outcome {
+                Some(Ok(run)) if run.other_failure().is_some() => continue,
+                Some(Ok(run)) if run.kind == VerdictKind::Inconclusive => run.why_undecided(),
+                _ => continue,
+            };
+            if interrupt.came() {
+                return;
+            }
+            say(format!("{}: no verdict ({why}); retrying it alone", run.name));
+            let again = child_runs::play(slice::from_ref(run), 1, interrupt, &|_, _| {}).pop();
+            // Interrupted, it leaves what there was.
+            *outcome = again.flatten().or(outcome.take());
+        }
+    }
+}
+
+/// The modes that were asked for, or the first ones.
+fn chosen(names: &[String], all: bool) -> Result<Vec<&'static Mode>, String> {
+    for name in names {
+        if !MODES.iter().any(|mode| mode.name == name) {
+            let known: Vec<&str> = MODES.iter().map(|mode| mode.name).collect();
+            return Err(format!("unknown mode `{name}`; expected one of {}", known.join(", ")));
+        }
+    }
+    if names.is_empty() {
+        return Ok(MODES.iter().take(if all { MODES.len() } else { FIRST }).collect());
+    }
+    Ok(MODES.iter().filter(|mode| names.iter().any(|name| name == mode.name)).collect())
+}
+
+/// One mode as a run of its own.
+fn child_run(mode: &Mode, seed: u64, results: &Path) -> ChildRun {
+    ChildRun {
+        name: mode.name.into(),
+        request: Request {
+            workload: mode.workload.into(),
+            target: "reference".into(),
+            set: vec![format!("mode={}", mode.name)],
+            seed: Some(seed),
+            ..Request::default()
+        },
+        expect: Vec::new(),
+        results: results.join("demo").join(mode.name),
+    }
+}
+
+fn row(mode: &Mode, summary: Summary, results: &Path) -> DemoRow {
+    let report = PathBuf::from(&summary.report);
+    let report = report.strip_prefix(results).unwrap_or(&report).to_string_lossy().into_owned();
+    DemoRow {
+        mode: mode.name.into(),
+        explanation: mode.explanation.into(),
+        expected: mode.expected,
+        verdict: summary.kind,
+        sentence: summary.sentence,
+        violated: summary.violated,
+        sides: summary.sides,
+        recovery: summary.recovery,
+        report,
+    }
+}
+
+/// Writes the page, prints the table, and says how it ended.
+fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bool) -> Exit {
+    let mut rows = Vec::new();
+    let (mut failed, mut violated) = (false, false);
+    for (mode, outcome) in finished {
+        match outcome {
+            Ok(summary) => {
+                if let Some(failure) = summary.other_failure() {
+                    violated = true;
+                    let failure = crate::support::text::plain(failure);
+                    say(format!("{}: FAIL: {failure}, see {}", mode.name, summary.report));
+                }
+                rows.push(row(mode, summary, results));
+            }
+            Err(said) => {
+                failed = true;
+                eprint!("{said}");
+            }
+        }
+    }
+    let page_path = results.join("demo.html");
+    let written = page(&rows, &now())
+        .map_err(|error| error.to_string())
+        .and_then(|page| std::fs::write(&page_path, page).map_err(|error| error.to_string()));
+    if let Err(error) = written {
+        return fault(format!("{}: {error}", page_path.display()));
+    }
+    if json {
+        match serde_json::to_string_pretty(&rows) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+    } else {
+        print!("{}", table(&rows, Screen::stdout()));
+        println!("{}  (seed {seed})", page_path.display());
+    }
+    let undecided = |row: &DemoRow| row.verdict == VerdictKind::Inconclusive;
+    if violated {
+        Exit::Invalid
+    } else if failed {
+        Exit::HarnessFault
+    } else if rows.iter().all(DemoRow::as_expected) {
+        Exit::Valid
+    } else if rows.iter().all(|row| row.as_expected() || undecided(row)) {
+        Exit::Unknown
+    } else {
+        Exit::Invalid
+    }
+}

@@ -1,0 +1,128 @@
+//! `splitbrain driver-test`: starts the target's cluster or uses the existing one, and verifies that
+//! the driver reports outcomes correctly.
+
+use std::cell::RefCell;
+use std::path::Path;
+
+use splitbrain_checkers::history::Name;
+use tokio::sync::mpsc;
+
+use super::loading::{programs_present, target};
+use super::{fault, refuse};
+use crate::backend::cluster::{Reporting, RunningCluster};
+use crate::backend::doctor::{Check, render};
+use crate::cli::DriverTestArguments;
+use crate::faults::Needs;
+use crate::plan::Target;
+use crate::plan::drivers::{self, NewTables};
+use crate::run::driver_test::{Subject, failed};
+use crate::sandbox::{self, Inside, Network, Side};
+use crate::support::exit::Exit;
+use crate::support::screen::Screen;
+
+pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
+    let target = match target(&arguments.target, &arguments.set) {
+        Ok(target) => target,
+        Err(exit) => return exit,
+    };
+    if let Err(exit) = programs_present(&target, &arguments.target) {
+        return exit;
+    }
+    if target.is_attached() {
+        return test(None, &target, arguments.json);
+    }
+    match sandbox::enter() {
+        Ok(Side::Inside(inside)) => {
+            std::process::exit(test(Some(&inside), &target, arguments.json) as i32)
+        }
+        Ok(Side::Outside { exit_code }) => std::process::exit(exit_code),
+        Err(refusal) => fault(format!("{refusal}\nRun `splitbrain doctor` for details.")),
+    }
+}
+
+/// Tests and says what was found. The logs are kept if anything is wrong.
+fn test(inside: Option<&Inside>, target: &Target, json: bool) -> Exit {
+    let folder = match tempfile::Builder::new().prefix("splitbrain-driver-test-").tempdir() {
+        Ok(folder) => folder,
+        Err(error) => return refuse(format!("cannot create a temporary directory: {error}")),
+    };
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let runtime = match runtime {
+        Ok(runtime) => runtime,
+        Err(error) => return fault(format!("cannot start a runtime: {error}")),
+    };
+    let checks = runtime.block_on(checks(inside, target, folder.path()));
+    // Ends the programs of an external driver.
+    drop(runtime);
+    let exit = match &checks {
+        Err(why) => fault(why),
+        Ok(checks) => say(checks, json),
+    };
+    if exit != Exit::Valid {
+        eprintln!("splitbrain: logs are in {}", folder.keep().display());
+    }
+    exit
+}
+
+fn say(checks: &[Check], json: bool) -> Exit {
+    match serde_json::to_string_pretty(checks) {
+        Ok(text) if json => println!("{text}"),
+        Err(error) if json => return fault(error),
+        _ => print!("{}", render(checks, Screen::stdout().columns)),
+    }
+    if failed(checks) { Exit::Invalid } else { Exit::Valid }
+}
+
+async fn checks(
+    inside: Option<&Inside>,
+    target: &Target,
+    folder: &Path,
+) -> Result<Vec<Check>, String> {
+    let driver = drivers::driver(target)?;
+    let mut cluster = drivers::cluster(target);
+    cluster.surroundings.logs = Some(folder.join("driver"));
+    let subject = Subject {
+        driver: &*driver,
+        cluster: &cluster,
+        operations: &target.operations,
+        sandboxed: inside.is_some(),
+        prefix: format!("splitbrain-driver-test-{:08x}-", rand::random::<u32>()),
+        keys: RefCell::default(),
+    };
+    let Some(inside) = inside else {
+        let test = async {
+            let checks = subject.test().await;
+            let remaining = subject.delete_keys().await;
+            if remaining > 0 {
+                eprintln!(
+                    "splitbrain: {remaining} keys with the prefix `{}` could not be deleted",
+                    subject.prefix
+                );
+            }
+            checks
+        };
+        return Ok(NewTables::around(&*driver, &cluster, test).await);
+    };
+    inside.link_paths(target.folder.as_deref()).map_err(|error| error.to_string())?;
+    let addresses: Vec<(Name, _)> =
+        target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
+    let network = Network::create(inside, &addresses, &target.sysctl);
+    let network = network.map_err(|error| error.to_string())?.into();
+    let (faults, mut faulted) = mpsc::unbounded_channel();
+    let reporting = Reporting { monitor: Default::default(), faults };
+    let tested = async {
+        let nodes = folder.join("nodes");
+        let running =
+            RunningCluster::start(target, Needs::default(), &network, &nodes, &reporting).await;
+        let running = running.map_err(|fault| fault.to_string())?;
+        let checks = subject.test().await;
+        running.stop().await;
+        Ok(checks)
+    };
+    tokio::select! {
+        biased;
+        Some(fault) = faulted.recv() => Err(fault.to_string()),
+        checks = tested => checks,
+    }
+}

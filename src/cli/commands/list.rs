@@ -1,0 +1,196 @@
+//! `splitbrain list`: targets, workloads, data types, faults, checkers, and figures that can have a limit.
+
+use serde::Serialize;
+use splitbrain_checkers::registry;
+
+use super::{fault, loading};
+use crate::cli::{ListArguments, Listing};
+use crate::faults::{FAULTS, Fault};
+use crate::install::is_found;
+use crate::plan::expect::{FIGURES, Figure, Takes};
+use crate::plan::{CHECKS, CUTS, WORKLOADS, for_any_target, is_listed};
+use crate::support::exit::Exit;
+use crate::support::screen::{Screen, wrap, wrap_beside};
+use crate::workload::TYPES;
+
+/// One thing that there is.
+#[derive(Serialize)]
+struct Entry {
+    name: String,
+    about: String,
+    /// How it is written; begins with the name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    example: Option<&'static str>,
+    /// What it is one of, where a list has several kinds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<Kind>,
+}
+
+/// A group of entries.
+#[derive(Clone, Copy, PartialEq, Serialize)]
+#[serde(transparent)]
+struct Kind {
+    /// The value of `kind` in the JSON output. Scripts match on it, so it must not be reworded.
+    value: &'static str,
+    #[serde(skip)]
+    heading: &'static str,
+}
+
+/// Kinds of targets.
+const READY: Kind = Kind { value: "ready to run", heading: "ready to run" };
+const MISSING: Kind = Kind {
+    value: "to be installed first, by `splitbrain targets install NAME`",
+    heading: "not installed (run `splitbrain targets install NAME`)",
+};
+const RUNS_ALREADY: Kind = Kind {
+    value: "for a cluster that runs already, by `driver: NAME` in a file with its nodes",
+    heading: "for existing clusters only (use `driver: NAME` in a target file)",
+};
+const LEFT_OUT: Kind = Kind {
+    value: "left out of this build; `cargo build --release --features all-drivers` has it",
+    heading: "not in this build (use `cargo build --release --features all-drivers`)",
+};
+
+/// Kinds of workloads.
+const ANY_TARGET: Kind = Kind {
+    value: "at any target that fits, by `--target NAME`",
+    heading: "general workloads (choose a target with `--target NAME`)",
+};
+const OWN_TARGET: Kind = Kind {
+    value: "published findings, each at its own target; `--control` runs what passes",
+    heading: "reproductions of published bugs (`--control` runs the passing configuration)",
+};
+
+/// Kinds of checkers.
+const WORKLOAD_CHECK: Kind = Kind {
+    value: "checks of a run, as `check:` in a workload has them",
+    heading: "checks of a run (`check:` in a workload)",
+};
+const MODEL: Kind = Kind {
+    value: "models of a recorded history, for `splitbrain check --model`",
+    heading: "models of a recorded history (`splitbrain check --model`)",
+};
+
+/// Kinds of figures.
+const OF_A_PART: Kind = Kind {
+    value: "the worst of all nodes and operations, or of those in brackets: n2, majority, minority, reads, \
+            writes",
+    heading: "metrics of the worst node and operation (narrow them in parentheses to \
+              a node, majority, minority, reads or writes)",
+};
+const OF_ALL: Kind = Kind { value: "of the whole run", heading: "metrics of the whole run" };
+
+pub fn list(arguments: &ListArguments) -> Exit {
+    let entries = match arguments.what {
+        Listing::Targets => targets(),
+        Listing::Workloads => {
+            WORKLOADS.iter().filter(|(name, _)| is_listed(name)).map(workload).collect()
+        }
+        Listing::Types => TYPES.iter().map(|kind| entry(kind.name, kind.about)).collect(),
+        Listing::Faults => {
+            let cuts = CUTS.iter().map(|(name, about)| entry(name, about));
+            let written = |fault: &Fault| format!("{}: {}", fault.name, fault.example);
+            let others = FAULTS.into_iter().map(|fault| entry(&written(fault), fault.about));
+            cuts.chain(others).collect()
+        }
+        Listing::Checkers => checkers(),
+        Listing::Figures => FIGURES.iter().map(figure).collect(),
+    };
+    if arguments.json {
+        match serde_json::to_string_pretty(&entries) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+    } else {
+        println!("{}", lines(&entries, Screen::stdout().columns).join("\n"));
+    }
+    Exit::Valid
+}
+
+/// The entries below the heading of their kind, each name beside what it is; above it where there is
+/// not enough room.
+fn lines(entries: &[Entry], columns: usize) -> Vec<String> {
+    let shown = |entry: &Entry| entry.example.map_or(entry.name.clone(), str::to_string);
+    let width = entries.iter().map(|entry| shown(entry).len()).max().unwrap_or(0);
+    let mut lines = Vec::new();
+    let mut heading = None;
+    for entry in entries {
+        let (name, Entry { about, kind, .. }) = (shown(entry), entry);
+        if *kind != heading {
+            lines.extend(heading.map(|_| String::new()));
+            lines.extend(wrap(&format!("{}:", kind.map_or("", |kind| kind.heading)), columns));
+            heading = *kind;
+        }
+        if width + 2 <= columns * 2 / 3 {
+            lines.extend(wrap_beside(&format!("{name:width$}  "), width + 2, about, columns));
+        } else {
+            lines.push(name);
+            lines.extend(wrap_beside("    ", 4, about, columns));
+        }
+    }
+    lines
+}
+
+fn entry(name: &str, about: &str) -> Entry {
+    Entry { name: name.into(), about: about.into(), example: None, kind: None }
+}
+
+fn figure(figure: &Figure) -> Entry {
+    let kind = if figure.takes == Takes::Nothing { OF_ALL } else { OF_A_PART };
+    Entry { example: Some(figure.example), kind: Some(kind), ..entry(figure.name, figure.about) }
+}
+
+/// What a run can be checked for, and what a recorded history can.
+fn checkers() -> Vec<Entry> {
+    let of_run = CHECKS.iter().map(|(name, about)| (*name, *about, WORKLOAD_CHECK));
+    let models = registry::CHECKERS.iter().map(|model| (model.name, model.about, MODEL));
+    of_run
+        .chain(models)
+        .map(|(name, about, kind)| Entry { kind: Some(kind), ..entry(name, about) })
+        .collect()
+}
+
+/// Every target with what its recipe says of it: first those that can run at once.
+fn targets() -> Vec<Entry> {
+    #[derive(Default, serde::Deserialize)]
+    #[serde(default)]
+    struct Recipe {
+        about: String,
+        driver: String,
+        access: Option<String>,
+    }
+    let read = |target: &splitbrain_targets::Target| {
+        let recipe: Recipe = serde_yaml::from_str(target.recipe).unwrap_or_default();
+        let kind = if splitbrain_targets::is_left_out(&recipe.driver) {
+            LEFT_OUT
+        } else if recipe.access.is_some() {
+            RUNS_ALREADY
+        } else if loading::needs(target.name)
+            .is_ok_and(|needs| needs.iter().all(|need| need.only_for_members || is_found(need)))
+        {
+            READY
+        } else {
+            MISSING
+        };
+        Entry { kind: Some(kind), ..entry(target.name, &recipe.about) }
+    };
+    let mut entries: Vec<Entry> = splitbrain_targets::TARGETS.iter().map(read).collect();
+    entries.sort_by_key(|entry| {
+        [READY, MISSING, RUNS_ALREADY, LEFT_OUT].iter().position(|kind| entry.kind == Some(*kind))
+    });
+    entries
+}
+
+/// What is run at any target, or brings its own.
+fn workload((name, text): &(&str, &str)) -> Entry {
+    let kind = if for_any_target().any(|(any, _)| any == name) { ANY_TARGET } else { OWN_TARGET };
+    Entry { kind: Some(kind), ..entry(name, &first_comment(text)) }
+}
+
+/// The comment at the top of a workload, as one line.
+fn first_comment(text: &str) -> String {
+    let comment = text.lines().map_while(|line| line.strip_prefix('#'));
+    // The first line is for editors.
+    let comment = comment.filter(|line| !line.contains("yaml-language-server:"));
+    comment.map(str::trim).collect::<Vec<_>>().join(" ")
+}

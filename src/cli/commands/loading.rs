@@ -1,0 +1,193 @@
+//! From names, files and flags to plans and targets, with every target and driver that there is. What
+//! does not fit is said on standard error.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::path::Path;
+
+use splitbrain_checkers::history::Function;
+use splitbrain_injectors::{clock, disk};
+use splitbrain_targets::driver::Driver;
+use splitbrain_targets::{DriverError, Mistake};
+
+use super::{again, refuse};
+use crate::backend::access::docker;
+use crate::cli::PlanArguments;
+use crate::install::{for_this_host, is_found};
+use crate::plan::{
+    Able, Mistakes, Need, OWN_TARGETS, Origin, Plan, Registry, Request, SectionMistake, Target,
+    load, load_needs, load_target, quoted,
+};
+use crate::sandbox::MemoryGroups;
+use crate::support::exit::Exit;
+use crate::support::screen::Screen;
+
+/// What is to be run.
+pub struct Planned {
+    pub plan: Plan,
+    /// The names of the cuts of the recorded run that this one repeats.
+    pub cut_before: Vec<String>,
+}
+
+/// The validated plan; what does not fit has been said on standard error.
+pub fn planned(arguments: &PlanArguments) -> Result<Planned, Exit> {
+    if let Some(file) = again::recorded(&arguments.workload) {
+        return again::planned(&file, arguments);
+    }
+    if arguments.target.is_none() && splitbrain_targets::target(&arguments.workload).is_some() {
+        let name = &arguments.workload;
+        return Err(refuse(format!(
+            "`{name}` is a target, not a workload. Try `register --target {name}`"
+        )));
+    }
+    let request = Request {
+        workload: arguments.workload.clone(),
+        target: arguments.target.clone().unwrap_or_default(),
+        set: arguments.set.clone(),
+        control: arguments.control,
+        seed: arguments.seed,
+        time: arguments.time.clone(),
+        expect: arguments.expect.clone(),
+        fault: arguments.fault.clone(),
+    };
+    let plan = with_registry(|registry| load(&request, registry))?;
+    Ok(Planned { plan, cut_before: Vec::new() })
+}
+
+/// A target with these settings; what does not fit has been said on standard error.
+pub fn target(target: &str, set: &[String]) -> Result<Target, Exit> {
+    with_registry(|registry| load_target(target, set, registry))
+}
+
+/// A cluster that runs already; what does not fit has been said on standard error.
+pub fn attached_target(file: &str) -> Result<Target, Exit> {
+    let target = target(file, &[])?;
+    if target.is_attached() {
+        return Ok(target);
+    }
+    Err(refuse(format!(
+        "{file} does not describe an existing cluster: it needs `access:` and a map of `nodes:`"
+    )))
+}
+
+/// What a target needs; what does not fit has been said on standard error.
+pub fn needs(target: &str) -> Result<Vec<Need>, Exit> {
+    with_registry(|registry| load_needs(target, registry))
+}
+
+/// Loads with every target and driver that there is, and says what does not fit.
+pub fn with_registry<T>(load: impl FnOnce(&Registry) -> Result<T, Mistakes>) -> Result<T, Exit> {
+    let targets = splitbrain_targets::TARGETS.iter().map(|target| (target.name, target.recipe));
+    let targets: Vec<(&str, &str)> = targets.chain(OWN_TARGETS.iter().copied()).collect();
+    let registry = Registry {
+        targets: &targets,
+        drivers: &splitbrain_targets::drivers(),
+        check_section: &section_mistakes,
+        find_container: &find_container,
+    };
+    load(&registry).map_err(|mistakes| {
+        eprint!("{}", mistakes.render(Screen::stderr()));
+        Exit::BadArguments
+    })
+}
+
+/// Asks the engine for a container.
+fn find_container(socket: Option<&Path>, name: &str) -> Result<(u32, Option<Ipv4Addr>), String> {
+    let socket = socket.map_or_else(docker::default_socket, Path::to_path_buf);
+    // On this thread alone: a run that enters the sandbox may not have others.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start the async runtime: {error}"))?;
+    let found = runtime.block_on(docker::find(&socket, name))?;
+    Ok((found.process, found.ip))
+}
+
+/// What the driver can do with its own section and these settings.
+fn section_mistakes(
+    driver: &str,
+    section: &serde_json::Value,
+    settings: &BTreeMap<String, String>,
+) -> Result<Able, Vec<SectionMistake>> {
+    let mistake = |mistake: Mistake| SectionMistake {
+        path: mistake.path,
+        message: mistake.message,
+        accepted: mistake.accepted,
+    };
+    match splitbrain_targets::make_driver(driver, section, settings) {
+        Ok(driver) => Ok(Able {
+            operations: driver.operations(),
+            types: native_types(&*driver),
+            primary: driver.knows_primary(),
+        }),
+        // Has been said of the field `driver`.
+        Err(DriverError::Unknown { .. }) => Err(Vec::new()),
+        Err(DriverError::Mistakes(mistakes)) => Err(mistakes.into_iter().map(mistake).collect()),
+    }
+}
+
+/// The driver's data types, each followed by its restrictions as
+/// [`DataType::is_grow_only`](crate::workload::DataType::is_grow_only) and `is_keyless` read them.
+fn native_types(driver: &dyn Driver) -> Vec<String> {
+    let remove = Function::from_name("remove");
+    let mut types = Vec::new();
+    for name in driver.types() {
+        types.push(name.to_string());
+        if name == "set" && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
+            types.push(format!("grow-only-{name}"));
+        }
+        if !driver.has_keys(name) {
+            types.push(format!("keyless-{name}"));
+        }
+    }
+    types
+}
+
+/// Refuses a target whose programs are not installed, and says how they are. `written` is how the
+/// user names it.
+pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
+    let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
+    if missing.is_empty() {
+        return Ok(());
+    }
+    let mut text = format!("cannot start {} on this host:", target.name);
+    for Need { program, from, .. } in &missing {
+        text += &format!("\n  {program} is missing: {from}");
+    }
+    if missing.iter().any(|need| !matches!(need.from, Origin::Install(_))) {
+        let target = quoted(written);
+        text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
+    }
+    Err(refuse(text))
+}
+
+/// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
+/// outside of the sandbox is returned.
+pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
+    let needs = plan.workload.needs();
+    if needs.clock
+        && let Some(reason) = clock::refusal()
+    {
+        return Err(refuse(format!("cannot inject clock skew on this host: {reason}")));
+    }
+    if needs.disk
+        && let Err(error) = disk::is_allowed()
+    {
+        return Err(refuse(format!(
+            "power cuts and disk faults require /dev/fuse, which this user cannot open: \
+             {error}\nRun `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the \
+             container with `--device /dev/fuse`"
+        )));
+    }
+    let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
+    groups.transpose().map_err(|reason| {
+        refuse(format!(
+            "memory pressure requires cgroups, which splitbrain cannot create here: \
+             {reason}\nRun as root or with `systemd-run --user --scope splitbrain ...`. In a \
+             container, /sys/fs/cgroup must be writable"
+        ))
+    })
+}
+
+/// What the target needs and this machine does not have.
+pub fn missing_programs(target: &Target) -> Vec<&Need> {
+    target.needs.iter().filter(|need| !is_found(need)).collect()
+}

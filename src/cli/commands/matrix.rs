@@ -1,0 +1,279 @@
+//! `splitbrain matrix`: runs every target with each of its settings and compares claimed and measured behaviour.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use splitbrain_checkers::verdict::Kind;
+use splitbrain_targets::{is_left_out, left_out};
+
+use super::loading::{missing_programs, with_registry};
+use super::{fault, now, print_plan, refuse};
+use crate::analysis::cost;
+use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
+use crate::campaign::interrupt::Interrupt;
+use crate::campaign::matrix::report;
+use crate::campaign::matrix::{Part, Standing, System, collect, systems};
+use crate::cli::MatrixArguments;
+use crate::plan::Plan;
+use crate::support::exit::Exit;
+use crate::support::screen::{self, Screen};
+use crate::support::text;
+
+pub fn matrix(arguments: &MatrixArguments) -> Exit {
+    let found = with_registry(|registry| systems(&arguments.targets, registry, missing));
+    let mut systems = match found {
+        Ok(systems) => systems,
+        Err(exit) => return exit,
+    };
+    if let Some(system) = systems.iter().find(|system| system.is_empty()) {
+        let name = &system.name;
+        return refuse(format!("{name} has no `matrix:` section, so there is nothing to measure"));
+    }
+    if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
+        return refuse(format!("--collect: {} is not a directory", folder.display()));
+    }
+    let results = match std::fs::create_dir_all(&arguments.results)
+        .and_then(|()| arguments.results.canonicalize())
+    {
+        Ok(results) => results,
+        Err(error) => return refuse(format!("{}: {error}", arguments.results.display())),
+    };
+    let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
+    let mut folders = vec![results.join("matrix")];
+    folders.extend(arguments.collect.iter().cloned());
+    let left_out = match collect(&mut systems, &folders, arguments.times) {
+        Ok(left_out) => left_out,
+        Err(error) => return refuse(format!("cannot read the runs: {error}")),
+    };
+    if arguments.planning.plan.is_some() {
+        let folder = arguments.results.join("matrix");
+        systems.retain(|system| !system.plan().is_some_and(is_lent));
+        let due = to_make(&systems, arguments, seed, &folder);
+        let commands: Vec<_> = due.iter().map(|due| due.run.words()).collect();
+        return print_plan(&arguments.planning, &commands);
+    }
+    if arguments.collect.is_empty() {
+        match measure(&mut systems, arguments, seed, &folders) {
+            Ok(false) => {}
+            Ok(true) => {
+                let exit = conclude(&systems, arguments, &results);
+                screen::say("splitbrain: interrupted. Run the same command again to resume.");
+                return exit;
+            }
+            Err(error) => return fault(format!("cannot read the runs: {error}")),
+        }
+    } else {
+        left_out.iter().for_each(|run| eprintln!("splitbrain: skipped {run}"));
+    }
+    conclude(&systems, arguments, &results)
+}
+
+/// Whether it is a built-in target that no machine can start: it lends its requests to clusters that
+/// run already.
+fn is_lent(plan: &Plan) -> bool {
+    plan.target.is_attached() && splitbrain_targets::target(&plan.request.target).is_some()
+}
+
+/// What keeps a plan from being run on this machine.
+fn missing(plan: &Plan) -> Vec<String> {
+    if is_lent(plan) {
+        let name = &plan.target.name;
+        return vec![format!(
+            "requires an existing cluster (a target file with `driver: {name}` and its nodes)"
+        )];
+    }
+    let driver = &plan.target.driver;
+    let needs = missing_programs(&plan.target).into_iter();
+    let mut missing: Vec<String> =
+        needs.map(|need| format!("{} is missing: {}", need.program, need.from)).collect();
+    if is_left_out(driver) {
+        missing.push(left_out(driver).join("; "));
+    }
+    missing
+}
+
+/// A run with what it measures, and the places of its system and its row.
+struct Due {
+    part: Part,
+    place: (usize, usize),
+    alone: bool,
+    run: ChildRun,
+}
+
+/// The runs that are still to be made: the first of every row, then the second of every row, ...; those
+/// without cuts last.
+fn to_make(systems: &[System], arguments: &MatrixArguments, seed: u64, results: &Path) -> Vec<Due> {
+    let mut due = Vec::new();
+    let is_asked = |part: &Part| arguments.only.is_none_or(|only| only == *part);
+    for part in [Part::Cuts, Part::Cost, Part::Isolation].into_iter().filter(is_asked) {
+        for (at, system) in systems.iter().enumerate() {
+            for (row_at, row) in system.due(part, arguments.times, seed).into_iter().enumerate() {
+                for (turn, request) in row.requests.into_iter().enumerate() {
+                    let run = ChildRun {
+                        name: format!("{} {}", system.name, row.settings),
+                        request,
+                        expect: row.expected.iter().filter_map(|word| word.kind()).collect(),
+                        results: results.to_path_buf(),
+                    };
+                    due.push((turn, Due { part, place: (at, row_at), alone: row.alone, run }));
+                }
+            }
+        }
+    }
+    due.sort_by_key(|(turn, due)| (due.part as usize, *turn));
+    due.into_iter().map(|(_, due)| due).collect()
+}
+
+/// Makes the runs that are missing, as far as this machine can, and repeats those that end
+/// without a verdict, one at a time: several at once may have been too many for the machine. Whether
+/// that was interrupted.
+fn measure(
+    systems: &mut [System],
+    arguments: &MatrixArguments,
+    seed: u64,
+    folders: &[PathBuf],
+) -> io::Result<bool> {
+    let interrupt = Interrupt::listen()?;
+    let at_once = arguments
+        .at_once
+        .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
+    for turn in 0..=REPEATS {
+        let mut due = to_make(systems, arguments, seed, &folders[0]);
+        due.retain(|due| systems[due.place.0].missing.is_empty());
+        if due.is_empty() {
+            break;
+        }
+        let (alone, beside): (Vec<Due>, Vec<Due>) =
+            due.into_iter().partition(|due| turn > 0 || due.alone);
+        // What waits for slow links is not to wait for clusters that are kept busy.
+        let (busy, idle) = beside.into_iter().partition(|due| due.part == Part::Cuts);
+        play(systems, busy, at_once, &interrupt);
+        play(systems, idle, at_once, &interrupt);
+        play(systems, alone, 1, &interrupt);
+        collect(systems, folders, arguments.times)?;
+        if interrupt.came() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Interrupt) {
+    let (places, runs): (Vec<_>, Vec<_>) =
+        due.into_iter().map(|due| ((due.part, due.place), due.run)).unzip();
+    let outcomes = child_runs::play(&runs, at_once, interrupt, &say);
+    for ((part, (system, row)), outcome) in places.into_iter().zip(outcomes) {
+        let system = &mut systems[system];
+        let failure = match part {
+            Part::Cuts => &mut system.rows[row].failure,
+            Part::Cost => &mut system.rows[row].uncut.failure,
+            Part::Isolation => &mut system.isolated[row].failure,
+        };
+        *failure = outcome.and_then(Result::err);
+    }
+}
+
+/// One line for a run that has ended: the whole may take an hour.
+fn say(run: &ChildRun, outcome: &Outcome) {
+    match outcome {
+        Ok(summary) if let Some(failure) = summary.other_failure() => {
+            eprintln!("{}: FAIL: {}, see {}", run.name, text::plain(failure), summary.report);
+        }
+        Ok(summary) if let Some(isolation) = &summary.isolation => {
+            let held: Vec<String> =
+                isolation.strongest().iter().map(|level| level.level.to_string()).collect();
+            let held =
+                if held.is_empty() { "no level is known to hold".into() } else { held.join("; ") };
+            eprintln!("{}: isolation: {held}", run.name);
+        }
+        Ok(summary) if run.request.workload == cost::WORKLOAD => eprintln!("{}", summary.sentence),
+        Ok(summary) if summary.behaviour() == Kind::Inconclusive.into() => {
+            eprintln!("{}: {}: {}", run.name, summary.kind, summary.why_undecided());
+        }
+        Ok(summary) => eprintln!("{}: {}", run.name, summary.behaviour()),
+        Err(said) => eprintln!("{}: failed\n{}", run.name, said.trim_end()),
+    }
+}
+
+/// The JSON, the page and its maps as pictures.
+fn drawn(systems: &[System], results: &Path) -> anyhow::Result<[String; 4]> {
+    let date = now();
+    let [cuts, uncut] = report::pictures(systems)?;
+    Ok([report::json(systems, &date)?, report::page(systems, results, &date)?, cuts, uncut])
+}
+
+/// Writes all of that and the Markdown, prints the table, and says how it ended.
+fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> Exit {
+    let [json, page, cuts, uncut] = match drawn(systems, results) {
+        Ok(drawn) => drawn,
+        Err(error) => return fault(error),
+    };
+    for (name, text) in [
+        ("matrix.json", &json),
+        ("matrix.html", &page),
+        ("matrix.svg", &cuts),
+        ("matrix-cost.svg", &uncut),
+    ] {
+        let path = results.join(name);
+        if let Err(error) = std::fs::write(&path, text) {
+            return fault(format!("{}: {error}", path.display()));
+        }
+    }
+    if let Some(readme) = &arguments.readme
+        && let Err(error) = write_readme(readme, systems)
+    {
+        return refuse(format!("{}: {error}", readme.display()));
+    }
+    if arguments.json {
+        println!("{json}");
+    } else {
+        print!("{}", report::table(systems, Screen::stdout()));
+        println!("{}", results.join("matrix.html").display());
+    }
+    exit(systems, arguments.only, !arguments.collect.is_empty())
+}
+
+/// Writes the systems into the table of a Markdown file.
+fn write_readme(path: &Path, systems: &[System]) -> anyhow::Result<()> {
+    let text = std::fs::read_to_string(path)?;
+    Ok(std::fs::write(path, report::into_markdown(&text, systems)?)?)
+}
+
+/// Another verdict outranks one that is missing. What cannot be run here counts if it was named,
+/// or if there is nothing else, or if it was to come back from other machines. If only the cost or the
+/// isolation was asked for, it has to be known wherever it can be.
+fn exit(systems: &[System], only: Option<Part>, is_collected: bool) -> Exit {
+    let is_asked = |part| only.is_none_or(|only| only == part);
+    let mut cost_runs = systems.iter().flat_map(|it| &it.rows).flat_map(|row| &row.uncut.runs);
+    let mut isolation_runs = systems.iter().flat_map(|it| &it.isolated).flat_map(|row| &row.runs);
+    if is_asked(Part::Cost) && cost_runs.any(|run| run.server_failure.is_some())
+        || is_asked(Part::Isolation) && isolation_runs.any(|run| run.server_failure().is_some())
+    {
+        return Exit::Invalid;
+    }
+    let is_due =
+        |system: &System| system.named || is_collected && !system.plan().is_some_and(is_lent);
+    let rows = systems.iter().flat_map(|system| system.rows.iter().map(move |row| (system, row)));
+    if only == Some(Part::Cost) {
+        let mut asked = rows.filter(|(system, row)| {
+            row.uncut.plan.is_ok() && (is_due(system) || system.missing.is_empty())
+        });
+        let is_known = asked.all(|(_, row)| row.uncut.told().next().is_some());
+        return if is_known { Exit::Valid } else { Exit::Unknown };
+    }
+    if only == Some(Part::Isolation) {
+        let asked = systems.iter().filter(|system| is_due(system) || system.missing.is_empty());
+        let mut rows = asked.flat_map(|system| &system.isolated).peekable();
+        let is_known = rows.peek().is_some() && rows.all(|row| row.is_kept().is_some());
+        return if is_known { Exit::Valid } else { Exit::Unknown };
+    }
+    let counts = |(system, standing): (&System, Standing)| {
+        is_due(system) || standing != Standing::NotRunHere
+    };
+    let standings = rows.map(|(system, row)| (system, row.standing));
+    match standings.filter(|row| counts(*row)).map(|(_, standing)| standing).max() {
+        Some(Standing::AsExpected) => Exit::Valid,
+        Some(Standing::Another) => Exit::Invalid,
+        Some(Standing::Unknown | Standing::NotRunHere) | None => Exit::Unknown,
+    }
+}

@@ -1,0 +1,70 @@
+//! One file per command of the command line.
+
+mod again;
+pub mod check;
+pub mod clock;
+pub mod compare;
+mod consent;
+pub mod cost;
+pub mod demo;
+pub mod disk;
+pub mod doctor;
+pub mod driver_test;
+pub mod heal;
+pub mod hunt;
+pub mod list;
+mod loading;
+pub mod matrix;
+pub mod memory;
+mod outlook;
+pub mod plan;
+pub mod reference_node;
+pub mod report;
+pub mod run;
+pub mod schema;
+pub mod shell;
+pub mod targets;
+
+use std::fmt::Display;
+
+use tokio::runtime::{Builder, Runtime};
+
+use crate::campaign::schedulers;
+use crate::cli::Planning;
+use crate::support::exit::Exit;
+use crate::support::screen::say;
+
+/// Date, time and offset from UTC, as pages say when they were written.
+fn now() -> String {
+    chrono::Local::now().format("%Y-%m-%d %H:%M %:z").to_string()
+}
+
+/// Where a command waits for clusters and machines.
+fn runtime() -> Result<Runtime, Exit> {
+    let runtime = Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| fault(format!("cannot start the async runtime: {error}")))
+}
+
+/// Prints what makes these runs, each given as the words of its command.
+fn print_plan(planning: &Planning, commands: &[Vec<String>]) -> Exit {
+    let image = planning.image.as_deref().unwrap_or_default();
+    match schedulers::planned(planning.plan.flatten(), commands, image) {
+        Ok(text) => {
+            print!("{text}");
+            Exit::Valid
+        }
+        Err(error) => refuse(error),
+    }
+}
+
+/// Says what is wrong with arguments or files, on standard error.
+fn refuse(what: impl Display) -> Exit {
+    say(format!("splitbrain: {what}"));
+    Exit::BadArguments
+}
+
+/// Says that the harness or the cluster failed, on standard error.
+fn fault(what: impl Display) -> Exit {
+    say(format!("splitbrain: {what}"));
+    Exit::HarnessFault
+}

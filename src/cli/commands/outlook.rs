@@ -1,0 +1,81 @@
+//! The notes and warnings that `plan` and `run` print before anything starts.
+
+use splitbrain_checkers::history::Name;
+
+use crate::faults::partition::{Cut, CutError, are_apart, cut_links, union};
+use crate::plan::{Check, Partition, Phase, Plan, Target, enough, login};
+use crate::support::duration;
+
+/// Why a partition that leaves a path between all nodes gives no CAP verdict.
+pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
+
+/// One line for each thing to know before the run: how the workload was adapted, the risks for an
+/// attached cluster, and what prevents a verdict.
+pub fn outlook(plan: &Plan) -> Vec<String> {
+    let mut lines: Vec<String> =
+        plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
+    let phases = &plan.workload.phases;
+    let partitions: Vec<&Phase> = phases.iter().filter(|it| !it.partitions().is_empty()).collect();
+    if plan.target.is_attached()
+        && let Some(longest) = partitions.iter().map(|phase| phase.longest()).max()
+    {
+        let longest = duration::format(longest);
+        lines.push(format!("note: this cluster will be partitioned for up to {longest} at a time"));
+    }
+    if plan.target.is_attached()
+        && let Some(file) = login::written_in(&plan.target.driver_config)
+    {
+        lines.push(format!(
+            "warning: {file} contains a plain-text password. Use `password: {{ env: NAME }}` or \
+             `password: {{ file: PATH }}`"
+        ));
+    }
+    lines.extend(enough::warning(plan).map(|warning| format!("warning: {warning}")));
+    let only_partitions = phases.iter().all(|phase| phase.node_faults().is_empty());
+    if only_partitions && !partitions.is_empty() && !plan.workload.is_of_promise() {
+        let reasons = why_no_verdict(plan, &partitions).into_iter();
+        lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
+    }
+    lines
+}
+
+/// Each reason continues the sentence "no CP or AP verdict is possible".
+fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
+    let joined = partitions.iter().filter_map(|phase| without_sides(plan, phase));
+    let mut reasons: Vec<String> =
+        joined.map(|Cut { name, .. }| format!(" for `{name}`: {NO_SIDES}")).collect();
+    let checks = &plan.workload.checks;
+    if !checks.contains(&Check::Linearizable) {
+        reasons.push(": the workload does not check `linearizable`".into());
+    }
+    let needed = enough::shortest(&plan.workload, plan.target.failover_allowance);
+    // If `available` is checked, there is a warning already.
+    if !checks.contains(&Check::Available)
+        && let Some(short) = partitions.iter().find(|phase| enough::is_too_short(phase, needed))
+    {
+        reasons.push(match needed {
+            Some(needed) => format!(
+                ": a partition of {} is too short. At this load it must last {}",
+                duration::format(short.length()),
+                duration::format(needed)
+            ),
+            None => ": the workload has too few reads".into(),
+        });
+    }
+    reasons
+}
+
+/// The partition of a phase, if it does not split the cluster into separate sides.
+pub fn without_sides(plan: &Plan, phase: &Phase) -> Option<Cut> {
+    let cuts = phase.cuts().map(|(partition, drawn)| likely_cut(&plan.target, partition, drawn));
+    let cut = union(&cuts.collect::<Result<Vec<Cut>, _>>().ok()?);
+    (!are_apart(&plan.target.node_names(), &cut.links)).then_some(cut)
+}
+
+/// The links that a partition blocks. If they depend on the leader, a leader is assumed.
+pub fn likely_cut(target: &Target, partition: &Partition, drawn: &[Name]) -> Result<Cut, CutError> {
+    let names = target.node_names();
+    // Of a replica this is the second that was drawn, so that the first is cut off.
+    let leads = drawn.last().or(names.first());
+    cut_links(partition, drawn, &names, leads)
+}

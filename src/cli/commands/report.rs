@@ -1,0 +1,37 @@
+//! `splitbrain report DIR`: checks a recorded run again and writes its reports again.
+
+use super::loading::with_registry;
+use super::run::print_summary;
+use super::{fault, refuse};
+use crate::cli::ReportArguments;
+use crate::plan::expect;
+use crate::report::conclude::conclude;
+use crate::store::RunFolder;
+use crate::support::exit::Exit;
+
+pub fn report(arguments: &ReportArguments) -> Exit {
+    let folder = match RunFolder::open(&arguments.run) {
+        Ok(folder) => folder,
+        Err(error) => return refuse(format!("{}: {error}", arguments.run.display())),
+    };
+    if !folder.has_history() {
+        return refuse(format!("{}: nothing was recorded", folder.path().display()));
+    }
+    let plan =
+        folder.plan().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
+    let plan = plan.and_then(|mut plan| {
+        with_registry(|_| expect::add_to_plan(&mut plan, &arguments.expect))?;
+        Ok(plan)
+    });
+    let plan = match plan {
+        Ok(plan) => plan,
+        Err(exit) => return exit,
+    };
+    match conclude(&folder, plan) {
+        Ok(conclusion) => {
+            print_summary(&conclusion.data, arguments.cuts_per_year);
+            conclusion.exit()
+        }
+        Err(error) => fault(format!("{}: {error:#}", folder.path().display())),
+    }
+}

@@ -1,0 +1,153 @@
+//! `splitbrain run`: plan, record inside the sandbox, conclude outside of it.
+
+use nix::sys::signal::Signal;
+
+use super::loading::{Planned, faults_possible, planned, programs_present};
+use super::outlook::outlook;
+use super::{again, consent, fault, refuse};
+use crate::analysis::{PURPOSE, Purpose, RunData};
+use crate::cli::RunArguments;
+use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
+use crate::report::downtime::of_cuts_a_year;
+use crate::report::terminal::terminal;
+use crate::run::recording;
+use crate::sandbox::{self, Running, Side};
+use crate::store::RunFolder;
+use crate::store::node_data::NodeData;
+use crate::support::exit::Exit;
+use crate::support::screen::{self, Screen};
+
+pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
+    match played(arguments, verbose) {
+        Ok(conclusion) => say(arguments, &conclusion),
+        Err(exit) => exit,
+    }
+}
+
+/// Records the run and judges it. On `Err`, the cause has been printed to standard error.
+pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit> {
+    played_for(arguments, Purpose::Test, verbose)
+}
+
+/// [`played`] for a test or a measurement.
+pub(super) fn played_for(
+    arguments: &RunArguments,
+    purpose: Purpose,
+    verbose: u8,
+) -> Result<Conclusion, Exit> {
+    let Planned { plan, cut_before } = planned(&arguments.plan)?;
+    programs_present(&plan.target, &plan.request.target)?;
+    let memory = faults_possible(&plan)?;
+    for told in outlook(&plan) {
+        screen::say(format!("splitbrain: {told}"));
+    }
+    consent::ask(&plan, arguments.yes)?;
+    let folder = RunFolder::create(&arguments.results, &plan)
+        .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
+    if purpose != Purpose::Test {
+        folder.write_json(PURPOSE, &purpose).map_err(fault)?;
+    }
+    let node_data = (!plan.target.is_attached()).then(NodeData::new).transpose().map_err(fault)?;
+    let exit_code = if plan.target.is_attached() {
+        let exit = recording::record(None, &folder, arguments.progress_json, verbose);
+        recording::end_by_interrupts_again();
+        exit as i32
+    } else {
+        match sandbox::enter() {
+            Ok(Side::Inside(inside)) => {
+                if let Some(groups) = memory {
+                    inside.limit_memory(groups);
+                }
+                let exit =
+                    recording::record(Some(&inside), &folder, arguments.progress_json, verbose);
+                // If this fails, the supervisor reports it when it needs the data.
+                let _ = node_data.as_ref().map(|data| data.share(&plan.target.node_names()));
+                std::process::exit(exit as i32);
+            }
+            Ok(Side::Outside { exit_code }) => exit_code,
+            Err(refusal) => {
+                let why = format!("{refusal}\nrun `splitbrain doctor` for details");
+                fault(&why);
+                return Err(without_verdict(arguments, &folder, Exit::HarnessFault, &why));
+            }
+        }
+    };
+    // Out here, because the part inside may have been killed.
+    Running::remove(folder.path());
+    drop(memory);
+    if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
+        screen::say(format!("splitbrain: {why}"));
+        return Err(without_verdict(arguments, &folder, exit, &why));
+    }
+    match conclude_keeping(&folder, plan, node_data) {
+        Ok(conclusion) => {
+            for difference in again::differences(&cut_before, &conclusion.data.partitions) {
+                screen::say(format!("splitbrain: {difference}"));
+            }
+            Ok(conclusion)
+        }
+        Err(error) => {
+            let why = format!("{}: {error:#}", folder.path().display());
+            fault(&why);
+            Err(without_verdict(arguments, &folder, Exit::HarnessFault, &why))
+        }
+    }
+}
+
+/// How a run ends of which nothing can be concluded, and why, if it is one.
+fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, String)> {
+    let path = folder.path().display();
+    if exit_code == i32::from(recording::ENDED_AT_ONCE) {
+        return Some((Exit::Unknown, format!("aborted; the partial recording is in {path}")));
+    }
+    if exit_code != Exit::Valid as i32 {
+        let why = match Signal::try_from(exit_code - 128) {
+            Ok(signal) => format!(": the sandbox process was killed by {signal}"),
+            Err(_) => String::new(),
+        };
+        let why = format!("no verdict{why}; the recording is in {path}");
+        return Some((Exit::HarnessFault, why));
+    }
+    let interrupted = "interrupted before the first operation; there is nothing to check";
+    (!folder.has_history()).then(|| (Exit::Unknown, interrupted.into()))
+}
+
+/// Leaves the reason to the programs that wait for a verdict.
+fn without_verdict(arguments: &RunArguments, folder: &RunFolder, exit: Exit, why: &str) -> Exit {
+    let none = NoVerdict::of(folder, why);
+    if let Err(error) = none.write(folder) {
+        fault(format!("{}: {error:#}", folder.path().display()));
+    }
+    if arguments.json {
+        match serde_json::to_string_pretty(&none) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+    }
+    exit
+}
+
+fn say(arguments: &RunArguments, conclusion: &Conclusion) -> Exit {
+    if arguments.json {
+        match serde_json::to_string_pretty(&conclusion.summary) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+        if let Some(cuts) = arguments.cuts_per_year {
+            screen::say(format!("splitbrain: {}", of_cuts_a_year(&conclusion.data, cuts)));
+        }
+    } else if !arguments.progress_json {
+        print_summary(&conclusion.data, arguments.cuts_per_year);
+    }
+    conclusion.exit()
+}
+
+/// The summary and, if that was asked, how much of a year so many cuts would take.
+pub fn print_summary(data: &RunData, cuts_per_year: Option<u32>) {
+    let screen = Screen::stdout();
+    print!("{}", terminal(data, screen));
+    if let Some(cuts) = cuts_per_year {
+        let told = format!("{}.", of_cuts_a_year(data, cuts));
+        screen::wrap(&told, screen.columns).iter().for_each(|line| println!("{line}"));
+    }
+}

@@ -1,0 +1,43 @@
+//! `splitbrain targets install`: installs the programs that targets need.
+
+use super::{fault, loading, refuse};
+use crate::cli::InstallArguments;
+use crate::install::{Installation, is_installed};
+use crate::support::exit::Exit;
+use crate::support::screen::say;
+
+pub fn install(arguments: &InstallArguments) -> Exit {
+    let mut needs = Vec::new();
+    for name in &arguments.names {
+        match loading::needs(name) {
+            Ok(its_needs) => needs.extend(its_needs),
+            Err(exit) => return exit,
+        }
+    }
+    let installation = Installation::of(&needs, &is_installed);
+    if installation.is_empty() {
+        println!("already installed: {}", arguments.names.join(", "));
+        return Exit::Valid;
+    }
+    print!("{installation}");
+    if arguments.dry_run {
+        return Exit::Valid;
+    }
+    if !installation.by_hand.is_empty() {
+        return refuse(
+            "nothing was installed. Install the programs under \"install manually\" first",
+        );
+    }
+    let mut exit = Exit::Valid;
+    installation.run(|what, error| {
+        say(format!("splitbrain: cannot install {what}: {error}"));
+        exit = Exit::HarnessFault;
+    });
+    let missing = Installation::of(&needs, &is_installed);
+    if exit == Exit::Valid && !missing.is_empty() {
+        return fault(format!(
+            "the installation finished, but programs are still missing:\n{missing}"
+        ));
+    }
+    exit
+}

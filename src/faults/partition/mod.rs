@@ -1,0 +1,64 @@
+//! Network partitions.
+//!
+//! A partition is first planned as plain data ([`cut_links`], [`rules`]). [`apply`] installs the firewall
+//! rules, and [`verify`] checks that they took effect. A [`Nemesis`] runs these steps. [`SandboxNemesis`]
+//! does so in the sandbox, where the rules disappear even if the controller crashes. Attached clusters
+//! have their own implementation.
+
+pub mod apply;
+mod components;
+pub mod cut;
+pub mod rules;
+mod sandbox;
+pub(crate) mod shape;
+pub mod verify;
+
+use async_trait::async_trait;
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::Partition;
+
+pub use apply::{ApplyError, restore_command};
+pub use components::{are_apart, components};
+pub use cut::{Cut, CutError, cut_links, union};
+pub use sandbox::SandboxNemesis;
+pub use verify::Course;
+
+use crate::support::error::HarnessFault;
+
+/// A partition that is in effect.
+#[must_use = "a partition lasts until it is healed"]
+#[derive(Debug)]
+pub struct Active {
+    /// The blocked links.
+    pub cut: Cut,
+    /// When the command was given.
+    pub commanded: Time,
+    /// When the last rule was in place.
+    pub applied: Time,
+}
+
+impl Active {
+    /// Its timeline, once the heal has started.
+    pub fn course<'a>(&'a self, nodes: &'a [Name], heal_commanded: Time) -> Course<'a> {
+        let Active { cut, commanded, applied } = self;
+        Course { nodes, cut, commanded: *commanded, applied: *applied, heal_commanded }
+    }
+}
+
+/// Injects and heals partitions. Heal each one before the next.
+#[async_trait]
+pub trait Nemesis: Send + Sync {
+    /// Blocks every link of `cut`, on all nodes at once. For simultaneous partitions,
+    /// pass their [`union`].
+    ///
+    /// # Errors
+    /// If a rule could not be applied. Some may be in effect then, so the run has to end.
+    async fn cut(&self, cut: Cut) -> Result<Active, HarnessFault>;
+
+    /// Removes all rules of a partition at once, checks that they are gone, and verifies that the
+    /// partition took effect.
+    ///
+    /// # Errors
+    /// If a rule could not be read or removed: the run has to end.
+    async fn heal(&self, active: Active) -> Result<Partition, HarnessFault>;
+}

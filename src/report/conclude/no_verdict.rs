@@ -1,0 +1,90 @@
+//! A run that came to no verdict: the reason, wherever a program looks for the verdict.
+
+use std::path::PathBuf;
+
+use serde::Serialize;
+
+use crate::analysis::Outcome;
+use crate::report::{badge, junit};
+use crate::store::{Ending, RunFolder};
+
+/// What `run --json` prints then, and `verdict.json` has in the verdict's place.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct NoVerdict {
+    outcome: Outcome,
+    /// No name of a verdict: `none`.
+    kind: &'static str,
+    /// What happened; what a node said last is in the lines below.
+    pub reason: String,
+    /// The log that tells more.
+    log: PathBuf,
+    /// Where there is what was recorded.
+    folder: PathBuf,
+}
+
+impl NoVerdict {
+    /// `reason` is given where the run could not keep its own.
+    pub fn of(folder: &RunFolder, reason: &str) -> NoVerdict {
+        let (reason, log) = match folder.record().ok().and_then(|record| record.ending) {
+            Some(Ending::Fault { message, log }) => (message, log),
+            _ => (reason.to_string(), None),
+        };
+        NoVerdict {
+            outcome: Outcome::without_history(&reason),
+            kind: "none",
+            reason,
+            log: log.unwrap_or_else(|| folder.log()),
+            folder: folder.path().to_path_buf(),
+        }
+    }
+
+    /// Writes `verdict.json`, `junit.xml` and `badge.svg` into the run's folder.
+    pub fn write(&self, folder: &RunFolder) -> anyhow::Result<()> {
+        folder.write_json(
+            "verdict.json",
+            &serde_json::json!({ "outcome": self.outcome, "verdict": self }),
+        )?;
+        folder.write("badge.svg", badge::badge(None).as_bytes())?;
+        let junit = junit::without_verdict(&folder.plan()?, folder.path(), &self.reason)?;
+        Ok(folder.write("junit.xml", junit.as_bytes())?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::stored;
+    use crate::store::{Machine, RunRecord};
+
+    #[test]
+    fn what_the_run_kept_comes_first() {
+        let results = tempfile::tempdir().unwrap();
+        let plan = include_str!("../../plan/tests/stored/etcd/plan.yaml");
+        let folder = RunFolder::create(results.path(), &stored::parse("plan", plan).unwrap());
+        let folder = folder.unwrap();
+        let killed = NoVerdict::of(&folder, "killed");
+        assert_eq!((&*killed.reason, &killed.log), ("killed", &folder.log()));
+
+        let (message, log) =
+            ("n1 died <on> its own\n  | FATAL".to_string(), folder.path().join("n1"));
+        let record = RunRecord {
+            splitbrain: "0.1.0".into(),
+            target_version: None,
+            started: String::new(),
+            machine: Machine::here(),
+            ending: Some(Ending::Fault { message: message.clone(), log: Some(log.clone()) }),
+        };
+        folder.write_record(&record).unwrap();
+        let died = NoVerdict::of(&folder, "exit code 255");
+        assert_eq!((&died.reason, &died.log), (&message, &log));
+        died.write(&folder).unwrap();
+        let file: serde_json::Value = folder.read_json("verdict.json").unwrap();
+        assert_eq!(
+            (&file["verdict"]["kind"], &file["verdict"]["reason"]),
+            (&"none".into(), &message.into())
+        );
+        let junit = std::fs::read_to_string(folder.path().join("junit.xml")).unwrap();
+        assert!(junit.contains("type=\"no verdict\"") && junit.contains("| FATAL"), "{junit}");
+        assert!(junit.contains("errors=\"1\"") && !junit.contains("<on>"), "{junit}");
+    }
+}

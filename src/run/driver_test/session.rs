@@ -1,0 +1,125 @@
+//! A client that is asked, and what no driver may do whatever it is asked.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Function, Value};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::backend::doctor::{Check, Status};
+
+/// How long an answer of a healthy cluster may take. An external driver that never answers is
+/// found out a little earlier, and then says more.
+const PATIENCE: Duration = Duration::from_secs(15);
+/// Pause between two reads of something that has to appear.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// What a driver did that it must not do.
+#[derive(Debug)]
+pub struct Wrong {
+    pub did: String,
+    pub accepted: String,
+}
+
+impl Wrong {
+    pub fn new(did: impl Into<String>, accepted: impl Into<String>) -> Wrong {
+        Wrong { did: did.into(), accepted: accepted.into() }
+    }
+
+    pub fn check(self, name: &str) -> Check {
+        Check::not(Status::Fail, name, self.did, format!("expected: {}", self.accepted))
+    }
+}
+
+/// A client of a node, made anew where a run would do that.
+pub struct Session<'a> {
+    driver: &'a dyn Driver,
+    cluster: &'a Cluster,
+    pub node: &'a Node,
+    client: Option<Box<dyn Client>>,
+}
+
+impl<'a> Session<'a> {
+    pub fn new(driver: &'a dyn Driver, cluster: &'a Cluster, node: &'a Node) -> Session<'a> {
+        Session { driver, cluster, node, client: None }
+    }
+
+    /// Asks for one operation.
+    pub async fn ask(&mut self, f: Function, key: &str, value: Value) -> Result<Reply, Wrong> {
+        match self.ask_within(PATIENCE, f.clone(), key, value).await? {
+            Some(reply) => Ok(reply),
+            None => Err(Wrong::new(
+                format!(
+                    "{}: the driver did not respond to a {f} within {PATIENCE:?}",
+                    self.node.name
+                ),
+                "a response to every operation",
+            )),
+        }
+    }
+
+    /// As [`Session::ask`]; `None` if there is no answer in time, as when a run gives up.
+    pub async fn ask_within(
+        &mut self,
+        limit: Duration,
+        f: Function,
+        key: &str,
+        value: Value,
+    ) -> Result<Option<Reply>, Wrong> {
+        let request = Request { f, key: key.into(), value };
+        let client = self.client.take();
+        let asked = async {
+            let mut client = match client {
+                Some(client) => client,
+                None => match self.driver.connect(self.cluster, self.node).await {
+                    Ok(client) => client,
+                    Err(why) => return (None, Reply::Fail(why)),
+                },
+            };
+            let reply = client.request(&request).await;
+            (Some(client), reply)
+        };
+        match timeout(limit, asked).await {
+            Err(_) => Ok(None),
+            Ok((_, Reply::Broken(why))) => {
+                let (did, accepted) = why.split_once("; accepted: ").unwrap_or((&why, "see above"));
+                Err(Wrong::new(format!("{}: {did}", self.node.name), accepted))
+            }
+            Ok((client, reply)) => {
+                self.client = client.filter(|_| !matches!(reply, Reply::Info(_)));
+                Ok(Some(reply))
+            }
+        }
+    }
+
+    /// Reads until the answer is that value or the time is up; the last answer.
+    pub async fn read_until(
+        &mut self,
+        f: Function,
+        key: &str,
+        wanted: &Value,
+        limit: Duration,
+    ) -> Result<Reply, Wrong> {
+        let deadline = Instant::now() + limit;
+        loop {
+            let reply = self.ask(f.clone(), key, Value::Nil).await?;
+            let found = matches!(&reply, Reply::Ok(value) if value == wanted);
+            if found || Instant::now() >= deadline {
+                return Ok(reply);
+            }
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+/// A reply in words.
+pub fn said(reply: &Reply) -> String {
+    match reply {
+        Reply::Ok(Value::Text(text)) => format!("the string {text:?}"),
+        Reply::Ok(value) => value.to_string(),
+        Reply::Mismatch => "mismatch".to_string(),
+        Reply::Fail(why) => format!("fail ({why})"),
+        Reply::Info(why) => format!("info ({why})"),
+        Reply::Broken(why) => why.clone(),
+    }
+}

@@ -1,0 +1,73 @@
+//! Data types that a database has by its own means: what clients are answered at once, on a healthy cluster, has
+//! to be what the type promises.
+
+use std::time::Duration;
+
+use splitbrain_checkers::finding::Validity;
+use splitbrain_targets::driver::Node;
+use tokio::time::timeout;
+
+use super::Subject;
+use super::session::Wrong;
+use crate::backend::doctor::{Check, Status};
+use crate::workload::{DataType, Keys, Objects, Transaction, rehearse};
+
+/// Clients that work at the same time.
+const CLIENTS: usize = 4;
+/// How long they may take.
+const LIMIT: Duration = Duration::from_secs(60);
+
+impl Subject<'_> {
+    /// Lets clients at this node work on two objects of the type. A promise that is broken may be none of the
+    /// database's, as where transactions are isolated less.
+    pub(super) async fn keeps(
+        &self,
+        data_type: &'static DataType,
+        node: &Node,
+    ) -> Result<Check, Wrong> {
+        let name = data_type.name;
+        let count = if self.driver.has_keys(name) { 2 } else { 1 };
+        let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, None);
+        for key in keys.all() {
+            let used = (data_type.parts)(key).into_iter().chain([key.clone()]);
+            self.keys.borrow_mut().entry(Some(name)).or_default().extend(used);
+        }
+        let objects = Objects::new(data_type, keys, &Transaction::default());
+        let rehearsed = timeout(LIMIT, async {
+            let mut clients = Vec::new();
+            for _ in 0..CLIENTS {
+                clients.push(self.driver.connect_for(name, self.cluster, node).await?);
+            }
+            rehearse(data_type, &objects, clients, 0).await
+        });
+        let wrong = |did: String| Wrong::new(format!("{}: {did}", node.name), data_type.promise());
+        let rehearsed = match rehearsed.await {
+            Err(_) => {
+                return Err(wrong(format!("{CLIENTS} clients did not finish within {LIMIT:?}")));
+            }
+            Ok(rehearsed) => rehearsed.map_err(wrong)?,
+        };
+        match (rehearsed.validity, rehearsed.failure) {
+            (Validity::Invalid { witness }, _) => {
+                let mend = format!(
+                    "the driver reports wrong outcomes, unless the database does not guarantee \
+                     with these settings that {}",
+                    data_type.promise()
+                );
+                let found = format!("{}: {}", node.name, witness.sentence);
+                Ok(Check::not(Status::Warn, name, found, mend))
+            }
+            (_, Some(why)) if rehearsed.done == 0 => {
+                Err(wrong(format!("no operation succeeded: {why}")))
+            }
+            _ => {
+                let found = format!(
+                    "{} operations. The invariant holds: {}",
+                    rehearsed.done,
+                    data_type.promise()
+                );
+                Ok(Check::ok(name, found))
+            }
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! The part of a run that records: inside the sandbox, or attached to a cluster.
+//!
+//! It takes the plan from the run's folder, so every run shows that `plan.yaml` is all that is
+//! needed, and only records: what it means is concluded afterwards, when the sandbox is gone or the
+//! cluster released.
+
+use std::io;
+
+use nix::sys::signal::{self as signals, SaFlags, SigAction, SigHandler, SigSet};
+use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::watch;
+
+use crate::backend::cluster::command;
+use crate::plan::Plan;
+use crate::plan::drivers;
+use crate::run;
+use crate::sandbox::{Inside, Running};
+use crate::store::{Ending, Machine, RunFolder, RunRecord};
+use crate::support::error::HarnessFault;
+use crate::support::exit::Exit;
+use crate::support::logging;
+use crate::support::progress::Progress;
+use crate::support::screen::say;
+
+/// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
+/// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
+pub fn record(
+    inside: Option<&Inside>,
+    folder: &RunFolder,
+    progress_json: bool,
+    verbose: u8,
+) -> Exit {
+    match try_to_record(inside, folder, progress_json, verbose) {
+        Ok(Ok(())) => Exit::Valid,
+        Ok(Err(fault)) => {
+            say(format!("splitbrain: {fault}"));
+            Exit::HarnessFault
+        }
+        Err(error) => {
+            say(format!("splitbrain: {}: {error}", folder.path().display()));
+            Exit::HarnessFault
+        }
+    }
+}
+
+fn try_to_record(
+    inside: Option<&Inside>,
+    folder: &RunFolder,
+    progress_json: bool,
+    verbose: u8,
+) -> io::Result<Result<(), HarnessFault>> {
+    logging::start(&folder.log(), verbose)?;
+    let plan = folder.plan()?;
+    if let Some(inside) = inside {
+        Running::of(inside, plan.target.node_names())?.write(folder.path())?;
+        inside.link_paths(plan.target.folder.as_deref())?;
+        if plan.workload.needs().clock {
+            inside.start_clocks()?;
+        }
+    }
+    // One worker: the clients have threads of their own.
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+    runtime.block_on(play(inside, &plan, folder, progress_json))
+}
+
+/// Runs, and keeps in `run.json` how that ended.
+async fn play(
+    inside: Option<&Inside>,
+    plan: &Plan,
+    folder: &RunFolder,
+    progress_json: bool,
+) -> io::Result<Result<(), HarnessFault>> {
+    let mut record = RunRecord {
+        splitbrain: env!("CARGO_PKG_VERSION").into(),
+        target_version: match plan.target.is_attached() {
+            true => drivers::version(&plan.target).await,
+            false => plan.target.version.as_deref().and_then(first_line),
+        },
+        started: chrono::Local::now().format("%Y-%m-%dT%H:%M:%S%:z").to_string(),
+        machine: Machine::here(),
+        ending: None,
+    };
+    folder.write_record(&record)?;
+    let progress = Progress::new(progress_json, &plan.target.name);
+    let (stop, stopped) = watch::channel(false);
+    let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
+    let attached = plan.target.is_attached().then(|| plan.request.target.clone());
+    tokio::spawn(listen(signals, stop, attached));
+    tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
+    let result = run::run(inside, plan, folder, &progress, stopped).await;
+    let ending = (result.clone())
+        .unwrap_or_else(|fault| Ending::Fault { message: fault.to_string(), log: fault.log() });
+    progress.finish();
+    tracing::info!(?ending, "run ended");
+    record.ending = Some(ending);
+    folder.write_record(&record)?;
+    Ok(result.map(drop))
+}
+
+/// The first interrupt asks the run to heal and end; the second ends at once, and the kernel
+/// takes the sandbox away. Of an attached cluster, whose target file is given, the guards take the
+/// rules out then.
+async fn listen(
+    [mut interrupt, mut terminate]: [Signal; 2],
+    stop: watch::Sender<bool>,
+    attached: Option<String>,
+) {
+    loop {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+        }
+        if stop.send_replace(true) {
+            if let Some(target) = attached {
+                say(format!(
+                    "splitbrain: the watchdog removes the firewall rules within 30 s. To remove them now: \
+                     splitbrain heal --target {target}"
+                ));
+            }
+            std::process::exit(i32::from(ENDED_AT_ONCE));
+        }
+        tracing::info!("interrupted");
+        say(
+            "splitbrain: healing, then checking the history so far. Press Ctrl-C again to quit now",
+        );
+    }
+}
+
+/// Lets interrupts end the program again, after [`record`] has listened to them.
+pub fn end_by_interrupts_again() {
+    let default = SigAction::new(SigHandler::SigDfl, SaFlags::empty(), SigSet::empty());
+    for signal in [signals::Signal::SIGINT, signals::Signal::SIGTERM] {
+        // SAFETY: the default action runs none of our code. It cannot fail for these two.
+        let _ = unsafe { signals::sigaction(signal, &default) };
+    }
+}
+
+/// Exit code of the part inside when a second interrupt ended it: nothing is to be concluded.
+pub const ENDED_AT_ONCE: u8 = 130;
+
+/// What a recipe's version command says, in one line.
+fn first_line(command: &str) -> Option<String> {
+    let output =
+        command::shell(&command::fill(command).ok()?, &std::env::temp_dir()).output().ok()?;
+    let said = String::from_utf8_lossy(&output.stdout).into_owned();
+    said.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_string)
+}

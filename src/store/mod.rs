@@ -1,0 +1,367 @@
+//! The results of runs on disk: the only module that knows the layout under `results/`.
+//!
+//! `results/<workload>-<target>/<time>/` and a link `latest` beside it:
+//!
+//! - `plan.yaml`: all that is needed to run it again, seed included
+//! - `history.jsonl`, `links.jsonl`, `partitions.jsonl`, `faults.jsonl`: what happened, written as it
+//!   happened
+//! - `exits.json`: crashes and other exits that were not commanded
+//! - `leaders.jsonl`: samples of who leads
+//! - `log-times.jsonl`: when the logs of the nodes grew
+//! - `data/<node>/`, `data.json`: the data directories of a failed run
+//! - `run.json`: machine, versions, and how the run ended
+//! - `findings.json`, `verdict.json`, `summary.json`, `report.html`, `junit.xml`, `badge.svg`
+//! - `cost.json`: what consistency costs, of runs that were made to tell
+//! - `log`: what the harness did
+//! - `nodes/<node>/`: configuration, log, exit status
+//! - `driver/`: what the programs of an external driver said on standard error
+
+pub(crate) mod exits;
+pub(crate) mod node_data;
+pub(crate) mod node_logs;
+
+use std::fs;
+use std::io::{self, Write};
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::Partition;
+
+use crate::faults::FaultRecord;
+use crate::plan::{Plan, stored};
+use crate::store::exits::Exits;
+
+/// The file with a run's plan.
+pub const PLAN: &str = "plan.yaml";
+/// The file that a run has when it has been concluded: what it came to, in short.
+pub const SUMMARY: &str = "summary.json";
+/// The file with what each checker found.
+pub const FINDINGS: &str = "findings.json";
+/// The file with what consistency costs, if the run was made to tell.
+pub const COST: &str = "cost.json";
+/// The file that describes the kept data directories.
+pub(crate) const KEPT_DATA: &str = "data.json";
+const EXITS: &str = "exits.json";
+const LEADERS: &str = "leaders.jsonl";
+
+/// One request for the leader: a line of `leaders.jsonl`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LeaderSample {
+    pub asked: Time,
+    pub responded: Time,
+    /// The node that was asked whether it leads; `None` if the whole cluster was asked.
+    pub node: Option<Name>,
+    /// `None` also if there was no response.
+    pub leader: Option<Name>,
+}
+
+/// The folder of one run.
+#[derive(Debug, Clone)]
+pub struct RunFolder {
+    path: PathBuf,
+}
+
+/// How the recording of a run ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "ended", rename_all = "lowercase")]
+pub enum Ending {
+    /// Every phase ran.
+    Complete,
+    /// Somebody pressed Ctrl-C; everything was healed and what there is can be checked.
+    Interrupted,
+    /// The harness failed or a server crashed. Only a crash is judged; it is in `exits.json`.
+    Fault {
+        message: String,
+        /// The log that tells more, if there is one but the harness's own.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        log: Option<PathBuf>,
+    },
+}
+
+/// What `run.json` says.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RunRecord {
+    pub splitbrain: String,
+    /// What the target says of its version.
+    pub target_version: Option<String>,
+    /// RFC 3339.
+    pub started: String,
+    pub machine: Machine,
+    /// Absent while the run is up, and after a hard kill.
+    #[serde(default, flatten, skip_serializing_if = "Option::is_none")]
+    pub ending: Option<Ending>,
+}
+
+/// Where the run took place.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Machine {
+    pub cores: usize,
+    pub memory_mib: u64,
+    pub kernel: String,
+}
+
+impl Machine {
+    /// This machine, as the kernel tells it.
+    pub fn here() -> Machine {
+        let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
+        let kib = read("/proc/meminfo")
+            .lines()
+            .find_map(|line| {
+                line.strip_prefix("MemTotal:")?.split_whitespace().next()?.parse().ok()
+            })
+            .unwrap_or(0_u64);
+        Machine {
+            cores: std::thread::available_parallelism().map_or(1, usize::from),
+            memory_mib: kib / 1024,
+            kernel: read("/proc/sys/kernel/osrelease").trim().to_string(),
+        }
+    }
+}
+
+impl RunFolder {
+    /// Creates the folder of a new run, with its plan.
+    pub fn create(results: &Path, plan: &Plan) -> io::Result<RunFolder> {
+        let target = plan.target.name.replace('/', "-");
+        let family = results.join(format!("{}-{target}", plan.workload.name));
+        fs::create_dir_all(&family)?;
+        let folder = RunFolder { path: create_unique(&family)? };
+        let yaml = stored::to_yaml(plan).map_err(io::Error::other)?;
+        folder.write(PLAN, yaml.as_bytes())?;
+        Ok(folder)
+    }
+
+    /// Points `latest` at this run: from now on it is one, whatever comes of it. A run that is refused
+    /// leaves the link as it was.
+    pub fn become_latest(&self) -> io::Result<()> {
+        let (Some(family), Some(name)) = (self.path.parent(), self.path.file_name()) else {
+            return Err(io::Error::other("the run directory has no name"));
+        };
+        // Replaced in one step, so that a reader always finds a link.
+        let fresh = family.join(format!(".latest-{}", name.to_string_lossy()));
+        symlink(name, &fresh)?;
+        fs::rename(&fresh, family.join("latest"))
+    }
+
+    /// The folder of an earlier run.
+    pub fn open(path: &Path) -> io::Result<RunFolder> {
+        let folder = RunFolder { path: path.canonicalize()? };
+        if !folder.path.join(PLAN).is_file() {
+            return Err(io::Error::new(
+                io::ErrorKind::NotFound,
+                "not a run directory: it has no plan.yaml",
+            ));
+        }
+        Ok(folder)
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    pub fn plan(&self) -> io::Result<Plan> {
+        stored::read(&self.path.join(PLAN))
+            .map_err(|mistakes| io::Error::new(io::ErrorKind::InvalidData, mistakes.to_string()))
+    }
+
+    pub fn history(&self) -> PathBuf {
+        self.path.join("history.jsonl")
+    }
+
+    /// Whether anything was recorded.
+    pub fn has_history(&self) -> bool {
+        fs::metadata(self.history()).is_ok_and(|data| data.len() > 0)
+    }
+
+    pub fn links(&self) -> PathBuf {
+        self.path.join("links.jsonl")
+    }
+
+    pub fn log(&self) -> PathBuf {
+        self.path.join("log")
+    }
+
+    pub fn nodes(&self) -> PathBuf {
+        self.path.join("nodes")
+    }
+
+    pub(crate) fn log_times(&self) -> PathBuf {
+        self.path.join("log-times.jsonl")
+    }
+
+    pub(crate) fn data(&self) -> PathBuf {
+        self.path.join("data")
+    }
+
+    /// Deletes the kept data directories.
+    pub(crate) fn remove_data(&self) -> io::Result<()> {
+        fs::remove_file(self.path.join(KEPT_DATA))?;
+        fs::remove_dir_all(self.data())
+    }
+
+    pub(crate) fn write_exits(&self, exits: &Exits) -> io::Result<()> {
+        self.write_json(EXITS, exits)
+    }
+
+    /// Empty if the run has no such file.
+    pub(crate) fn exits(&self) -> io::Result<Exits> {
+        match self.read_json(EXITS) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Exits::default()),
+            read => read,
+        }
+    }
+
+    pub(crate) fn append_leader(&self, sample: &LeaderSample) -> io::Result<()> {
+        self.append(LEADERS, sample)
+    }
+
+    pub(crate) fn leaders(&self) -> io::Result<Vec<LeaderSample>> {
+        self.lines(LEADERS)
+    }
+
+    pub fn driver_logs(&self) -> PathBuf {
+        self.path.join("driver")
+    }
+
+    pub fn report(&self) -> PathBuf {
+        self.path.join("report.html")
+    }
+
+    /// Keeps one partition with its proof; called when it has been healed.
+    pub fn append_partition(&self, partition: &Partition) -> io::Result<()> {
+        self.append("partitions.jsonl", partition)
+    }
+
+    /// Keeps one fault of nodes; called when it is over.
+    pub fn append_fault(&self, fault: &FaultRecord) -> io::Result<()> {
+        self.append("faults.jsonl", fault)
+    }
+
+    fn append(&self, name: &str, value: &impl Serialize) -> io::Result<()> {
+        let mut line = serde_json::to_vec(value)?;
+        line.push(b'\n');
+        let path = self.path.join(name);
+        fs::File::options().create(true).append(true).open(path)?.write_all(&line)
+    }
+
+    /// The partitions of the run, oldest first.
+    pub fn partitions(&self) -> io::Result<Vec<Partition>> {
+        self.lines("partitions.jsonl")
+    }
+
+    /// What was done to nodes, oldest first.
+    pub fn faults(&self) -> io::Result<Vec<FaultRecord>> {
+        self.lines("faults.jsonl")
+    }
+
+    /// A value a line; one that a hard kill cut off is left out. None if there is no such file.
+    fn lines<T: DeserializeOwned>(&self, name: &str) -> io::Result<Vec<T>> {
+        match fs::read_to_string(self.path.join(name)) {
+            Ok(text) => {
+                Ok(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub fn write_record(&self, record: &RunRecord) -> io::Result<()> {
+        self.write_json("run.json", record)
+    }
+
+    pub fn record(&self) -> io::Result<RunRecord> {
+        self.read_json("run.json")
+    }
+
+    pub fn read_json<T: DeserializeOwned>(&self, name: &str) -> io::Result<T> {
+        Ok(serde_json::from_slice(&fs::read(self.path.join(name))?)?)
+    }
+
+    pub fn write_json<T: Serialize>(&self, name: &str, value: &T) -> io::Result<()> {
+        let mut text = serde_json::to_vec_pretty(value)?;
+        text.push(b'\n');
+        self.write(name, &text)
+    }
+
+    /// Writes a file in one step: readers find the old content or the new, never half of it.
+    pub fn write(&self, name: &str, content: &[u8]) -> io::Result<()> {
+        let fresh = self.path.join(format!(".{name}"));
+        fs::write(&fresh, content)?;
+        fs::rename(&fresh, self.path.join(name))
+    }
+}
+
+/// Every run below a folder (or the folder itself) that has been concluded, in the order of their
+/// paths. Links such as `latest` are not followed. None if there is no such folder.
+pub fn finished_runs(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    if folder.join(SUMMARY).is_file() {
+        return Ok(vec![folder.canonicalize()?]);
+    }
+    let entries = match fs::read_dir(folder) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) => return Err(error),
+    };
+    let mut folders = Vec::new();
+    for entry in entries {
+        let entry = entry?;
+        // Of a run that was not concluded there is nothing to find in a node's files.
+        if entry.file_type()?.is_dir() && !folder.join(PLAN).is_file() {
+            folders.push(entry.path());
+        }
+    }
+    folders.sort();
+    let runs: Vec<Vec<PathBuf>> =
+        folders.iter().map(|folder| finished_runs(folder)).collect::<io::Result<_>>()?;
+    Ok(runs.concat())
+}
+
+/// A folder named after the present second, with a number behind it if that is taken.
+fn create_unique(family: &Path) -> io::Result<PathBuf> {
+    let now = chrono::Local::now().format("%Y%m%dT%H%M%S").to_string();
+    for attempt in 1.. {
+        let name = if attempt == 1 { now.clone() } else { format!("{now}-{attempt}") };
+        let path = family.join(name);
+        match fs::create_dir(&path) {
+            Ok(()) => return path.canonicalize(),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(error),
+        }
+    }
+    unreachable!("an endless range has no end")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_runs_in_one_second_get_folders_of_their_own() {
+        let family = tempfile::tempdir().unwrap();
+        let first = create_unique(family.path()).unwrap();
+        let second = create_unique(family.path()).unwrap();
+        assert_ne!(first, second);
+    }
+
+    #[test]
+    fn latest_is_the_run_that_began_last() {
+        let family = tempfile::tempdir().unwrap();
+        let run = || RunFolder { path: create_unique(family.path()).unwrap() };
+        let (first, second, refused) = (run(), run(), run());
+        for begun in [&first, &second] {
+            begun.become_latest().unwrap();
+            assert_eq!(family.path().join("latest").canonicalize().unwrap(), begun.path);
+        }
+        assert_eq!(fs::read_dir(family.path()).unwrap().count(), 4, "{}", refused.path.display());
+    }
+
+    #[test]
+    fn a_half_written_partition_is_left_out() {
+        let folder = tempfile::tempdir().unwrap();
+        let run = RunFolder { path: folder.path().to_path_buf() };
+        fs::write(folder.path().join("partitions.jsonl"), "{\"name\":\"iso").unwrap();
+        assert_eq!(run.partitions().unwrap(), Vec::new());
+    }
+}

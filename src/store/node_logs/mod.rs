@@ -1,0 +1,190 @@
+//! The logs of the nodes: when each line arrived, how severe it is, and which one explains a crash.
+//!
+//! Servers write straight to their log files, so nothing here can block or kill one. The times are
+//! kept in a separate file.
+
+mod panic_line;
+mod severity;
+mod times;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use splitbrain_checkers::history::{Name, Time};
+
+use crate::plan::{Site, Target};
+use crate::support::text;
+pub use panic_line::Quote;
+pub use severity::{Severity, pattern};
+pub use times::Timestamper;
+
+/// Characters of a line that are shown.
+const LONGEST_LINE: usize = 400;
+
+/// The log of one process.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LogFile {
+    pub node: Name,
+    /// The name under `beside`; `None` for the server.
+    pub process: Option<String>,
+    /// The recipe's `errors:` patterns.
+    pub errors: Vec<String>,
+}
+
+impl LogFile {
+    /// Every log of a target, in the order in which the processes start. Attached nodes have none.
+    pub fn all(target: &Target) -> Vec<LogFile> {
+        let mut logs = Vec::new();
+        for node in &target.nodes {
+            let Site::Sandbox(server) = &node.site else { continue };
+            let beside = server.beside.iter().map(|process| Some(process.name.clone()));
+            logs.extend(beside.chain([None]).map(|process| LogFile {
+                node: node.name.clone(),
+                process,
+                errors: server.errors.clone(),
+            }));
+        }
+        logs
+    }
+
+    /// Relative to `nodes/`: `n1/log`, `n1/agent.log`.
+    pub fn path(&self) -> PathBuf {
+        let name = self.process.as_ref().map_or("log".into(), |process| format!("{process}.log"));
+        Path::new(self.node.as_str()).join(name)
+    }
+
+    /// `n1`, `n1 agent`.
+    pub fn label(&self) -> String {
+        match &self.process {
+            Some(process) => format!("{} {process}", self.node),
+            None => self.node.to_string(),
+        }
+    }
+
+    /// Whether the line has one of the recipe's `errors:` patterns.
+    pub fn is_error(&self, line: &str) -> bool {
+        self.errors.iter().any(|error| line.contains(error))
+    }
+}
+
+/// One line of a log, without its line break.
+pub struct Line<'a> {
+    /// From 1.
+    pub number: usize,
+    /// Of its first byte.
+    pub offset: u64,
+    /// Zero if it was written before the run's clock started. `None` if the run has no timestamps.
+    pub time: Option<Time>,
+    pub text: &'a str,
+}
+
+/// The recorded logs of a run.
+pub struct Logs {
+    nodes: PathBuf,
+    /// Per log: its size at each time, ascending.
+    times: BTreeMap<PathBuf, Vec<(u64, Time)>>,
+}
+
+impl Logs {
+    /// `nodes` is the directory with the logs, `times` the file of the [`Timestamper`], which may
+    /// be missing.
+    pub fn open(nodes: &Path, times: &Path) -> Logs {
+        Logs { nodes: nodes.to_path_buf(), times: times::read(times) }
+    }
+
+    /// For a run that is still recording, or has no timestamps.
+    pub fn without_times(nodes: &Path) -> Logs {
+        Logs { nodes: nodes.to_path_buf(), times: BTreeMap::new() }
+    }
+
+    /// Streams the lines of a log.
+    pub fn each_line(&self, log: &LogFile, mut visit: impl FnMut(Line<'_>)) -> io::Result<()> {
+        let path = log.path();
+        let mut reader = BufReader::new(File::open(self.nodes.join(&path))?);
+        let times = self.times.get(&path).map_or(&[][..], Vec::as_slice);
+        let (mut bytes, mut offset, mut number) = (Vec::new(), 0, 0);
+        while reader.read_until(b'\n', &mut bytes)? > 0 {
+            number += 1;
+            let seen = times.get(times.partition_point(|(size, _)| *size <= offset));
+            // After a hard kill the last lines have no entry.
+            let time = seen.or(times.last()).map(|(_, time)| *time);
+            let text = String::from_utf8_lossy(&bytes);
+            visit(Line { number, offset, time, text: text.trim_end() });
+            offset += bytes.len() as u64;
+            bytes.clear();
+        }
+        Ok(())
+    }
+}
+
+/// A line as reports show it: bounded, without colours or control characters.
+pub fn printable(line: &str) -> String {
+    let head: String = line.chars().take(2 * LONGEST_LINE).collect();
+    let uncoloured = anstream::adapter::strip_str(&head).to_string();
+    text::fit(&text::plain(&uncoloured), LONGEST_LINE)
+}
+
+#[cfg(test)]
+pub mod tests {
+    use std::fs;
+
+    use super::*;
+
+    /// Appends text to a log under `folder/nodes`, as if it arrived at that millisecond.
+    pub fn append(folder: &Path, log: &str, millisecond: u64, text: &str) {
+        let add = |path: PathBuf, text: &str| {
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            let content = fs::read_to_string(&path).unwrap_or_default() + text;
+            fs::write(path, &content).unwrap();
+            content.len()
+        };
+        let size = add(folder.join("nodes").join(log), text);
+        let time = millisecond * 1_000_000;
+        let entry = format!("{{\"log\":\"{log}\",\"size\":{size},\"time\":{time}}}\n");
+        add(folder.join("log-times.jsonl"), &entry);
+    }
+
+    pub fn open(folder: &Path) -> Logs {
+        Logs::open(&folder.join("nodes"), &folder.join("log-times.jsonl"))
+    }
+
+    pub fn server_log(node: &str) -> LogFile {
+        LogFile { node: node.into(), process: None, errors: Vec::new() }
+    }
+
+    fn times(logs: &Logs) -> Vec<Option<u64>> {
+        let mut times = Vec::new();
+        let visit = |line: Line<'_>| times.push(line.time.map(|time| time.0 / 1_000_000));
+        logs.each_line(&server_log("n1"), visit).unwrap();
+        times
+    }
+
+    #[test]
+    fn a_line_has_the_time_of_its_first_byte() {
+        let folder = tempfile::tempdir().unwrap();
+        append(folder.path(), "n1/log", 0, "starting\n");
+        append(folder.path(), "n1/log", 20, "one\ntw");
+        append(folder.path(), "n1/log", 30, "o\nthree\n");
+        assert_eq!(times(&open(folder.path())), [Some(0), Some(20), Some(20), Some(30)]);
+        fs::remove_file(folder.path().join("log-times.jsonl")).unwrap();
+        assert_eq!(times(&open(folder.path())), [None; 4]);
+    }
+
+    #[test]
+    fn a_truncated_log_drops_the_times_of_its_old_content() {
+        let folder = tempfile::tempdir().unwrap();
+        append(folder.path(), "n1/log", 10, "a\n");
+        append(folder.path(), "n1/log", 20, "a long line\n");
+        fs::write(folder.path().join("nodes/n1/log"), "").unwrap();
+        append(folder.path(), "n1/log", 30, "new\n");
+        assert_eq!(times(&open(folder.path())), [Some(30)]);
+    }
+
+    #[test]
+    fn printed_lines_are_short_and_inert() {
+        assert_eq!(printable("\u{1b}[31mERROR\u{1b}[0m\tdisk"), "ERROR disk");
+        assert_eq!(printable(&"x".repeat(10_000)).chars().count(), LONGEST_LINE);
+    }
+}

@@ -1,0 +1,119 @@
+//! The log line that explains an exit, however long the stack trace below it is.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Time;
+
+use super::{Line, LogFile, Logs, Severity, printable};
+
+/// A severe line that is this much older than the process's last line did not cause the exit.
+const RECENT: Duration = Duration::from_secs(5);
+
+/// A line of a log.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Quote {
+    pub number: usize,
+    pub time: Option<Time>,
+    pub text: String,
+}
+
+impl Quote {
+    pub fn of(line: &Line<'_>) -> Quote {
+        Quote { number: line.number, time: line.time, text: printable(line.text.trim()) }
+    }
+}
+
+impl Logs {
+    /// The best explanation among these bytes of a log: the first line with an `errors:` pattern,
+    /// else the last line of the highest severity, else the last line that is not indented.
+    pub fn panic_line(&self, log: &LogFile, bytes: &Range<u64>) -> Option<Quote> {
+        let mut best: Option<(Rank, Quote)> = None;
+        let visit = |line: Line<'_>| {
+            if !bytes.contains(&line.offset) || line.text.is_empty() {
+                return;
+            }
+            let is_stale = |quote: &Quote| {
+                line.time.zip(quote.time).is_some_and(|(now, then)| now.since(then) > RECENT)
+            };
+            best.take_if(|(_, quote)| is_stale(quote));
+            let rank = Rank::of(log, line.text);
+            match &mut best {
+                // Rust prints the message below `panicked at FILE:LINE:`.
+                Some((_, quote))
+                    if quote.number + 1 == line.number
+                        && quote.text.contains("panicked at")
+                        && quote.text.ends_with(':') =>
+                {
+                    quote.text = printable(&format!("{} {}", quote.text, line.text.trim()));
+                }
+                Some((held, _)) if *held > rank || held.is_recipe_error => {}
+                _ => best = Some((rank, Quote::of(&line))),
+            }
+        };
+        self.each_line(log, visit).ok()?;
+        best.map(|(_, quote)| quote)
+    }
+}
+
+/// Compared field by field.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_recipe_error: bool,
+    severity: Option<Severity>,
+    /// Stack frames are indented.
+    is_flush_left: bool,
+}
+
+impl Rank {
+    fn of(log: &LogFile, line: &str) -> Rank {
+        Rank {
+            is_recipe_error: log.is_error(line),
+            severity: Severity::of(line),
+            is_flush_left: !line.starts_with(char::is_whitespace),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::node_logs::tests::{append, open, server_log};
+
+    fn quoted(errors: &[&str], writes: &[(u64, &str)], from: u64) -> Option<String> {
+        let folder = tempfile::tempdir().unwrap();
+        writes.iter().for_each(|(time, text)| append(folder.path(), "n1/log", *time, text));
+        let errors = errors.iter().map(|error| (*error).to_string()).collect();
+        let log = LogFile { errors, ..server_log("n1") };
+        open(folder.path()).panic_line(&log, &(from..u64::MAX)).map(|quote| quote.text)
+    }
+
+    #[test]
+    fn the_panic_is_found_above_or_below_its_trace() {
+        let frames = "main.apply(0x1)\n\t/src/panic.go:88\n".repeat(500);
+        let go = format!("ERROR slow\npanic: index out of range\n\n{frames}");
+        let python = "Traceback (most recent call last):\n  File \"a.py\"\nKeyError: 'term'\n";
+        let rust = "thread 'main' panicked at a.rs:3:5:\nlog is short\nstack backtrace:\n  0: a\n";
+        for (log, expected) in [
+            (go.as_str(), "panic: index out of range"),
+            (python, "KeyError: 'term'"),
+            (rust, "thread 'main' panicked at a.rs:3:5: log is short"),
+            ("up\nthe disk is full\n    frame 1\n", "the disk is full"),
+        ] {
+            assert_eq!(quoted(&[], &[(1, log)], 0).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn the_recipe_knows_best() {
+        let log = "BUG in recovery\nBUG again\nFATAL giving up\n";
+        assert_eq!(quoted(&["BUG"], &[(1, log)], 0).unwrap(), "BUG in recovery");
+    }
+
+    #[test]
+    fn old_lines_and_those_of_an_earlier_process_explain_nothing() {
+        let writes = [(1, "FATAL not yet\n"), (9_000, "out of file handles\n")];
+        assert_eq!(quoted(&[], &writes, 0).unwrap(), "out of file handles");
+        assert_eq!(quoted(&[], &writes[..1], 14), None);
+    }
+}

@@ -1,0 +1,14 @@
+//! Utilities that all other modules share: time, text, terminal output, errors and exit codes.
+
+pub(crate) mod bytes;
+pub mod clock;
+pub mod duration;
+pub mod error;
+pub mod exit;
+#[cfg(test)]
+mod layering;
+pub(crate) mod logging;
+pub(crate) mod progress;
+pub(crate) mod pulse;
+pub mod screen;
+pub(crate) mod text;

@@ -1,0 +1,133 @@
+//! Counters and banks: the final amounts must be within the bounds that the acknowledged and the
+//! indeterminate updates allow. Single updates cannot be told apart, so the count is a lower bound.
+
+use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
+use splitbrain_targets::transaction::{ACCOUNTS, OPENING};
+
+use super::{Audit, Span, Trail, finish, members, succeeded};
+use crate::workload::bank::MOST;
+
+/// The generator only ever adds 1.
+pub fn counter(trail: &Trail<'_>) -> Audit {
+    let adds = by_completion(trail, "add");
+    let indeterminate = trail.of("add", Outcome::Info).count();
+    let mut audit = Audit { acknowledged: adds.len(), ..Audit::default() };
+    let sum = |read: &Operation| usize::try_from(integer(&read.output).unwrap_or(0)).unwrap_or(0);
+    let Some(read) = succeeded(&trail.finals).max_by_key(|read| sum(read)) else { return audit };
+    audit.is_complete = true;
+    audit.lost = adds.len().saturating_sub(sum(read));
+    if let Some(add) = adds.last().filter(|_| audit.lost > 0) {
+        let found = format!("returned {} after {} acknowledged adds", sum(read), adds.len());
+        audit.counterexample = Some(trail.counterexample(add, read, &found));
+    }
+    // Indeterminate adds could have made up for this many lost ones.
+    let slack = (adds.len() + indeterminate).saturating_sub(sum(read));
+    audit.hidden_since = adds.first().filter(|_| slack > 0).map(|add| finish(add));
+    audit.verified.extend(adds.get(slack).map(|add| Span::to_the_end(finish(add))));
+    audit
+}
+
+type Balances = [i64; ACCOUNTS as usize];
+
+/// The lowest and the highest possible balance of each account.
+struct Bounds {
+    least: Balances,
+    most: Balances,
+}
+
+impl Bounds {
+    /// Applies a transfer that took effect, or with a `sign` of -1 reverts it.
+    fn apply(&mut self, transfer: &Operation, sign: i64) {
+        let Some((from, to, amount)) = parts(transfer) else { return };
+        for balances in [&mut self.least, &mut self.most] {
+            balances[from] -= sign * amount;
+            balances[to] += sign * amount;
+        }
+    }
+
+    /// By how much each account is outside the bounds.
+    fn excess(&self, balances: &Balances) -> [u64; ACCOUNTS as usize] {
+        std::array::from_fn(|at| {
+            balances[at].abs_diff(balances[at].clamp(self.least[at], self.most[at]))
+        })
+    }
+
+    fn distance(&self, balances: &Balances) -> u64 {
+        self.excess(balances).into_iter().fold(0, u64::saturating_add)
+    }
+}
+
+pub fn bank(trail: &Trail<'_>) -> Audit {
+    let transfers = by_completion(trail, "transfer");
+    let opening = [OPENING; ACCOUNTS as usize];
+    let mut bounds = Bounds { least: opening, most: opening };
+    transfers.iter().for_each(|transfer| bounds.apply(transfer, 1));
+    for (from, to, amount) in trail.of("transfer", Outcome::Info).filter_map(parts) {
+        bounds.least[from] -= amount;
+        bounds.most[to] += amount;
+    }
+    let mut audit = Audit { acknowledged: transfers.len(), ..Audit::default() };
+    let reads = succeeded(&trail.finals).map(|read| (read, balances(&read.output)));
+    let Some((read, balances)) = reads.min_by_key(|(_, balances)| bounds.distance(balances)) else {
+        return audit;
+    };
+    audit.is_complete = true;
+    // A transfer changes two accounts by at most `MOST` each.
+    let fewest = bounds.distance(&balances).div_ceil(2 * MOST.unsigned_abs());
+    audit.lost = transfers.len().min(fewest as usize);
+    let wrong = bounds.excess(&balances).iter().position(|excess| *excess > 0);
+    if let (Some(account), Some(transfer)) = (wrong, transfers.last()) {
+        let expected = match (bounds.least[account], bounds.most[account]) {
+            (least, most) if least == most => least.to_string(),
+            (least, most) => format!("{least} to {most}"),
+        };
+        let found = format!(
+            "found {} in account {account}, where the transfers up to this one leave {expected}",
+            balances[account]
+        );
+        audit.counterexample = Some(trail.counterexample(transfer, read, &found));
+    }
+    // Transfers cancel out, so test for each prefix whether its loss would have shown.
+    audit.hidden_since = transfers.first().map(|transfer| finish(transfer));
+    for (position, transfer) in transfers.iter().enumerate() {
+        bounds.apply(transfer, -1);
+        if bounds.distance(&balances) > 0 {
+            let read = transfers.get(position + 1).map_or(Time::MAX, |next| finish(next));
+            audit.verified.push(Span { acknowledged: finish(transfer), read });
+        }
+    }
+    audit
+}
+
+fn by_completion<'t>(trail: &'t Trail<'_>, f: &'t str) -> Vec<&'t Operation> {
+    let mut updates: Vec<&Operation> = trail.of(f, Outcome::Ok).collect();
+    updates.sort_by_key(|update| finish(update));
+    updates
+}
+
+/// The source, the destination and the amount of a transfer.
+fn parts(transfer: &Operation) -> Option<(usize, usize, i64)> {
+    let account = |name| {
+        let account = field(&transfer.input, name).filter(|at| (0..ACCOUNTS).contains(at))?;
+        Some(account as usize)
+    };
+    Some((account("from")?, account("to")?, field(&transfer.input, "amount")?))
+}
+
+/// An account that is missing from the response counts as empty.
+fn balances(accounts: &Value) -> Balances {
+    std::array::from_fn(|account| field(accounts, &account.to_string()).unwrap_or(0))
+}
+
+/// The integer under a key of a map, which is a list of pairs.
+fn field(map: &Value, name: &str) -> Option<i64> {
+    let mut pairs = members(map).iter().filter_map(Value::as_pair);
+    integer(pairs.find(|(key, _)| key.to_string() == name)?.1)
+}
+
+fn integer(value: &Value) -> Option<i64> {
+    match value {
+        Value::Int(integer) => Some(*integer),
+        _ => None,
+    }
+}
