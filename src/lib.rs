@@ -32,4 +32,4 @@ pub mod support;
 pub mod workload;
 
 #[doc(hidden)]
-pub use compat::*;
+pub use compat::root::*;

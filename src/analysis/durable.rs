@@ -18,7 +18,7 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{History, Name, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 
-use crate::faults::{self, FaultRecord, Leaves};
+use crate::faults::{self, FaultRecord, NodeState};
 use crate::plan::{Check, Phase, Plan};
 use crate::support::text;
 use crate::workload::AUTO_WRITES_PER_KEY;
@@ -172,7 +172,7 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
     let nodes = run.plan.target.nodes.len();
     let faults = run.faults;
     let ends_nodes = |fault: &FaultRecord| {
-        faults::fault(&fault.fault).is_some_and(|it| it.leaves == Leaves::Ended)
+        faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended)
     };
     let of_nodes = faults.iter().map(move |fault| {
         let overlaps = |other: &&FaultRecord| {

@@ -46,7 +46,6 @@ use splitbrain_checkers::partition::{Partition, Proof};
 use splitbrain_checkers::registry;
 use splitbrain_checkers::verdict::{self, Inputs, Verdict};
 
-use crate::analysis::check::{self, Promises};
 use crate::faults::FaultRecord;
 use crate::plan::{Check, Plan};
 use crate::sandbox::LinkEvent;
@@ -54,6 +53,7 @@ use crate::store::node_logs::Logs;
 use crate::store::{Ending, RunFolder, RunRecord};
 use crate::support::screen::say;
 use crate::workload::REGISTER;
+use check::Promises;
 pub use cost::{Choice, Cost, Step, Wait};
 #[cfg(test)]
 pub use course::Lane;

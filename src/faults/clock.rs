@@ -7,7 +7,10 @@ use async_trait::async_trait;
 use splitbrain_injectors::clock::Course;
 
 use super::effect::Unverified;
-use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
+    Options,
+};
 use crate::sandbox::{NodeClock, Reading};
 use crate::support::duration;
 use crate::support::text;
@@ -19,8 +22,8 @@ pub const CLOCK: Fault = Fault {
     done: "under clock skew",
     options: &[("jump", "-30s"), ("strobe", "1s"), ("every", "100ms"), ("drift", "500ppm")],
     subject: None,
-    leaves: Leaves::Up,
-    act: &WallClock,
+    leaves: NodeState::Up,
+    injector: &WallClock,
 };
 
 /// The default interval between two jumps of a strobe.
@@ -33,8 +36,8 @@ const MOST_DRIFT: f64 = 100_000.0;
 struct WallClock;
 
 #[async_trait]
-impl Act for WallClock {
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+impl Injector for WallClock {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         course(options).err().into_iter().collect()
     }
 
@@ -42,9 +45,10 @@ impl Act for WallClock {
         Needs { clock: true, ..Needs::default() }
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let course = course(&hit.options).map_err(|unfit| io::Error::other(unfit.message))?;
-        let clocks = hit.each(async |server| server.clock()).await?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let course =
+            course(&context.options).map_err(|invalid| io::Error::other(invalid.message))?;
+        let clocks = context.each(async |server| server.clock()).await?;
         for clock in &clocks {
             clock.agrees().await?;
         }
@@ -66,11 +70,11 @@ struct Wrong {
 
 #[async_trait]
 impl Ongoing for Wrong {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
-    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let mut seen = Vec::new();
         let mut unverified = None;
         for clock in &self.clocks {
@@ -107,8 +111,8 @@ fn told(course: Course, reading: Reading) -> String {
 }
 
 /// What the clock is to do.
-fn course(options: &Options) -> Result<Course, Unfit> {
-    let unfit = |option, message: String, accepted: &str| Unfit {
+fn course(options: &Options) -> Result<Course, InvalidOption> {
+    let invalid = |option, message: String, accepted: &str| InvalidOption {
         option,
         message,
         accepted: accepted.into(),
@@ -120,7 +124,7 @@ fn course(options: &Options) -> Result<Course, Unfit> {
     let offset = |option, text: &str| {
         signed(text).ok_or_else(|| {
             let message = format!("`{text}` is not a valid clock offset");
-            unfit(
+            invalid(
                 option,
                 message,
                 "a non-zero duration of up to a week, with an optional sign: `30s`, `-30s`",
@@ -130,11 +134,11 @@ fn course(options: &Options) -> Result<Course, Unfit> {
     let every = match options.text("every") {
         None => Ok(EVERY),
         Some(_) if given != ["strobe"] => {
-            Err(unfit("every", "`every` requires `strobe`".into(), "`strobe: 1s, every: 100ms`"))
+            Err(invalid("every", "`every` requires `strobe`".into(), "`strobe: 1s, every: 100ms`"))
         }
         Some(text) => {
             duration::parse(&text).ok().filter(|every| *every >= LEAST_EVERY).ok_or_else(|| {
-                unfit("every", format!("invalid strobe interval `{text}`"), "at least `10ms`")
+                invalid("every", format!("invalid strobe interval `{text}`"), "at least `10ms`")
             })
         }
     }?;
@@ -153,7 +157,7 @@ fn course(options: &Options) -> Result<Course, Unfit> {
             let number = number.filter(|ppm: &f64| *ppm != 0.0 && ppm.abs() <= MOST_DRIFT);
             let parts_per_million = number.ok_or_else(|| {
                 let message = format!("`{text}` is not a valid drift");
-                unfit("drift", message, "up to 100000 parts per million: `500ppm`, `-500ppm`")
+                invalid("drift", message, "up to 100000 parts per million: `500ppm`, `-500ppm`")
             })?;
             Ok(Course::Drift { parts_per_million })
         }
@@ -163,7 +167,7 @@ fn course(options: &Options) -> Result<Course, Unfit> {
                 _ => format!("these `clock` options cannot be combined: {}", given.join(", ")),
             };
             let option = given.last().copied().unwrap_or("jump");
-            Err(unfit(option, message, "one of `jump: -30s`, `strobe: 1s` and `drift: 500ppm`"))
+            Err(invalid(option, message, "one of `jump: -30s`, `strobe: 1s` and `drift: 500ppm`"))
         }
     }
 }
@@ -185,7 +189,7 @@ mod tests {
 
     use super::*;
 
-    fn read(options: &[(&str, &str)]) -> Result<Course, Unfit> {
+    fn read(options: &[(&str, &str)]) -> Result<Course, InvalidOption> {
         let mut all = Options::default();
         options.iter().for_each(|(name, value)| all.set(name, Value::from(*value)));
         course(&all)
@@ -213,9 +217,9 @@ mod tests {
             (&[("jump", "1s"), ("every", "1s")], "every", "`every` requires `strobe`"),
             (&[("strobe", "1s"), ("every", "1ms")], "every", "invalid strobe interval `1ms`"),
         ] {
-            let unfit = read(options).unwrap_err();
-            assert_eq!(unfit.option, option, "{unfit:?}");
-            assert!(unfit.message.contains(message), "{unfit:?}");
+            let invalid = read(options).unwrap_err();
+            assert_eq!(invalid.option, option, "{invalid:?}");
+            assert!(invalid.message.contains(message), "{invalid:?}");
         }
     }
 }

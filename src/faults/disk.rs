@@ -6,7 +6,10 @@ use async_trait::async_trait;
 use splitbrain_injectors::disk::{Call, Flip, Trouble};
 
 use super::effect::Unverified;
-use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
+    Options,
+};
 use crate::support::duration;
 use crate::support::text;
 
@@ -23,8 +26,8 @@ pub const DISK: Fault = Fault {
         ("flip", "3 bits in \"*.wal\""),
     ],
     subject: None,
-    leaves: Leaves::Up,
-    act: &Disk,
+    leaves: NodeState::Up,
+    injector: &Disk,
 };
 
 /// More would take longer to flip than a run lasts.
@@ -41,48 +44,49 @@ struct Asked {
 }
 
 #[async_trait]
-impl Act for Disk {
+impl Injector for Disk {
     fn needs(&self, _: &Options) -> Needs {
         Needs { disk: true, ..Needs::default() }
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         asked(options).err().unwrap_or_default()
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let refused = |unfit: Vec<Unfit>| io::Error::other(unfit[0].message.clone());
-        let asked = asked(&hit.options).map_err(refused)?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let refused = |invalid: Vec<InvalidOption>| io::Error::other(invalid[0].message.clone());
+        let asked = asked(&context.options).map_err(refused)?;
         for trouble in &asked.troubles {
-            hit.each(|server| async { server.disk()?.begin(*trouble).await }).await?;
+            context.each(|server| async { server.disk()?.begin(*trouble).await }).await?;
         }
         let mut flips = Vec::new();
         if let Some((bits, pattern)) = &asked.flip {
-            let seed = hit.seed;
-            let flipped =
-                hit.each(|server| async move { server.disk()?.flip(pattern, *bits, seed).await });
+            let seed = context.seed;
+            let flipped = context
+                .each(|server| async move { server.disk()?.flip(pattern, *bits, seed).await });
             flips = flipped.await?.concat();
         }
-        Ok(Box::new(Bad { hit, troubles: asked.troubles, flips }))
+        Ok(Box::new(Bad { context, troubles: asked.troubles, flips }))
     }
 }
 
 struct Bad {
-    hit: Hit,
+    context: FaultContext,
     troubles: Vec<Trouble>,
     flips: Vec<Flip>,
 }
 
 #[async_trait]
 impl Ongoing for Bad {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
-    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let (mut seen, mut unverified) = (Vec::new(), None);
         for trouble in &self.troubles {
-            let met = self.hit.each(|server| async { server.disk()?.end(*trouble).await }).await?;
+            let met =
+                self.context.each(|server| async { server.disk()?.end(*trouble).await }).await?;
             let hits = met.iter().sum::<u64>();
             if hits == 0 {
                 unverified = Some(Unverified::NoDiskCall { trouble: *trouble });
@@ -97,7 +101,7 @@ impl Ongoing for Bad {
             });
         }
         // Restarts the servers that exited on an error.
-        self.hit.each(|server| server.start()).await?;
+        self.context.each(|server| server.start()).await?;
         if let Some(first) = self.flips.first() {
             let bits = text::count(self.flips.len(), "bit", "bits");
             seen.push(format!("{bits} flipped, the first in {}", first.file.display()));
@@ -107,11 +111,11 @@ impl Ongoing for Bad {
 }
 
 /// What the options say, or all that is wrong with them.
-fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
+fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
     let mut asked = Asked::default();
     let mut wrong = Vec::new();
     let mut refuse = |option, message, accepted: &str| {
-        wrong.push(Unfit { option, message, accepted: accepted.into() });
+        wrong.push(InvalidOption { option, message, accepted: accepted.into() });
     };
     match options.text("full").as_deref() {
         None => {}

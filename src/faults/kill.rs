@@ -5,7 +5,7 @@ use std::io;
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
-use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
+use super::{Evidence, Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
 
 pub const KILL: Fault = Fault {
     name: "kill",
@@ -14,34 +14,34 @@ pub const KILL: Fault = Fault {
     done: "down",
     options: &[],
     subject: None,
-    leaves: Leaves::Ended,
-    act: &Kill,
+    leaves: NodeState::Ended,
+    injector: &Kill,
 };
 
 struct Kill;
 
 #[async_trait]
-impl Act for Kill {
-    fn mended_by(&self) -> MendedBy {
-        MendedBy::Supervisor(Signal::SIGKILL)
+impl Injector for Kill {
+    fn recovered_by(&self) -> RecoveredBy {
+        RecoveredBy::Supervisor(Signal::SIGKILL)
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        hit.each(|server| server.kill()).await?;
-        Ok(Box::new(Down { hit, seen: "all processes were killed" }))
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        context.each(|server| server.kill()).await?;
+        Ok(Box::new(Down { context, seen: "all processes were killed" }))
     }
 }
 
 /// Nodes whose processes have ended, until they are started again.
 pub struct Down {
-    pub hit: Hit,
+    pub context: FaultContext,
     pub seen: &'static str,
 }
 
 #[async_trait]
 impl Ongoing for Down {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
-        let over = self.hit.start().await?;
-        Ok(Seen { over, ..self.seen.into() })
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
+        let over = self.context.start().await?;
+        Ok(Evidence { over, ..self.seen.into() })
     }
 }

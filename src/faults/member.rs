@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep};
 
-use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Choice, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
+    Options,
+};
 
 pub const MEMBER: Fault = Fault {
     name: "member",
@@ -18,8 +21,8 @@ pub const MEMBER: Fault = Fault {
     done: "removed from the cluster",
     options: &[("remove", "n3"), ("add", "n3")],
     subject: Some("remove"),
-    leaves: Leaves::Outside,
-    act: &Member,
+    leaves: NodeState::Outside,
+    injector: &Member,
 };
 
 /// How long the others may refuse a change: some want to have been well for a while.
@@ -42,7 +45,7 @@ pub struct Membership {
 struct Member;
 
 #[async_trait]
-impl Act for Member {
+impl Injector for Member {
     fn is_brief(&self, options: &Options) -> bool {
         options.value("add").is_some()
     }
@@ -55,28 +58,33 @@ impl Act for Member {
         Needs { members: true, ..Needs::default() }
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         let accepted = || "`remove: n3` or `add: n3`".into();
         match options.iter().count() {
             1 => Vec::new(),
             0 => {
                 let message = "`member` requires `remove` or `add`".into();
-                vec![Unfit { option: "remove", message, accepted: accepted() }]
+                vec![InvalidOption { option: "remove", message, accepted: accepted() }]
             }
             _ => {
                 let message = "`remove` and `add` cannot be combined".into();
-                vec![Unfit { option: "add", message, accepted: accepted() }]
+                vec![InvalidOption { option: "add", message, accepted: accepted() }]
             }
         }
     }
 
-    fn unfit_there(&self, nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Unfit> {
+    fn validate_for(
+        &self,
+        nodes: &Choice,
+        options: &Options,
+        cluster: &[Name],
+    ) -> Vec<InvalidOption> {
         let option = if self.is_brief(options) { "add" } else { "remove" };
         match nodes.pick(cluster, cluster.first()).len() < cluster.len() {
             true => Vec::new(),
             false => {
                 let message = "at least one node must remain in the cluster".into();
-                vec![Unfit { option, message, accepted: format!("`{option}: one`") }]
+                vec![InvalidOption { option, message, accepted: format!("`{option}: one`") }]
             }
         }
     }
@@ -86,24 +94,28 @@ impl Act for Member {
         Some(format!("member {change} {nodes}"))
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        for (name, server) in hit.cluster.iter().filter(|(name, _)| hit.nodes.contains(name)) {
-            at_another(&hit, name, &server.membership()?.remove).await?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        for (name, server) in
+            context.cluster.iter().filter(|(name, _)| context.nodes.contains(name))
+        {
+            at_another(&context, name, &server.membership()?.remove).await?;
         }
-        Ok(Box::new(Outside(hit)))
+        Ok(Box::new(Outside(context)))
     }
 }
 
-struct Outside(Hit);
+struct Outside(FaultContext);
 
 #[async_trait]
 impl Ongoing for Outside {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
-        let Outside(hit) = *self;
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
+        let Outside(context) = *self;
         // One after the other: a cluster takes one change at a time.
-        for (name, server) in hit.cluster.iter().filter(|(name, _)| hit.nodes.contains(name)) {
+        for (name, server) in
+            context.cluster.iter().filter(|(name, _)| context.nodes.contains(name))
+        {
             if let Some(command) = server.membership()?.add {
-                at_another(&hit, name, &command).await?;
+                at_another(&context, name, &command).await?;
             }
             server.join().await?;
         }
@@ -112,10 +124,10 @@ impl Ongoing for Outside {
 }
 
 /// Runs a command about one node at the others, until one of them has done it.
-async fn at_another(hit: &Hit, about: &Name, command: &str) -> io::Result<()> {
+async fn at_another(context: &FaultContext, about: &Name, command: &str) -> io::Result<()> {
     let deadline = Instant::now() + AGREE_WITHIN;
-    let is_other = |(name, _): &&(Name, _)| name != about && !hit.nodes.contains(name);
-    let mut others = hit.cluster.iter().filter(is_other).cycle();
+    let is_other = |(name, _): &&(Name, _)| name != about && !context.nodes.contains(name);
+    let mut others = context.cluster.iter().filter(is_other).cycle();
     loop {
         let Some((_, other)) = others.next() else {
             return Err(io::Error::other("no other node can run the membership command"));
@@ -141,14 +153,14 @@ mod tests {
             options
         };
         let wrong = |names: &[&str]| -> Vec<String> {
-            Member.unfit(&told(names)).into_iter().map(|unfit| unfit.message).collect()
+            Member.validate(&told(names)).into_iter().map(|invalid| invalid.message).collect()
         };
         assert!(wrong(&["remove"]).is_empty() && wrong(&["add"]).is_empty());
         assert_eq!(wrong(&[]), ["`member` requires `remove` or `add`"]);
         assert_eq!(wrong(&["remove", "add"]), ["`remove` and `add` cannot be combined"]);
         let cluster = ["n1", "n2", "n3"].map(Name::from);
-        let unfit = |nodes| Member.unfit_there(&nodes, &told(&["add"]), &cluster);
-        assert!(unfit(Choice::Majority).is_empty());
-        assert_eq!(unfit(Choice::All)[0].accepted, "`add: one`");
+        let invalid = |nodes| Member.validate_for(&nodes, &told(&["add"]), &cluster);
+        assert!(invalid(Choice::Majority).is_empty());
+        assert_eq!(invalid(Choice::All)[0].accepted, "`add: one`");
     }
 }

@@ -1,13 +1,15 @@
 //! Node and link faults. Each is one module and one entry in [`FAULTS`]. Network partitions are in
 //! [`partition`].
 //!
-//! A planned fault has a [`Choice`] of nodes and [`Options`]. [`Fault::begin`] injects it into a [`Hit`]
+//! A planned fault has a [`Choice`] of nodes and [`Options`]. [`Fault::begin`] injects it into a [`FaultContext`]
 //! and returns an [`Ongoing`] fault, which heals it.
 
 mod choice;
 mod clock;
+mod context;
 mod disk;
 mod effect;
+mod evidence;
 mod kill;
 mod link;
 mod load;
@@ -20,29 +22,28 @@ mod power_cut;
 mod record;
 mod restart;
 mod run;
-mod seen;
+mod server;
 mod stop;
 mod stutter;
 
 use std::io;
-use std::sync::Arc;
 
 use async_trait::async_trait;
-use futures::future::try_join_all;
 use nix::sys::signal::Signal;
 use splitbrain_checkers::history::Name;
-use tokio::time::Instant;
 
-use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk, SandboxLinks};
-
+#[doc(hidden)]
+pub use crate::compat::faults::*;
 pub use choice::Choice;
+pub(crate) use context::FaultContext;
 pub use effect::Effect;
+pub use evidence::Evidence;
 pub use link::Regions;
 pub use load::keep_on;
 pub use member::Membership;
-pub use options::{Options, Unfit};
+pub use options::{InvalidOption, Options};
 pub use record::FaultRecord;
-pub use seen::Seen;
+pub use server::{Server, Servers};
 
 /// A fault that workloads can request by name.
 pub struct Fault {
@@ -58,14 +59,14 @@ pub struct Fault {
     pub options: &'static [(&'static str, &'static str)],
     /// The option that a scalar value sets. `None` if a scalar value selects the nodes.
     pub subject: Option<&'static str>,
-    pub leaves: Leaves,
-    act: &'static dyn Act,
+    pub leaves: NodeState,
+    injector: &'static dyn Injector,
 }
 
 /// The state of a node's processes during a fault. A node that is not up does not count against
 /// availability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Leaves {
+pub enum NodeState {
     Up,
     Frozen,
     Ended,
@@ -98,7 +99,7 @@ pub fn fault(name: &str) -> Option<&'static Fault> {
 /// A fault's name for display, with its parameters: `kill n1`, `disk errors fsync on n2`. `nodes`
 /// describes the affected nodes.
 pub fn label(name: &str, nodes: &str, options: &Options) -> String {
-    let label = fault(name).and_then(|fault| fault.act.label(nodes, options));
+    let label = fault(name).and_then(|fault| fault.injector.label(nodes, options));
     label.unwrap_or_else(|| match options.is_empty() {
         true => format!("{name} {nodes}"),
         false => format!("{name} {options} on {nodes}"),
@@ -107,52 +108,57 @@ pub fn label(name: &str, nodes: &str, options: &Options) -> String {
 
 impl Fault {
     /// Validates the options.
-    pub fn unfit(&self, options: &Options) -> Vec<Unfit> {
-        self.act.unfit(options)
+    pub fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        self.injector.validate(options)
     }
 
     /// Whether the fault is healed immediately, without a duration.
     pub fn is_brief(&self, options: &Options) -> bool {
-        self.act.is_brief(options)
+        self.injector.is_brief(options)
     }
 
     /// Whether the value of each option names the nodes, as in `remove: n3`.
     pub fn is_aimed(&self) -> bool {
-        self.act.is_aimed()
+        self.injector.is_aimed()
     }
 
     /// How the fault is reverted if the controller crashes. Required for attached clusters.
-    pub fn mended_by(&self) -> MendedBy {
-        self.act.mended_by()
+    pub fn recovered_by(&self) -> RecoveredBy {
+        self.injector.recovered_by()
     }
 
     /// What must be set up before the nodes start.
     pub fn needs(&self, options: &Options) -> Needs {
-        self.act.needs(options)
+        self.injector.needs(options)
     }
 
     /// Validates the selected nodes and the options against a cluster.
-    pub fn unfit_there(&self, nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Unfit> {
-        self.act.unfit_there(nodes, options, cluster)
+    pub fn validate_for(
+        &self,
+        nodes: &Choice,
+        options: &Options,
+        cluster: &[Name],
+    ) -> Vec<InvalidOption> {
+        self.injector.validate_for(nodes, options, cluster)
     }
 
     /// The default nodes.
-    pub fn nodes_unless_told(&self, options: &Options) -> Choice {
-        self.act.nodes_unless_told(options)
+    pub fn default_nodes(&self, options: &Options) -> Choice {
+        self.injector.default_nodes(options)
     }
 
     /// Injects the fault, and returns once it is in effect.
     ///
     /// # Errors
     /// If it could not be injected. The run must end.
-    pub async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        self.act.begin(hit).await
+    pub(crate) async fn inject(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        self.injector.begin(context).await
     }
 }
 
 /// What reverts a fault if the controller crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MendedBy {
+pub enum RecoveredBy {
     Nobody,
     Kernel,
     /// The servers' supervisor, if there is one that restarts a process after this signal.
@@ -164,11 +170,11 @@ pub enum MendedBy {
 pub struct Needs {
     /// A separate wall clock for each node.
     pub clock: bool,
-    /// A [`NodeDisk`] for each data directory.
+    /// A [`NodeDisk`](crate::sandbox::NodeDisk) for each data directory.
     pub disk: bool,
     /// Netfilter queues on the links.
     pub links: bool,
-    /// A [`MemoryGroup`] each.
+    /// A [`MemoryGroup`](crate::sandbox::MemoryGroup) for each node.
     pub memory: bool,
     /// A recipe with membership commands.
     pub members: bool,
@@ -178,9 +184,9 @@ pub struct Needs {
 
 /// The implementation of a fault.
 #[async_trait]
-trait Act: Sync {
+trait Injector: Sync {
     /// Validates the options, regardless of the cluster.
-    fn unfit(&self, _: &Options) -> Vec<Unfit> {
+    fn validate(&self, _: &Options) -> Vec<InvalidOption> {
         Vec::new()
     }
 
@@ -192,19 +198,19 @@ trait Act: Sync {
         false
     }
 
-    fn mended_by(&self) -> MendedBy {
-        MendedBy::Nobody
+    fn recovered_by(&self) -> RecoveredBy {
+        RecoveredBy::Nobody
     }
 
     fn needs(&self, _: &Options) -> Needs {
         Needs::default()
     }
 
-    fn unfit_there(&self, _nodes: &Choice, _: &Options, _cluster: &[Name]) -> Vec<Unfit> {
+    fn validate_for(&self, _nodes: &Choice, _: &Options, _cluster: &[Name]) -> Vec<InvalidOption> {
         Vec::new()
     }
 
-    fn nodes_unless_told(&self, _: &Options) -> Choice {
+    fn default_nodes(&self, _: &Options) -> Choice {
         Choice::One
     }
 
@@ -213,7 +219,7 @@ trait Act: Sync {
         None
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>>;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>>;
 }
 
 /// A fault that is in effect.
@@ -223,123 +229,13 @@ pub trait Ongoing: Send {
     ///
     /// # Errors
     /// If the heal fails. The run must end.
-    async fn end(self: Box<Self>) -> io::Result<Seen>;
+    async fn end(self: Box<Self>) -> io::Result<Evidence>;
 
     /// Like [`end`](Ongoing::end), but also returns the measured effect for the fault's record.
     ///
     /// # Errors
     /// If the heal fails. The run must end.
-    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         Ok((self.end().await?, Effect::default()))
     }
-}
-
-/// The context in which a fault is injected.
-#[derive(Clone)]
-pub struct Hit {
-    pub options: Options,
-    /// Seeds the random choices that are made at injection time.
-    pub seed: u64,
-    /// The affected nodes.
-    pub nodes: Vec<Name>,
-    /// All nodes, in cluster order.
-    pub cluster: Arc<[(Name, Arc<dyn Server>)]>,
-    /// The links between the nodes. `None` for an attached cluster.
-    pub links: Option<Arc<SandboxLinks>>,
-}
-
-impl Hit {
-    /// Does the same to all nodes that are hit, at once.
-    async fn each<'a, T, F>(&'a self, act: impl Fn(&'a dyn Server) -> F) -> io::Result<Vec<T>>
-    where
-        F: Future<Output = io::Result<T>>,
-    {
-        let hit = self.cluster.iter().filter(|(name, _)| self.nodes.contains(name));
-        try_join_all(hit.map(|(_, server)| act(&**server))).await
-    }
-
-    /// The affected nodes, in the order of the results of [`each`](Hit::each).
-    fn names(&self) -> impl Iterator<Item = Name> {
-        self.cluster.iter().map(|(name, _)| name.clone()).filter(|name| self.nodes.contains(name))
-    }
-
-    /// Starts the nodes that were hit and have ended. If others have done that already: when the last of
-    /// them was back.
-    async fn start(&self) -> io::Result<Option<Instant>> {
-        if let Some((_, first)) = self.cluster.first()
-            && self.nodes.len() == self.cluster.len()
-        {
-            first.recover().await?;
-        }
-        let back = self.each(|server| server.start()).await?;
-        Ok(back.into_iter().flatten().max())
-    }
-}
-
-/// Operations on one node: its server, its sidecars and all their child processes.
-#[async_trait]
-pub trait Server: Send + Sync {
-    /// Pauses all processes, and returns once they are stopped.
-    async fn freeze(&self) -> io::Result<()>;
-
-    /// Resumes all processes.
-    async fn thaw(&self) -> io::Result<()>;
-
-    /// Kills all processes at once. None is restarted before [`start`].
-    ///
-    /// [`start`]: Server::start
-    async fn kill(&self) -> io::Result<()>;
-
-    /// Sends SIGTERM to all processes and kills those that take too long. None is restarted before
-    /// [`start`]. Returns whether all exited on SIGTERM.
-    ///
-    /// [`start`]: Server::start
-    async fn stop(&self) -> io::Result<bool>;
-
-    /// Has no effect and is not called. Which exits a fault excuses follows from its name and options.
-    async fn hurt(&self) -> io::Result<()>;
-
-    /// Runs the recipe's recovery command. Called on the first node when all are down, before any restart.
-    async fn recover(&self) -> io::Result<()>;
-
-    /// Restarts the processes that have exited, on their existing data. If a supervisor does that, waits
-    /// for the restart and returns its time.
-    async fn start(&self) -> io::Result<Option<Instant>>;
-
-    /// The recipe's membership commands.
-    ///
-    /// # Errors
-    /// If the recipe has none.
-    fn membership(&self) -> io::Result<Membership>;
-
-    /// Kills the remaining processes, starts the node as a new member, and waits until it is ready.
-    async fn join(&self) -> io::Result<()>;
-
-    /// Makes the name `of` resolve to the address of the node `answer`, or to nothing, and verifies that
-    /// with a lookup.
-    async fn answer_name(&self, of: &Name, answer: Option<&Name>) -> io::Result<()>;
-
-    /// Pins all threads to these CPUs.
-    fn keep_on(&self, processors: &[usize]) -> io::Result<()>;
-
-    /// Runs a shell command in the node's namespaces.
-    async fn run(&self, command: &str) -> io::Result<()>;
-
-    /// The node's simulated disk.
-    ///
-    /// # Errors
-    /// If no planned fault needs one.
-    fn disk(&self) -> io::Result<&NodeDisk>;
-
-    /// The node's memory cgroup.
-    ///
-    /// # Errors
-    /// If no planned fault needs one.
-    fn memory(&self) -> io::Result<Arc<MemoryGroup>>;
-
-    /// The node's wall clock. Starts a probe process on the node.
-    ///
-    /// # Errors
-    /// If no planned fault needs one.
-    fn clock(&self) -> io::Result<NodeClock>;
 }

@@ -6,7 +6,10 @@ use std::io;
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 
-use super::{Act, Choice, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Choice, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
+    Options,
+};
 
 pub const NAME: Fault = Fault {
     name: "name",
@@ -15,39 +18,39 @@ pub const NAME: Fault = Fault {
     done: "resolving a name wrongly",
     options: &[("of", "n2"), ("answers", "nothing")],
     subject: None,
-    leaves: Leaves::Up,
-    act: &Look,
+    leaves: NodeState::Up,
+    injector: &Look,
 };
 
 struct Look;
 
 #[async_trait]
-impl Act for Look {
+impl Injector for Look {
     fn needs(&self, _: &Options) -> Needs {
         Needs { names: true, ..Needs::default() }
     }
 
-    fn nodes_unless_told(&self, _: &Options) -> Choice {
+    fn default_nodes(&self, _: &Options) -> Choice {
         Choice::All
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         let is_missing = |option: &&&str| options.text(option).is_none();
-        let unfit = |option: &&'static str| Unfit {
+        let invalid = |option: &&'static str| InvalidOption {
             option,
             message: format!("`name` requires `{option}`"),
             accepted: "`name: { of: n2, answers: nothing }`".into(),
         };
-        ["of", "answers"].iter().filter(is_missing).map(unfit).collect()
+        ["of", "answers"].iter().filter(is_missing).map(invalid).collect()
     }
 
-    fn unfit_there(&self, _: &Choice, options: &Options, cluster: &[Name]) -> Vec<Unfit> {
+    fn validate_for(&self, _: &Choice, options: &Options, cluster: &[Name]) -> Vec<InvalidOption> {
         let names = cluster.join(", ");
         let is_known = |name: &str| cluster.iter().any(|node| **node == *name);
         let mut wrong = Vec::new();
         let mut refuse = |option, name: String, accepted| {
             let message = format!("there is no node `{name}`");
-            wrong.push(Unfit { option, message, accepted });
+            wrong.push(InvalidOption { option, message, accepted });
         };
         let (of, answers) = (options.text("of"), options.text("answers"));
         if let Some(of) = of.filter(|of| !is_known(of)) {
@@ -64,11 +67,11 @@ impl Act for Look {
         Some(format!("name {of} resolves to {answer} on {nodes}"))
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let told = |option| hit.options.text(option).unwrap_or_default();
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let told = |option| context.options.text(option).unwrap_or_default();
         let (of, answer) = (Name::from(told("of")), told("answers"));
         let answer = Some(Name::from(answer)).filter(|answer| **answer != *NOTHING);
-        let misled = Misled { hit, of, answer };
+        let misled = Misled { context, of, answer };
         misled.answer(misled.answer.as_ref()).await?;
         Ok(Box::new(misled))
     }
@@ -77,7 +80,7 @@ impl Act for Look {
 const NOTHING: &str = "nothing";
 
 struct Misled {
-    hit: Hit,
+    context: FaultContext,
     of: Name,
     answer: Option<Name>,
 }
@@ -85,13 +88,13 @@ struct Misled {
 impl Misled {
     /// Has look-ups answered by the address of that node, and makes sure that programs get it.
     async fn answer(&self, answer: Option<&Name>) -> io::Result<()> {
-        self.hit.each(|server| server.answer_name(&self.of, answer)).await.map(drop)
+        self.context.each(|server| server.answer_name(&self.of, answer)).await.map(drop)
     }
 }
 
 #[async_trait]
 impl Ongoing for Misled {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         self.answer(Some(&self.of)).await?;
         let found =
             self.answer.as_ref().map_or(NOTHING.into(), |other| format!("{other}'s address"));
@@ -106,15 +109,15 @@ mod tests {
     #[test]
     fn names_and_answers_are_nodes() {
         let cluster = ["n1", "n2"].map(Name::from);
-        let unfit = |of: &str, answers: &str| -> Vec<String> {
+        let invalid = |of: &str, answers: &str| -> Vec<String> {
             let mut options = Options::default();
             options.set("of", of.into());
             options.set("answers", answers.into());
-            let unfit = Look.unfit_there(&Choice::All, &options, &cluster);
-            unfit.into_iter().map(|unfit| unfit.message).collect()
+            let invalid = Look.validate_for(&Choice::All, &options, &cluster);
+            invalid.into_iter().map(|invalid| invalid.message).collect()
         };
-        assert!(unfit("n1", "nothing").is_empty() && unfit("n1", "n2").is_empty());
-        assert_eq!(unfit("n3", "no"), ["there is no node `n3`", "there is no node `no`"]);
-        assert_eq!(Look.unfit(&Options::default()).len(), 2);
+        assert!(invalid("n1", "nothing").is_empty() && invalid("n1", "n2").is_empty());
+        assert_eq!(invalid("n3", "no"), ["there is no node `n3`", "there is no node `no`"]);
+        assert_eq!(Look.validate(&Options::default()).len(), 2);
     }
 }

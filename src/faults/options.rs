@@ -21,7 +21,7 @@ pub struct Options {
 
 /// An invalid or missing option.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Unfit {
+pub struct InvalidOption {
     pub option: &'static str,
     pub message: String,
     /// The values that would be accepted.

@@ -5,7 +5,7 @@ use std::io;
 
 use async_trait::async_trait;
 
-use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Seen};
+use super::{Evidence, Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
 
 pub const PAUSE: Fault = Fault {
     name: "pause",
@@ -14,29 +14,29 @@ pub const PAUSE: Fault = Fault {
     done: "paused",
     options: &[],
     subject: None,
-    leaves: Leaves::Frozen,
-    act: &Pause,
+    leaves: NodeState::Frozen,
+    injector: &Pause,
 };
 
 struct Pause;
 
 #[async_trait]
-impl Act for Pause {
-    fn mended_by(&self) -> MendedBy {
-        MendedBy::Kernel
+impl Injector for Pause {
+    fn recovered_by(&self) -> RecoveredBy {
+        RecoveredBy::Kernel
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        hit.each(|server| server.freeze()).await?;
-        Ok(Box::new(Paused(hit)))
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        context.each(|server| server.freeze()).await?;
+        Ok(Box::new(Paused(context)))
     }
 }
 
-struct Paused(Hit);
+struct Paused(FaultContext);
 
 #[async_trait]
 impl Ongoing for Paused {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         self.0.each(|server| server.thaw()).await?;
         Ok("all processes were paused".into())
     }

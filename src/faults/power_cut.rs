@@ -7,7 +7,10 @@ use splitbrain_injectors::disk::{Lost, Survivors};
 
 use super::effect::{Dropped, Unverified};
 use super::options::share;
-use super::{Act, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
+    Options,
+};
 use crate::support::text;
 
 pub const POWER_CUT: Fault = Fault {
@@ -18,53 +21,53 @@ pub const POWER_CUT: Fault = Fault {
     done: "without power",
     options: &[("keep", "50%")],
     subject: None,
-    leaves: Leaves::Ended,
-    act: &PowerCut,
+    leaves: NodeState::Ended,
+    injector: &PowerCut,
 };
 
 struct PowerCut;
 
 #[async_trait]
-impl Act for PowerCut {
+impl Injector for PowerCut {
     fn needs(&self, _: &Options) -> Needs {
         Needs { disk: true, ..Needs::default() }
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
-        let unfit = |message| Unfit { option: "keep", message, accepted: "`50%`".into() };
-        kept(options).err().map(unfit).into_iter().collect()
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        let invalid = |message| InvalidOption { option: "keep", message, accepted: "`50%`".into() };
+        kept(options).err().map(invalid).into_iter().collect()
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         // All nodes are paused first, so that none sees another fail and no sync in progress completes.
-        hit.each(|server| server.freeze()).await?;
-        hit.each(|server| async { server.disk()?.power_off().await }).await?;
-        hit.each(|server| server.kill()).await?;
-        Ok(Box::new(Dark(hit)))
+        context.each(|server| server.freeze()).await?;
+        context.each(|server| async { server.disk()?.power_off().await }).await?;
+        context.each(|server| server.kill()).await?;
+        Ok(Box::new(Dark(context)))
     }
 }
 
-struct Dark(Hit);
+struct Dark(FaultContext);
 
 #[async_trait]
 impl Ongoing for Dark {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
-    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
-        let Dark(hit) = *self;
-        let share = kept(&hit.options).map_err(io::Error::other)?;
-        let survivors = Survivors { share, seed: hit.seed };
-        let damage = hit
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
+        let Dark(context) = *self;
+        let share = kept(&context.options).map_err(io::Error::other)?;
+        let survivors = Survivors { share, seed: context.seed };
+        let damage = context
             .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
             .await?;
-        hit.start().await?;
+        context.start().await?;
         let lost: Vec<Lost> = damage.iter().map(|damage| damage.lost).collect();
         // A database that keeps its files elsewhere would survive any power cut.
         let is_unused = damage.iter().all(|damage| !damage.was_written);
         let unverified = is_unused.then_some(Unverified::NoDiskWrite);
-        let dropped = Dropped::of(&hit.names().zip(damage).collect::<Vec<_>>());
+        let dropped = Dropped::of(&context.names().zip(damage).collect::<Vec<_>>());
         Ok((told(&lost).into(), Effect { unverified, dropped }))
     }
 }

@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::{Partition, Proof, Pulse};
 
 use super::choice::ALL_NODES;
 use super::effect::Dropped;
-use super::{Effect, Leaves, Options};
+use super::{Effect, NodeState, Options};
 
 /// One fault of a run, as it was measured. A fault that could not be injected or healed ends the run
 /// and has no record. One that was injected but had no effect is [`unverified`](Self::unverified).
@@ -48,7 +48,7 @@ pub struct FaultRecord {
 impl FaultRecord {
     /// Whether the fault keeps this node from responding.
     pub fn silences(&self, node: &Name) -> bool {
-        super::fault(&self.fault).is_none_or(|fault| fault.leaves != Leaves::Up)
+        super::fault(&self.fault).is_none_or(|fault| fault.leaves != NodeState::Up)
             && self.nodes.contains(node)
     }
 

@@ -5,7 +5,7 @@ use std::io;
 use async_trait::async_trait;
 
 use super::stop::Stop;
-use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing, Options};
+use super::{Fault, FaultContext, Injector, NodeState, Ongoing, Options, RecoveredBy};
 
 pub const RESTART: Fault = Fault {
     name: "restart",
@@ -14,23 +14,23 @@ pub const RESTART: Fault = Fault {
     done: "down for a restart",
     options: &[],
     subject: None,
-    leaves: Leaves::Ended,
-    act: &Restart,
+    leaves: NodeState::Ended,
+    injector: &Restart,
 };
 
 struct Restart;
 
 #[async_trait]
-impl Act for Restart {
+impl Injector for Restart {
     fn is_brief(&self, _: &Options) -> bool {
         true
     }
 
-    fn mended_by(&self) -> MendedBy {
-        Stop.mended_by()
+    fn recovered_by(&self) -> RecoveredBy {
+        Stop.recovered_by()
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        Stop.begin(hit).await
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        Stop.begin(context).await
     }
 }

@@ -4,7 +4,7 @@ use std::io;
 
 use async_trait::async_trait;
 
-use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
+use super::{Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options};
 use crate::support::text;
 
 pub const RUN: Fault = Fault {
@@ -14,8 +14,8 @@ pub const RUN: Fault = Fault {
     done: "under a custom fault",
     options: &[("command", "\"touch {data}/full\""), ("undo", "\"rm {data}/full\"")],
     subject: Some("command"),
-    leaves: Leaves::Up,
-    act: &Run,
+    leaves: NodeState::Up,
+    injector: &Run,
 };
 
 /// The most columns that a command takes in a label.
@@ -24,10 +24,10 @@ const COMMAND_WIDTH: usize = 40;
 struct Run;
 
 #[async_trait]
-impl Act for Run {
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+impl Injector for Run {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         let missing = |name: &&&str| options.text(name).is_none_or(|text| text.trim().is_empty());
-        let unfit = |option: &&'static str| Unfit {
+        let invalid = |option: &&'static str| InvalidOption {
             option,
             message: format!("`run` requires a shell command in `{option}`"),
             accepted: match *option {
@@ -38,7 +38,7 @@ impl Act for Run {
             }
             .into(),
         };
-        ["command", "undo"].iter().filter(missing).map(unfit).collect()
+        ["command", "undo"].iter().filter(missing).map(invalid).collect()
     }
 
     fn label(&self, nodes: &str, options: &Options) -> Option<String> {
@@ -46,22 +46,22 @@ impl Act for Run {
         Some(format!("run `{command}` on {nodes}"))
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        run(&hit, "command").await?;
-        Ok(Box::new(Done(hit)))
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        run(&context, "command").await?;
+        Ok(Box::new(Done(context)))
     }
 }
 
-async fn run(hit: &Hit, option: &str) -> io::Result<()> {
-    let command = hit.options.text(option).unwrap_or_default();
-    hit.each(|server| server.run(&command)).await.map(drop)
+async fn run(context: &FaultContext, option: &str) -> io::Result<()> {
+    let command = context.options.text(option).unwrap_or_default();
+    context.each(|server| server.run(&command)).await.map(drop)
 }
 
-struct Done(Hit);
+struct Done(FaultContext);
 
 #[async_trait]
 impl Ongoing for Done {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         run(&self.0, "undo").await?;
         Ok("`command` and `undo` exited with code 0".into())
     }

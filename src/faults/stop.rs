@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
 use super::kill::Down;
-use super::{Act, Fault, Hit, Leaves, MendedBy, Ongoing};
+use super::{Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
 
 pub const STOP: Fault = Fault {
     name: "stop",
@@ -15,24 +15,24 @@ pub const STOP: Fault = Fault {
     done: "stopped",
     options: &[],
     subject: None,
-    leaves: Leaves::Ended,
-    act: &Stop,
+    leaves: NodeState::Ended,
+    injector: &Stop,
 };
 
 pub struct Stop;
 
 #[async_trait]
-impl Act for Stop {
-    fn mended_by(&self) -> MendedBy {
-        MendedBy::Supervisor(Signal::SIGTERM)
+impl Injector for Stop {
+    fn recovered_by(&self) -> RecoveredBy {
+        RecoveredBy::Supervisor(Signal::SIGTERM)
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let tidy = hit.each(|server| server.stop()).await?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let tidy = context.each(|server| server.stop()).await?;
         let seen = match tidy.into_iter().all(|tidy| tidy) {
             true => "all processes exited on SIGTERM",
             false => "some processes did not exit on SIGTERM and were killed",
         };
-        Ok(Box::new(Down { hit, seen }))
+        Ok(Box::new(Down { context, seen }))
     }
 }

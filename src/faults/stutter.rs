@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use super::{Act, Fault, Hit, Leaves, Ongoing, Options, Seen, Unfit};
+use super::{Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options};
 use crate::support::duration;
 use crate::support::text;
 
@@ -25,17 +25,17 @@ pub const STUTTER: Fault = Fault {
     done: "stuttering",
     options: &[STILL, EVERY],
     subject: None,
-    leaves: Leaves::Up,
-    act: &Stutter,
+    leaves: NodeState::Up,
+    injector: &Stutter,
 };
 
 struct Stutter;
 
 /// For how long it stands still, and goes on before it does so again.
-fn pace(options: &Options) -> Result<(Duration, Duration), Unfit> {
+fn pace(options: &Options) -> Result<(Duration, Duration), InvalidOption> {
     let read = |(option, usual): (&'static str, &str)| {
         let text = options.text(option).unwrap_or_else(|| usual.into());
-        let refusal = |message: String, accepted| Unfit { option, message, accepted };
+        let refusal = |message: String, accepted| InvalidOption { option, message, accepted };
         match duration::parse(&text) {
             Ok(time) if time < LEAST => Err(refusal(
                 format!("`{option}: {text}` is too short to pause processes"),
@@ -49,28 +49,29 @@ fn pace(options: &Options) -> Result<(Duration, Duration), Unfit> {
     let message = "`still` must be at least 10ms shorter than `every`".to_string();
     let accepted = "`still: 300ms, every: 1s`, or the `pause` fault".to_string();
     let rest = every.checked_sub(still).filter(|rest| *rest >= LEAST);
-    Ok((still, rest.ok_or(Unfit { option: STILL.0, message, accepted })?))
+    Ok((still, rest.ok_or(InvalidOption { option: STILL.0, message, accepted })?))
 }
 
 #[async_trait]
-impl Act for Stutter {
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+impl Injector for Stutter {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         pace(options).err().into_iter().collect()
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let (still, rest) = pace(&hit.options).map_err(|unfit| io::Error::other(unfit.message))?;
-        hit.each(|server| server.freeze()).await?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let (still, rest) =
+            pace(&context.options).map_err(|invalid| io::Error::other(invalid.message))?;
+        context.each(|server| server.freeze()).await?;
         let (stop, mut stopped) = oneshot::channel();
         let going_on = tokio::spawn(async move {
             for times in 1.. {
                 // The heal cuts a pause short. A dropped sender counts as a heal.
                 let is_healed = timeout(still, &mut stopped).await.is_ok();
-                hit.each(|server| server.thaw()).await?;
+                context.each(|server| server.thaw()).await?;
                 if is_healed || timeout(rest, &mut stopped).await.is_ok() {
                     return Ok(times);
                 }
-                hit.each(|server| server.freeze()).await?;
+                context.each(|server| server.freeze()).await?;
             }
             unreachable!("no run is that long")
         });
@@ -86,7 +87,7 @@ struct Stuttering {
 
 #[async_trait]
 impl Ongoing for Stuttering {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         // An error means that it has ended, with one of its own.
         let _ = self.stop.send(());
         let times = self.going_on.await.map_err(io::Error::other)??;
@@ -115,8 +116,8 @@ mod tests {
             ("1ms", "1s", "too short"),
             ("300", "1s", "no unit"),
         ] {
-            let unfit = pace(still, every).unwrap_err();
-            assert!(unfit.message.contains(told), "{unfit:?}");
+            let invalid = pace(still, every).unwrap_err();
+            assert!(invalid.message.contains(told), "{invalid:?}");
         }
     }
 }

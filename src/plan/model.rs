@@ -115,7 +115,7 @@ impl Workload {
     pub fn ends_nodes(&self) -> bool {
         let all = self.phases.iter().flat_map(Phase::node_faults);
         let mut known = all.filter_map(|fault| faults::fault(&fault.fault));
-        known.any(|fault| fault.leaves == faults::Leaves::Ended)
+        known.any(|fault| fault.leaves == faults::NodeState::Ended)
     }
 
     /// What its faults need before the nodes start.

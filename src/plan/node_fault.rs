@@ -104,7 +104,7 @@ pub fn read(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Read> {
     let (from, rolling) = (time(FROM), time(ROLLING));
     let fault = NodeFault {
         fault: known.name.into(),
-        nodes: nodes.unwrap_or_else(|| known.nodes_unless_told(&options)),
+        nodes: nodes.unwrap_or_else(|| known.default_nodes(&options)),
         options,
         drawn: Vec::new(),
         from: from?,

@@ -15,7 +15,7 @@ use super::record::Entry;
 use crate::backend::cluster::RunningNode;
 use crate::backend::cluster::monitor::{Injection, Monitor};
 use crate::faults::partition::{Active, Cut, Nemesis};
-use crate::faults::{self, FaultRecord, Hit, Leaves, Server};
+use crate::faults::{self, FaultContext, FaultRecord, NodeState, Server};
 use crate::plan::{NodeFault, Phase, Turn};
 use crate::sandbox::SandboxLinks;
 use crate::store::RunFolder;
@@ -141,7 +141,7 @@ impl Stage {
     /// A timeout means that the supervisor of an attached server could not bring it back.
     fn not_healed(&self, record: &FaultRecord, error: io::Error) -> HarnessFault {
         let is_down =
-            faults::fault(&record.fault).is_some_and(|fault| fault.leaves == Leaves::Ended);
+            faults::fault(&record.fault).is_some_and(|fault| fault.leaves == NodeState::Ended);
         if is_down && self.world.nodes.is_empty() && error.kind() == io::ErrorKind::TimedOut {
             let message = error.to_string();
             let is_named =
@@ -189,10 +189,10 @@ impl Stage {
         let commanded = clock.now();
         let (options, cluster) = (fault.options.clone(), Arc::clone(&self.world.servers));
         let (nodes_hit, links, seed) = (nodes.clone(), self.world.links.clone(), self.shared.seed);
-        let hit = Hit { options: options.clone(), seed, nodes: nodes_hit, cluster, links };
+        let hit = FaultContext { options: options.clone(), seed, nodes: nodes_hit, cluster, links };
         let all: Vec<Name> = self.world.servers.iter().map(|(name, _)| name.clone()).collect();
         let injection = self.world.monitor.injecting(known.name, &options, &nodes, &all);
-        let ongoing = known.begin(hit).await.map_err(|error| failed(&name, error))?;
+        let ongoing = known.inject(hit).await.map_err(|error| failed(&name, error))?;
         let began = clock.now();
         let record = FaultRecord {
             fault: fault.fault.clone(),
@@ -214,7 +214,7 @@ impl Stage {
 
     /// The clients of nodes that such a fault takes out of the cluster: nobody asks these meanwhile.
     fn outside(&self, fault: &str, nodes: &[Name]) -> impl Iterator<Item = &NodeClients> {
-        let leaves = faults::fault(fault).is_some_and(|fault| fault.leaves == Leaves::Outside);
+        let leaves = faults::fault(fault).is_some_and(|fault| fault.leaves == NodeState::Outside);
         self.clients.iter().filter(move |clients| leaves && nodes.contains(&clients.node))
     }
 

@@ -42,8 +42,9 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use crate::backend::access::{self, AccessError, Machine};
+pub use crate::faults::Servers;
 use crate::faults::partition::Nemesis;
-use crate::faults::{self, Fault, MendedBy, Server};
+use crate::faults::{self, Fault, RecoveredBy, Server};
 use crate::plan::{NodeFault, NodePlan, Phase, Plan, Target};
 use crate::sandbox::link_log::LinkLog;
 use crate::support::clock::Clock;
@@ -63,9 +64,6 @@ use rounds::Rounds;
 use server::AttachedServer;
 pub use show::{commands, example_rules};
 use supervisor::Supervisor;
-
-/// Nodes with what can be done to each.
-pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
 
 /// How often every machine hears of us. Its guard waits for some 25 s, its kernel for 29 s.
 const BEAT: Duration = Duration::from_secs(5);
@@ -170,7 +168,7 @@ impl AttachedCluster {
     /// If the plan has a pause and a machine cannot pause processes.
     pub async fn servers(&self, plan: &Plan) -> Result<Servers, KeeperError> {
         let faults = || plan.workload.phases.iter().flat_map(Phase::node_faults);
-        let is_pause = |fault: &NodeFault| mended_by(fault) == Some(MendedBy::Kernel);
+        let is_pause = |fault: &NodeFault| recovered_by(fault) == Some(RecoveredBy::Kernel);
         if faults().any(is_pause) {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
@@ -237,13 +235,13 @@ fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
     faults.filter_map(|fault| ends(fault, &node.name)).collect()
 }
 
-fn mended_by(fault: &NodeFault) -> Option<MendedBy> {
-    faults::fault(&fault.fault).map(Fault::mended_by)
+fn recovered_by(fault: &NodeFault) -> Option<RecoveredBy> {
+    faults::fault(&fault.fault).map(Fault::recovered_by)
 }
 
 /// The signal by which a fault may end the processes of that node.
 fn ends(fault: &NodeFault, node: &Name) -> Option<Signal> {
-    let Some(MendedBy::Supervisor(signal)) = mended_by(fault) else { return None };
+    let Some(RecoveredBy::Supervisor(signal)) = recovered_by(fault) else { return None };
     let may_hit =
         fault.nodes.needs_primary() || fault.nodes.pick(&fault.drawn, None).contains(node);
     may_hit.then_some(signal)

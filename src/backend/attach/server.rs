@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
-use splitbrain_checkers::history::Name;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
@@ -16,9 +15,8 @@ use super::sockets::Socket;
 use super::supervisor::Supervisor;
 use super::{addresses, processes};
 use crate::backend::access::namespace::NamespaceMachine;
-use crate::faults::{Membership, Server};
+use crate::faults::Server;
 use crate::plan::{NodePlan, Site};
-use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
 /// How long processes may take to end when they are killed, and when they are asked to.
 const KILLED_WITHIN: Duration = Duration::from_secs(5);
@@ -162,7 +160,8 @@ impl AttachedServer {
     /// Sends the signal, then SIGKILL if the server takes too long to exit. Returns whether the first
     /// signal was enough.
     async fn end(&self, signal: Signal) -> io::Result<bool> {
-        let Some(supervisor) = &self.supervisor else { return refused() };
+        let unsupervised = || io::Error::other("no supervisor would restart the server");
+        let supervisor = self.supervisor.as_ref().ok_or_else(unsupervised)?;
         let process = supervisor.process().await.map_err(io::Error::other)?;
         let down = || io::Error::other(format!("{supervisor} is not running"));
         let process = process.ok_or_else(down)?;
@@ -221,55 +220,9 @@ impl Server for AttachedServer {
         self.end(Signal::SIGTERM).await
     }
 
-    async fn hurt(&self) -> io::Result<()> {
-        refused()
-    }
-
-    /// That is up to whoever starts them.
-    async fn recover(&self) -> io::Result<()> {
-        Ok(())
-    }
-
     async fn start(&self) -> io::Result<Option<Instant>> {
         let returning = self.returning().take();
         let Some(returning) = returning else { return Ok(None) };
         returning.await?.map(Some)
     }
-
-    fn membership(&self) -> io::Result<Membership> {
-        refused()
-    }
-
-    async fn join(&self) -> io::Result<()> {
-        refused()
-    }
-
-    async fn answer_name(&self, _of: &Name, _answer: Option<&Name>) -> io::Result<()> {
-        refused()
-    }
-
-    fn keep_on(&self, _processors: &[usize]) -> io::Result<()> {
-        refused()
-    }
-
-    async fn run(&self, _command: &str) -> io::Result<()> {
-        refused()
-    }
-
-    fn disk(&self) -> io::Result<&NodeDisk> {
-        refused()
-    }
-
-    fn memory(&self) -> io::Result<Arc<MemoryGroup>> {
-        refused()
-    }
-
-    fn clock(&self) -> io::Result<NodeClock> {
-        refused()
-    }
-}
-
-/// Plans that ask for more are refused before a run.
-fn refused<T>() -> io::Result<T> {
-    Err(io::Error::other("this fault is not supported on an existing cluster"))
 }

@@ -5,11 +5,11 @@
 
 pub mod command;
 mod family;
-mod hit;
 pub mod monitor;
 mod node;
 mod process;
 mod ready;
+mod server;
 
 use std::fs::File;
 use std::path::Path;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Name, Time};
 use tokio::sync::watch;
 
-use crate::faults::{self, Leaves, Options};
+use crate::faults::{self, NodeState, Options};
 use crate::store::RunFolder;
 use crate::store::exits::{Cause, Excuse, Exit, Exits, Reason};
 use crate::support::clock::Clock;
@@ -414,7 +414,7 @@ fn is_permanent(reason: Reason, options: &Options) -> bool {
 }
 
 fn ends_processes(fault: &str) -> bool {
-    faults::fault(fault).is_some_and(|fault| fault.leaves == Leaves::Ended)
+    faults::fault(fault).is_some_and(|fault| fault.leaves == NodeState::Ended)
 }
 
 #[cfg(test)]

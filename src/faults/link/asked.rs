@@ -7,7 +7,7 @@ use splitbrain_injectors::links::Quality;
 
 use super::regions::Regions;
 use super::values::{DELAY_MOST, Refusal, flaky, groups, rate, share, time, yes_or_no};
-use crate::faults::{Options, Unfit};
+use crate::faults::{InvalidOption, Options};
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Asked {
@@ -24,9 +24,9 @@ impl Asked {
     ///
     /// # Errors
     /// All that is wrong with them.
-    pub fn read(options: &Options) -> Result<Asked, Vec<Unfit>> {
-        let mut unfit = Vec::new();
-        let mut read = Reader { options, unfit: &mut unfit };
+    pub fn read(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
+        let mut invalid = Vec::new();
+        let mut read = Reader { options, invalid: &mut invalid };
         let quality = Quality {
             delay: read.value("delay", |value| time(value, DELAY_MOST)),
             jitter: read.value("jitter", |value| time(value, DELAY_MOST)),
@@ -46,21 +46,29 @@ impl Asked {
         let between = read.value("between", groups);
         let one_way = read.value("one-way", yes_or_no);
         let regions = Regions::read(options).unwrap_or_else(|wrong| {
-            unfit.push(wrong);
+            invalid.push(wrong);
             Regions::default()
         });
-        let is_delay_known = unfit.iter().all(|unfit| unfit.option != "delay");
+        let is_delay_known = invalid.iter().all(|invalid| invalid.option != "delay");
         if quality.jitter > quality.delay && is_delay_known {
             let message = "`jitter` is greater than `delay`".to_string();
-            unfit.push(Unfit { option: "jitter", message, accepted: "at most `delay`".into() });
+            invalid.push(InvalidOption {
+                option: "jitter",
+                message,
+                accepted: "at most `delay`".into(),
+            });
         }
-        if quality == Quality::default() && regions.is_empty() && unfit.is_empty() {
+        if quality == Quality::default() && regions.is_empty() && invalid.is_empty() {
             let message = "`link` requires at least one link fault".into();
             let accepted = "one or more of `delay: 50ms`, `loss: 1%`, `rate: 10Mbit/s`, \
                             `flaky: { up: 2s, down: 1s }` (see `splitbrain list faults`)";
-            unfit.push(Unfit { option: "delay", message, accepted: accepted.into() });
+            invalid.push(InvalidOption { option: "delay", message, accepted: accepted.into() });
         }
-        if unfit.is_empty() { Ok(Asked { quality, regions, between, one_way }) } else { Err(unfit) }
+        if invalid.is_empty() {
+            Ok(Asked { quality, regions, between, one_way })
+        } else {
+            Err(invalid)
+        }
     }
 
     /// How good each link of this cluster is to be of those that it is about.
@@ -97,7 +105,7 @@ impl Asked {
 
 struct Reader<'a> {
     options: &'a Options,
-    unfit: &'a mut Vec<Unfit>,
+    invalid: &'a mut Vec<InvalidOption>,
 }
 
 impl Reader<'_> {
@@ -110,7 +118,7 @@ impl Reader<'_> {
         let Some(value) = self.options.value(option) else { return T::default() };
         parse(value).unwrap_or_else(|(message, accepted)| {
             let message = format!("`{option}`: {message}");
-            self.unfit.push(Unfit { option, message, accepted });
+            self.invalid.push(InvalidOption { option, message, accepted });
             T::default()
         })
     }
@@ -166,9 +174,10 @@ mod tests {
             "corrupt": "-1%", "rate": "10MB/s", "flaky": { "up": "2s" }, "between": [["n1"]],
             "one-way": "maybe"
         });
-        let unfit = Asked::read(&options(wrong.clone())).unwrap_err();
-        let options_with_mistakes: Vec<&str> = unfit.iter().map(|unfit| unfit.option).collect();
-        assert_eq!(options_with_mistakes.len(), wrong.as_object().unwrap().len(), "{unfit:?}");
+        let invalid = Asked::read(&options(wrong.clone())).unwrap_err();
+        let options_with_mistakes: Vec<&str> =
+            invalid.iter().map(|invalid| invalid.option).collect();
+        assert_eq!(options_with_mistakes.len(), wrong.as_object().unwrap().len(), "{invalid:?}");
         for (wrong, told) in [
             (json!({}), "requires at least one"),
             (json!({ "between": [["n1"], ["n2"]] }), "requires at least one"),
@@ -180,8 +189,11 @@ mod tests {
             (json!({ "loss": "1%", "between": "n1" }), "expected a list of node groups"),
             (json!({ "flaky": { "up": "2s", "down": "1s", "on": 1 } }), "unknown field `on`"),
         ] {
-            let unfit = Asked::read(&options(wrong.clone())).unwrap_err();
-            assert!(unfit.len() == 1 && unfit[0].message.contains(told), "{wrong}: {unfit:?}");
+            let invalid = Asked::read(&options(wrong.clone())).unwrap_err();
+            assert!(
+                invalid.len() == 1 && invalid[0].message.contains(told),
+                "{wrong}: {invalid:?}"
+            );
         }
     }
 

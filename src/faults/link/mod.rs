@@ -15,7 +15,10 @@ use tokio::task::spawn_blocking;
 
 use super::choice::ALL_NODES;
 use super::effect::Unverified;
-use super::{Act, Choice, Effect, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Choice, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState,
+    Ongoing, Options,
+};
 use crate::sandbox::{LinkSeen, SandboxLinks, Worse};
 use crate::support::text;
 use asked::Asked;
@@ -42,37 +45,45 @@ pub const LINK: Fault = Fault {
         ("one-way", "true"),
     ],
     subject: None,
-    leaves: Leaves::Up,
-    act: &BadLinks,
+    leaves: NodeState::Up,
+    injector: &BadLinks,
 };
 
 struct BadLinks;
 
 #[async_trait]
-impl Act for BadLinks {
-    fn nodes_unless_told(&self, options: &Options) -> Choice {
+impl Injector for BadLinks {
+    fn default_nodes(&self, options: &Options) -> Choice {
         match Asked::read(options) {
             Ok(asked) if !asked.between.is_empty() => Choice::Nodes(asked.between.concat()),
             _ => Choice::All,
         }
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         Asked::read(options).err().unwrap_or_default()
     }
 
-    fn unfit_there(&self, nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Unfit> {
+    fn validate_for(
+        &self,
+        nodes: &Choice,
+        options: &Options,
+        cluster: &[Name],
+    ) -> Vec<InvalidOption> {
         let Ok(asked) = Asked::read(options) else { return Vec::new() };
         // Those that are hit are asked for elsewhere.
         let is_hit = |name| matches!(nodes, Choice::Nodes(hit) if hit.contains(name));
         let strangers = asked.between.iter().flatten();
         let strangers = strangers.filter(|name| !cluster.contains(name) && !is_hit(name));
-        let unfit =
-            |option, message, accepted: &str| Unfit { option, message, accepted: accepted.into() };
-        let stranger = |name: &Name| {
-            unfit("between", format!("there is no node `{name}`"), &cluster.join(", "))
+        let invalid = |option, message, accepted: &str| InvalidOption {
+            option,
+            message,
+            accepted: accepted.into(),
         };
-        let strangers: Vec<Unfit> = strangers.map(stranger).collect();
+        let stranger = |name: &Name| {
+            invalid("between", format!("there is no node `{name}`"), &cluster.join(", "))
+        };
+        let strangers: Vec<InvalidOption> = strangers.map(stranger).collect();
         // Whoever is drawn, or leads: some link has to be meant.
         let is_meant = |drawn: &Name| {
             let others = cluster.iter().filter(|node| *node != drawn);
@@ -92,7 +103,7 @@ impl Act for BadLinks {
             ),
             false => ("between", "groups that include the selected nodes, or no `between`"),
         };
-        vec![unfit(option, "`link` selects no link of this cluster".into(), accepted)]
+        vec![invalid(option, "`link` selects no link of this cluster".into(), accepted)]
     }
 
     fn needs(&self, _: &Options) -> Needs {
@@ -103,12 +114,12 @@ impl Act for BadLinks {
         (nodes == ALL_NODES).then(|| format!("link {options}"))
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let asked = Asked::read(&hit.options);
-        let asked = asked.map_err(|unfit| io::Error::other(unfit[0].message.clone()))?;
-        let cluster: Vec<Name> = hit.cluster.iter().map(|(name, _)| name.clone()).collect();
-        let qualities = asked.qualities(&hit.nodes, &cluster);
-        let links = hit.links.ok_or_else(|| {
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let asked = Asked::read(&context.options);
+        let asked = asked.map_err(|invalid| io::Error::other(invalid[0].message.clone()))?;
+        let cluster: Vec<Name> = context.cluster.iter().map(|(name, _)| name.clone()).collect();
+        let qualities = asked.qualities(&context.nodes, &cluster);
+        let links = context.links.ok_or_else(|| {
             io::Error::other("link faults are not supported on an attached cluster")
         })?;
         let worsen = Arc::clone(&links);
@@ -125,17 +136,17 @@ struct Bad {
 
 #[async_trait]
 impl Ongoing for Bad {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
-    async fn heal(self: Box<Self>) -> io::Result<(Seen, Effect)> {
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let Bad { links, worse, quality } = *self;
         let seen = spawn_blocking(move || links.mend(worse)).await?.map_err(io::Error::other)?;
         let mut delays: Vec<Duration> = seen.iter().filter_map(|link| link.fastest).collect();
         delays.sort();
         let effect = Effect::unverified(unverified(&quality, &seen));
-        let seen = Seen {
+        let seen = Evidence {
             words: told(&seen),
             one_way: delays.get(delays.len() / 2).copied(),
             one_way_at_most: seen.iter().filter_map(|link| link.slowest).max(),
@@ -211,16 +222,16 @@ mod tests {
             for (name, value) in written.as_object().unwrap() {
                 options.set(name, value.clone());
             }
-            let unfit = LINK.unfit_there(&nodes, &options, &cluster);
-            unfit.into_iter().map(|unfit| unfit.option).collect()
+            let invalid = LINK.validate_for(&nodes, &options, &cluster);
+            invalid.into_iter().map(|invalid| invalid.option).collect()
         };
         let all = || Choice::All;
         assert_eq!(told(all(), json!({})), [""; 0]);
         assert_eq!(told(all(), json!({ "one-way": true })), ["one-way"]);
         assert_eq!(told(Choice::Primary, json!({ "one-way": true })), [""; 0]);
         assert_eq!(told(all(), json!({ "between": ["n1", ["n8", "n9"]] })), ["between"; 2]);
-        let hit = Choice::Nodes(vec!["n1".into(), "n9".into()]);
-        assert_eq!(told(hit, json!({ "between": ["n1", "n9"] })), [""; 0], "refused elsewhere");
+        let context = Choice::Nodes(vec!["n1".into(), "n9".into()]);
+        assert_eq!(told(context, json!({ "between": ["n1", "n9"] })), [""; 0], "refused elsewhere");
         let two = json!({ "between": ["n1", "n2"] });
         assert_eq!(told(all(), two.clone()), [""; 0]);
         for choice in [Choice::One, Choice::Primary, Choice::Replica] {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::values::{self, Refusal};
-use crate::faults::{Options, Unfit};
+use crate::faults::{InvalidOption, Options};
 
 /// Where the round trips come from, in a few words.
 const PUBLISHED: &str = "medians between Azure's regions, July 2026 (Microsoft)";
@@ -45,21 +45,21 @@ impl Regions {
     ///
     /// # Errors
     /// If either option is invalid.
-    pub fn read(options: &Options) -> Result<Regions, Unfit> {
-        let unfit = |option: &'static str| {
-            move |(message, accepted): Refusal| Unfit {
+    pub fn read(options: &Options) -> Result<Regions, InvalidOption> {
+        let invalid = |option: &'static str| {
+            move |(message, accepted): Refusal| InvalidOption {
                 option,
                 message: format!("`{option}`: {message}"),
                 accepted,
             }
         };
         let own = options.value("distances").map(distances).transpose();
-        let own = own.map_err(unfit("distances"))?.unwrap_or_default();
+        let own = own.map_err(invalid("distances"))?.unwrap_or_default();
         let names = options.value("regions").map(|value| names(value, &own)).transpose();
-        let names = names.map_err(unfit("regions"))?.unwrap_or_default();
+        let names = names.map_err(invalid("regions"))?.unwrap_or_default();
         let regions = Regions { names, own };
         match regions.missing() {
-            Some(refusal) => Err(unfit("distances")(refusal)),
+            Some(refusal) => Err(invalid("distances")(refusal)),
             None => Ok(regions),
         }
     }
@@ -181,7 +181,7 @@ mod tests {
 
     use super::*;
 
-    fn read(written: Value) -> Result<Regions, Unfit> {
+    fn read(written: Value) -> Result<Regions, InvalidOption> {
         let mut options = Options::default();
         for (name, value) in written.as_object().unwrap() {
             options.set(name, value.clone());
@@ -249,8 +249,11 @@ mod tests {
                 "`office` is not listed",
             ),
         ] {
-            let unfit = read(wrong.clone()).unwrap_err();
-            assert!(unfit.option == option && unfit.message.contains(told), "{wrong}: {unfit:?}");
+            let invalid = read(wrong.clone()).unwrap_err();
+            assert!(
+                invalid.option == option && invalid.message.contains(told),
+                "{wrong}: {invalid:?}"
+            );
         }
     }
 }

@@ -13,7 +13,9 @@ use async_trait::async_trait;
 use self::processor::allowed;
 pub use self::processor::keep_on;
 use super::options::share;
-use super::{Act, Fault, Hit, Leaves, Needs, Ongoing, Options, Seen, Unfit};
+use super::{
+    Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing, Options,
+};
 use crate::sandbox::{self, MEMORY, MemoryGroup};
 use crate::support::text;
 
@@ -24,29 +26,29 @@ pub const LOAD: Fault = Fault {
     done: "under load",
     options: &[("processor", "90%"), ("memory", "80%")],
     subject: None,
-    leaves: Leaves::Up,
-    act: &Load,
+    leaves: NodeState::Up,
+    injector: &Load,
 };
 
 struct Load;
 
 #[async_trait]
-impl Act for Load {
+impl Injector for Load {
     fn needs(&self, options: &Options) -> Needs {
         Needs { memory: options.value("memory").is_some(), ..Needs::default() }
     }
 
-    fn unfit(&self, options: &Options) -> Vec<Unfit> {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         asked(options).err().unwrap_or_default()
     }
 
-    async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
-        let refused = |unfit: Vec<Unfit>| io::Error::other(unfit[0].message.clone());
-        let asked = asked(&hit.options).map_err(refused)?;
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let refused = |invalid: Vec<InvalidOption>| io::Error::other(invalid[0].message.clone());
+        let asked = asked(&context.options).map_err(refused)?;
         let processors = allowed()?;
         let (mut busy, mut large) = (Vec::new(), Vec::new());
-        for (number, (name, server)) in hit.cluster.iter().enumerate() {
-            if !hit.nodes.contains(name) {
+        for (number, (name, server)) in context.cluster.iter().enumerate() {
+            if !context.nodes.contains(name) {
                 continue;
             }
             if let Some(share) = asked.memory {
@@ -60,12 +62,12 @@ impl Act for Load {
                 busy.push(processor::Neighbour::start(processor, share)?);
             }
         }
-        Ok(Box::new(Loaded { hit, asked, processors, busy, large }))
+        Ok(Box::new(Loaded { context, asked, processors, busy, large }))
     }
 }
 
 struct Loaded {
-    hit: Hit,
+    context: FaultContext,
     asked: Asked,
     processors: Vec<usize>,
     busy: Vec<processor::Neighbour>,
@@ -74,20 +76,20 @@ struct Loaded {
 
 #[async_trait]
 impl Ongoing for Loaded {
-    async fn end(self: Box<Self>) -> io::Result<Seen> {
+    async fn end(self: Box<Self>) -> io::Result<Evidence> {
         let mut seen = Vec::new();
         if let Some(share) = self.asked.processor {
             for neighbour in &self.busy {
                 seen.push(neighbour.seen(share)?);
             }
-            self.hit.each(async |server| server.keep_on(&self.processors)).await?;
+            self.context.each(async |server| server.keep_on(&self.processors)).await?;
         }
         if let Some(share) = self.asked.memory {
             let mut ended = 0;
             for (memory, neighbour) in self.large {
                 ended += memory.give_back(neighbour).await?;
             }
-            self.hit.each(|server| server.start()).await?;
+            self.context.each(|server| server.start()).await?;
             let (taken, all) = ((MEMORY as f64 * share) as u64 >> 20, MEMORY >> 20);
             let ended = text::count(ended as usize, "process", "processes");
             seen.push(format!("{taken} of {all} MiB taken, {ended} OOM-killed"));
@@ -105,10 +107,14 @@ struct Asked {
 }
 
 /// What the options say, or all that is wrong with them.
-fn asked(options: &Options) -> Result<Asked, Vec<Unfit>> {
+fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
     let mut wrong = Vec::new();
     let mut refuse = |option, message| {
-        wrong.push(Unfit { option, message, accepted: "`processor: 90%`, `memory: 80%`".into() });
+        wrong.push(InvalidOption {
+            option,
+            message,
+            accepted: "`processor: 90%`, `memory: 80%`".into(),
+        });
     };
     let mut part = |option| {
         let text = options.text(option)?;
@@ -138,8 +144,8 @@ mod tests {
             let mut options = Options::default();
             written.iter().for_each(|(name, text)| options.set(name, (*text).into()));
             let needs = Load.needs(&options).memory;
-            let wrong = |wrong: Vec<Unfit>| -> Vec<String> {
-                wrong.into_iter().map(|unfit| unfit.message).collect()
+            let wrong = |wrong: Vec<InvalidOption>| -> Vec<String> {
+                wrong.into_iter().map(|invalid| invalid.message).collect()
             };
             asked(&options).map(|asked| (asked.processor, asked.memory, needs)).map_err(wrong)
         };

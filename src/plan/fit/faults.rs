@@ -6,7 +6,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problems, Subject, count};
-use crate::faults::{self, Choice, Leaves, MendedBy};
+use crate::faults::{self, Choice, NodeState, RecoveredBy};
 use crate::plan::model::NodeFault;
 use crate::plan::names::instead_of;
 use crate::support::duration;
@@ -25,7 +25,7 @@ pub fn check(
         let names = faults::FAULTS.iter().map(|fault| fault.name);
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
-    if cluster.attached && known.mended_by() == MendedBy::Nobody {
+    if cluster.attached && known.recovered_by() == RecoveredBy::Nobody {
         let message = format!(
             "`{name}` is not supported on an existing cluster: nothing would revert it if \
              splitbrain crashed"
@@ -33,13 +33,13 @@ pub fn check(
         let accepted = "use `partition`, `pause` or `kill`, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
     }
-    let there = |nodes: &Vec<Name>| known.unfit_there(&fault.nodes, &fault.options, nodes);
+    let there = |nodes: &Vec<Name>| known.validate_for(&fault.nodes, &fault.options, nodes);
     let there = cluster.nodes.as_ref().map(there).unwrap_or_default();
-    for unfit in known.unfit(&fault.options).into_iter().chain(there) {
+    for unfit in known.validate(&fault.options).into_iter().chain(there) {
         let told = Subject::Told(place.0, place.1, unfit.option.into());
         problems.add(told, unfit.message, unfit.accepted);
     }
-    if cluster.forgets && known.leaves == Leaves::Ended {
+    if cluster.forgets && known.leaves == NodeState::Ended {
         let target = &cluster.description;
         let message =
             format!("{target} keeps its data only in memory, so `{name}` always loses it");

@@ -114,10 +114,6 @@ impl Server for RunningNode {
         Err(io::Error::other(format!("`{command}` failed ({}): {said}", output.status)))
     }
 
-    async fn hurt(&self) -> io::Result<()> {
-        Ok(())
-    }
-
     fn disk(&self) -> io::Result<&NodeDisk> {
         RunningNode::disk(self)
             .ok_or_else(|| io::Error::other("the node has no fault-injecting disk"))

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 /// What was observed during a fault.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct Evidence {
     /// For people: `all processes were killed`.
     pub words: String,
     /// For a link fault: the one-way delay without scheduler noise, median of all its links.
@@ -17,8 +17,8 @@ pub struct Seen {
     pub over: Option<Instant>,
 }
 
-impl<T: Into<String>> From<T> for Seen {
-    fn from(words: T) -> Seen {
-        Seen { words: words.into(), ..Seen::default() }
+impl<T: Into<String>> From<T> for Evidence {
+    fn from(words: T) -> Evidence {
+        Evidence { words: words.into(), ..Evidence::default() }
     }
 }

@@ -1,0 +1,53 @@
+//! What an injector is given: the affected nodes, and access to the cluster.
+
+use std::io;
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use splitbrain_checkers::history::Name;
+use tokio::time::Instant;
+
+use super::{Options, Server, Servers};
+use crate::sandbox::SandboxLinks;
+
+/// The context in which a fault is injected.
+#[derive(Clone)]
+pub(crate) struct FaultContext {
+    pub options: Options,
+    /// Seeds the random choices that are made at injection time.
+    pub seed: u64,
+    /// The affected nodes.
+    pub nodes: Vec<Name>,
+    /// All nodes, in cluster order.
+    pub cluster: Servers,
+    /// The links between the nodes. `None` for an attached cluster.
+    pub links: Option<Arc<SandboxLinks>>,
+}
+
+impl FaultContext {
+    /// Applies an operation to all affected nodes at once.
+    pub async fn each<'a, T, F>(&'a self, act: impl Fn(&'a dyn Server) -> F) -> io::Result<Vec<T>>
+    where
+        F: Future<Output = io::Result<T>>,
+    {
+        let affected = self.cluster.iter().filter(|(name, _)| self.nodes.contains(name));
+        try_join_all(affected.map(|(_, server)| act(&**server))).await
+    }
+
+    /// The affected nodes, in the order of the results of [`each`](FaultContext::each).
+    pub fn names(&self) -> impl Iterator<Item = Name> {
+        self.cluster.iter().map(|(name, _)| name.clone()).filter(|name| self.nodes.contains(name))
+    }
+
+    /// Restarts the affected nodes that are down. If a supervisor restarted them, returns when the last
+    /// one was back.
+    pub async fn start(&self) -> io::Result<Option<Instant>> {
+        if let Some((_, first)) = self.cluster.first()
+            && self.nodes.len() == self.cluster.len()
+        {
+            first.recover().await?;
+        }
+        let back = self.each(|server| server.start()).await?;
+        Ok(back.into_iter().flatten().max())
+    }
+}
