@@ -22,11 +22,13 @@ pub mod faults {
 
     use splitbrain_checkers::history::Name;
 
-    use crate::faults::{Choice, Fault, FaultContext, Ongoing, Options, Servers};
+    use crate::faults::{Choice, Fault, FaultContext, KINDS, Ongoing, Options, Servers};
     pub use crate::faults::{
         Evidence as Seen, InvalidOption as Unfit, NodeState as Leaves, RecoveredBy as MendedBy,
     };
     use crate::sandbox::SandboxLinks;
+
+    pub const FAULTS: [&Fault; 13] = *KINDS.first_chunk().unwrap();
 
     #[derive(Clone)]
     pub struct Hit {
@@ -57,7 +59,63 @@ pub mod faults {
 
         pub async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
             let Hit { options, seed, nodes, cluster, links } = hit;
-            self.inject(FaultContext { options, seed, nodes, cluster, links }).await
+            self.inject(FaultContext { options, seed, nodes, cluster, links, partition: None })
+                .await
+        }
+    }
+}
+
+/// Re-exported by [`crate::plan`].
+pub mod plan {
+    use std::fmt;
+    use std::time::Duration;
+
+    use crate::faults::FaultSpec;
+    use crate::plan::{NodeFault, Phase};
+
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Turn {
+        Cut,
+        Fault { fault: usize, number: usize },
+    }
+
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Moment {
+        Begin(Turn),
+        End(Turn),
+    }
+
+    /// The planned moments of a phase. At one instant, ends precede starts, except for brief faults.
+    pub fn schedule(phase: &Phase) -> Vec<(Duration, Moment)> {
+        let mut moments = Vec::new();
+        if !phase.partitions().is_empty() {
+            moments.push((Duration::ZERO, 1, Moment::Begin(Turn::Cut)));
+        }
+        for (fault, spec) in phase.node_faults().iter().map(FaultSpec::from).enumerate() {
+            for (number, times) in spec.turns(phase.length()).into_iter().enumerate() {
+                let turn = Turn::Fault { fault, number };
+                let end = match spec.is_brief() {
+                    true => Some((times.from, 2)),
+                    false => times.to.map(|to| (to, 0)),
+                };
+                moments.push((times.from, 1, Moment::Begin(turn)));
+                moments.extend(end.map(|(at, rank)| (at, rank, Moment::End(turn))));
+            }
+        }
+        moments.sort_by_key(|(at, rank, _)| (*at, *rank));
+        moments.into_iter().map(|(at, _, moment)| (at, moment)).collect()
+    }
+
+    #[doc(hidden)]
+    impl NodeFault {
+        pub fn turns(&self, phase: Duration) -> Vec<(Duration, Option<Duration>)> {
+            FaultSpec::from(self).turns(phase).iter().map(|turn| (turn.from, turn.to)).collect()
+        }
+    }
+
+    impl fmt::Display for NodeFault {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            FaultSpec::from(self).fmt(f)
         }
     }
 }

@@ -1,7 +1,54 @@
-//! The cluster under test: started in the sandbox (`cluster`), or an existing one ([`attach`]).
+//! The cluster under test. The two backends start one in the sandbox, or [`attach`] to an existing one.
 
 pub mod access;
 pub mod attach;
 pub(crate) mod cluster;
 pub mod doctor;
+mod sandboxed;
 pub(crate) mod sweeper;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use splitbrain_checkers::history::Name;
+
+use crate::faults::partition::Nemesis;
+use crate::faults::{Capabilities, Servers};
+use crate::plan::NodePlan;
+use crate::sandbox::SandboxLinks;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use cluster::RunningNode;
+pub(crate) use sandboxed::Sandboxed;
+
+/// A cluster that is up, for the duration of a run.
+#[async_trait(?Send)]
+pub(crate) trait Backend {
+    /// Starts to observe the cluster on the run's clock, and returns what faults are applied through.
+    async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault>;
+
+    /// How the client thread of a node enters its network.
+    fn client_entry(&self, node: &NodePlan) -> Enter;
+
+    /// Stops or releases the cluster. `is_judged` is false after a harness error.
+    async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault>;
+}
+
+pub(crate) type Enter = Box<dyn FnOnce() -> Result<(), String> + Send>;
+
+/// What a session applies faults through.
+pub(crate) struct Handles {
+    pub capabilities: Capabilities,
+    pub nemesis: Arc<dyn Nemesis>,
+    pub servers: Servers,
+    /// `None` for an attached cluster.
+    pub links: Option<Arc<SandboxLinks>>,
+    /// Empty for an attached cluster.
+    pub nodes: Vec<Arc<RunningNode>>,
+}
+
+impl Handles {
+    pub fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {
+        self.nodes.iter().find(|node| node.name() == name)
+    }
+}

@@ -7,6 +7,7 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use tokio::time::Instant;
 
+use super::partition::{ActivePartitions, Cut};
 use super::{Options, Server, Servers};
 use crate::sandbox::SandboxLinks;
 
@@ -22,6 +23,8 @@ pub(crate) struct FaultContext {
     pub cluster: Servers,
     /// The links between the nodes. `None` for an attached cluster.
     pub links: Option<Arc<SandboxLinks>>,
+    /// For a partition: the links to block, and the partitions that are in effect.
+    pub partition: Option<(Cut, Arc<ActivePartitions>)>,
 }
 
 impl FaultContext {

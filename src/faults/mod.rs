@@ -1,15 +1,17 @@
-//! Node and link faults. Each is one module and one entry in [`FAULTS`]. Network partitions are in
-//! [`partition`].
+//! The faults that workloads can request. Each kind is one module and one entry in [`KINDS`].
 //!
-//! A planned fault has a [`Choice`] of nodes and [`Options`]. [`Fault::begin`] injects it into a [`FaultContext`]
-//! and returns an [`Ongoing`] fault, which heals it.
+//! A [`FaultSpec`] is resolved to nodes or links when it is due. Its kind's `Injector` applies it and
+//! returns an [`Ongoing`] fault, which heals it. Faults may overlap: `holds` releases a node, and
+//! `partition::active` a link, when its last fault ends.
 
+mod capabilities;
 mod choice;
 mod clock;
 mod context;
 mod disk;
 mod effect;
 mod evidence;
+mod holds;
 mod kill;
 mod link;
 mod load;
@@ -20,9 +22,11 @@ pub mod partition;
 mod pause;
 mod power_cut;
 mod record;
+mod resolve;
 mod restart;
 mod run;
 mod server;
+mod spec;
 mod stop;
 mod stutter;
 
@@ -34,16 +38,20 @@ use splitbrain_checkers::history::Name;
 
 #[doc(hidden)]
 pub use crate::compat::faults::*;
+pub(crate) use capabilities::Capabilities;
 pub use choice::Choice;
 pub(crate) use context::FaultContext;
 pub use effect::Effect;
 pub use evidence::Evidence;
+pub(crate) use holds::Holds;
 pub use link::Regions;
 pub use load::keep_on;
 pub use member::Membership;
 pub use options::{InvalidOption, Options};
 pub use record::FaultRecord;
+pub(crate) use resolve::{Resolved, Roles};
 pub use server::{Server, Servers};
+pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 
 /// A fault that workloads can request by name.
 pub struct Fault {
@@ -74,8 +82,12 @@ pub enum NodeState {
     Outside,
 }
 
-/// Every fault except partitions.
-pub const FAULTS: [&Fault; 13] = [
+/// Identifies one injection within a run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FaultId(pub u64);
+
+/// Every kind of fault. Add new ones at the end: the first 13 are the `FAULTS` of earlier releases.
+pub const KINDS: &[&Fault] = &[
     &clock::CLOCK,
     &disk::DISK,
     &kill::KILL,
@@ -89,11 +101,12 @@ pub const FAULTS: [&Fault; 13] = [
     &run::RUN,
     &stop::STOP,
     &stutter::STUTTER,
+    &partition::PARTITION,
 ];
 
 /// Looks up a fault by name.
 pub fn fault(name: &str) -> Option<&'static Fault> {
-    FAULTS.into_iter().find(|fault| fault.name == name)
+    KINDS.iter().copied().find(|fault| fault.name == name)
 }
 
 /// A fault's name for display, with its parameters: `kill n1`, `disk errors fsync on n2`. `nodes`
@@ -120,6 +133,11 @@ impl Fault {
     /// Whether the value of each option names the nodes, as in `remove: n3`.
     pub fn is_aimed(&self) -> bool {
         self.injector.is_aimed()
+    }
+
+    /// Whether the fault runs a command on the node, which may take long.
+    pub(crate) fn is_command(&self) -> bool {
+        self.injector.is_command()
     }
 
     /// How the fault is reverted if the controller crashes. Required for attached clusters.
@@ -195,6 +213,10 @@ trait Injector: Sync {
     }
 
     fn is_aimed(&self) -> bool {
+        false
+    }
+
+    fn is_command(&self) -> bool {
         false
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -35,6 +36,18 @@ impl Options {
 
     pub fn set(&mut self, name: &str, value: Value) {
         self.values.insert(name.into(), value);
+    }
+
+    /// Sets an option to the JSON form of a value.
+    pub(crate) fn put(&mut self, name: &str, value: &impl Serialize) {
+        self.set(name, serde_json::to_value(value).expect("options have string keys"));
+    }
+
+    /// Removes an option and returns its value. One that is not a `T` stays.
+    pub(crate) fn take<T: DeserializeOwned>(&mut self, name: &str) -> Option<T> {
+        let value = T::deserialize(self.values.get(name)?).ok()?;
+        self.values.remove(name);
+        Some(value)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&String, &Value)> {

@@ -25,6 +25,10 @@ struct Run;
 
 #[async_trait]
 impl Injector for Run {
+    fn is_command(&self) -> bool {
+        true
+    }
+
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         let missing = |name: &&&str| options.text(name).is_none_or(|text| text.trim().is_empty());
         let invalid = |option: &&'static str| InvalidOption {

@@ -51,7 +51,6 @@ mod registry;
 mod render;
 mod request;
 mod scale;
-mod schedule;
 mod shape;
 mod site;
 mod source;
@@ -64,6 +63,8 @@ mod unseen;
 mod workload;
 mod written;
 
+#[doc(hidden)]
+pub use crate::compat::plan::*;
 pub use crate::faults::partition::shape::dealt;
 pub use again::as_recorded;
 pub use behaviour::Behaviour;
@@ -82,7 +83,6 @@ pub use partition::CUTS;
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
 pub(crate) use request::quoted;
 pub use request::{Request, command};
-pub use schedule::{Moment, Turn, schedule};
 pub use shape::schema;
 pub use site::{Clients, Process, Server, Site, SshHost};
 pub use source::{Place, Source};

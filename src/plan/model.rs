@@ -17,7 +17,7 @@ use super::expect::Expectation;
 use super::needs::Need;
 use super::site::{Clients, Site, is_false};
 pub use crate::faults::partition::shape::Partition;
-use crate::faults::{self, Needs};
+use crate::faults::{self, FaultSpec, Needs};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, REGISTER, Transaction};
 pub use phase::{NodeFault, Phase};
@@ -101,6 +101,11 @@ impl Workload {
                 *partition = Partition::IsolateOne;
             }
         }
+    }
+
+    /// The faults of all phases.
+    pub fn faults(&self) -> impl Iterator<Item = FaultSpec> {
+        self.phases.iter().flat_map(Phase::faults)
     }
 
     /// Whether `durable` is a default check: the type stores data, a fault kills or stops nodes, and

@@ -15,7 +15,7 @@ use super::model::NodeFault;
 use super::partition::{NODES, names};
 use super::shape::Shape;
 use super::workload::is_word;
-use crate::faults::{self, Choice, FAULTS, Fault, Options};
+use crate::faults::{Choice, FAULTS, Fault, Options};
 
 /// Which nodes a fault hits, where its value says something else.
 const NODE: Field = ("node", "one", NODES);
@@ -48,6 +48,10 @@ pub fn options_of_all() -> Vec<Field<'static>> {
     fields
 }
 
+pub fn known(name: &str) -> Option<&'static Fault> {
+    FAULTS.into_iter().find(|fault| fault.name == name)
+}
+
 fn options(fault: &Fault) -> Vec<Field<'static>> {
     let options = fault.options.iter().map(|(name, example)| (*name, *example, Shape::Any));
     options.chain([NODE]).collect()
@@ -63,7 +67,7 @@ pub struct Read {
 
 /// Reads the fault `known`, which `kind` names, with what stands beside it.
 pub fn read(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Read> {
-    let known = faults::fault(&kind.key)?;
+    let known = self::known(&kind.key)?;
     let own = options(known);
     let schema = Schema { what: known.name, fields: &own };
     let (mut inside, mut nodes) = (&[][..], None);

@@ -10,7 +10,7 @@ use super::names;
 use super::phases;
 use super::source::Source;
 use super::workload::Draft;
-use crate::faults::{self, Choice, FAULTS};
+use crate::faults::{Choice, FAULTS};
 
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
@@ -91,7 +91,7 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
 
 /// The fault of nodes of that name, as its example has it.
 pub fn by_name(name: &str) -> Option<phases::Read> {
-    let fault = faults::fault(name)?;
+    let fault = super::node_fault::known(name)?;
     let source = Source::new("example", format!("{}: {}", fault.name, fault.example));
     let tree = document::parse(&source).ok()?;
     phases::fault(&Reader::new(&source), &tree, &mut Draft::new("", 0))

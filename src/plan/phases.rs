@@ -14,7 +14,7 @@ use super::partition::{self, CUT, Placed};
 use super::random::{self, RANDOM};
 use super::shape::Shape;
 use super::workload::Draft;
-use crate::faults::{self, FAULTS};
+use crate::faults::FAULTS;
 
 /// Two faults at once that make sense with three nodes already.
 const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } }, \
@@ -110,7 +110,7 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
     }
     let fields = reader.fields(item, &item.bytes, &PHASE)?;
     let kind = kind(reader, item, &fields, "phase")?;
-    if faults::fault(&kind.key).is_none() {
+    if super::node_fault::known(&kind.key).is_none() {
         alone(reader, &fields, kind)?;
     }
     if kind.key == "random" {
@@ -241,7 +241,7 @@ fn faults(
     kind: &Entry,
     draft: &mut Draft,
 ) -> Option<(Phase, Vec<Read>)> {
-    let is_inside = match faults::fault(&kind.key) {
+    let is_inside = match super::node_fault::known(&kind.key) {
         Some(_) => false,
         None => refuse_length_inside(reader, &kind.value),
     };
@@ -282,7 +282,8 @@ fn refuse_length_inside(reader: &Reader, node: &Node) -> bool {
                 found |= refuse_length_inside(reader, item);
             }
         }
-        Kind::Map(entries) if entries.iter().any(|entry| faults::fault(&entry.key).is_some()) => {}
+        Kind::Map(entries)
+            if entries.iter().any(|entry| super::node_fault::known(&entry.key).is_some()) => {}
         Kind::Map(entries) => {
             for entry in entries {
                 if entry.key == "for" {

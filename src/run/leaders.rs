@@ -13,8 +13,8 @@ use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
+use crate::plan::Plan;
 use crate::plan::drivers;
-use crate::plan::{Partition, Phase, Plan};
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 
@@ -50,7 +50,7 @@ pub struct LeaderSampler {
 impl LeaderSampler {
     pub fn start(plan: &Plan, folder: &RunFolder, clock: Clock) -> io::Result<LeaderSampler> {
         let target = &plan.target;
-        let has_primary = plan.workload.phases.iter().any(needs_primary);
+        let has_primary = plan.workload.faults().any(|fault| fault.needs_primary());
         // An external driver need not implement `primary` unless the workload uses it.
         let driver = drivers::driver(target).ok().filter(|driver| {
             driver.knows_primary() && (has_primary || target.driver != "external")
@@ -93,11 +93,6 @@ impl Drop for LeaderSampler {
             let _ = thread.join();
         }
     }
-}
-
-fn needs_primary(phase: &Phase) -> bool {
-    phase.partitions().iter().any(Partition::needs_primary)
-        || phase.node_faults().iter().any(|fault| fault.nodes.needs_primary())
 }
 
 struct Sampler<'a> {

@@ -1,9 +1,8 @@
-//! A run: clients and nemesis on one timeline, inside the sandbox or against a cluster that runs
-//! already.
+//! A run: a backend provides the cluster, clients drive the workload, and a session injects the faults
+//! that the timeline asks for.
 //!
-//! Everything that happens is written as it happens; nothing is concluded here.
+//! Everything is recorded as it happens. Nothing is judged here.
 
-mod choose;
 pub mod clients;
 pub(crate) mod driver_test;
 mod enough;
@@ -16,8 +15,9 @@ pub(crate) mod recording;
 mod restarts;
 #[cfg(test)]
 mod sabotage;
+mod schedule;
+mod session;
 mod settle;
-mod stage;
 mod startup;
 #[cfg(test)]
 mod tests;
@@ -25,39 +25,27 @@ mod timeline;
 
 use std::fs::File;
 use std::sync::Arc;
-use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
-use splitbrain_injectors::links::LinksError;
 use splitbrain_targets::driver::Driver;
 use tokio::sync::{mpsc, watch};
 
-use crate::backend::access::namespace;
-use crate::backend::attach::AttachedCluster;
+use crate::backend::attach::Attached;
+use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
-use crate::backend::cluster::{Reporting, RunningCluster};
 use crate::backend::sweeper::Sweeper;
-use crate::faults::partition::SandboxNemesis;
-use crate::plan::drivers;
-use crate::plan::{self, NodePlan, Plan};
-use crate::sandbox::link_log::LinkLog;
-use crate::sandbox::{Inside, Network, Prober, SandboxLinks, try_links};
-use crate::store::node_logs::{LogFile, Timestamper};
+use crate::backend::{Backend, Sandboxed};
+use crate::plan::{Plan, drivers};
+use crate::sandbox::Inside;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
-use clients::{NodeClients, Shared};
 use leaders::LeaderSampler;
 use record::{Entry, Recorder};
-use stage::{World, stopped};
+use session::Session;
 use timeline::Timeline;
-
-/// How long it may take until probes get through on every link.
-const LINKS_UP: Duration = Duration::from_secs(10);
-/// How long killed servers may take to exit at the end.
-const TEARDOWN: Duration = Duration::from_secs(10);
 
 /// Starts the cluster or attaches to it, plays the timeline, and stops or releases the cluster.
 /// `inside` is `None` for an attached cluster.
@@ -88,10 +76,7 @@ pub async fn run(
     let monitor = Arc::new(Monitor::new(folder.clone()));
     let stop = or_crash(stop, Arc::clone(&monitor));
     let run = Run { plan, folder, driver, sweeper: sweeper.map(Arc::new), progress, stop, monitor };
-    let ending = match inside {
-        Some(inside) => sandboxed(&run, inside).await?,
-        None => attached(&run).await?,
-    };
+    let ending = run.on_backend(inside).await?;
     progress.finish();
     Ok(ending)
 }
@@ -124,115 +109,50 @@ struct Run<'a> {
 
 type Faulted = mpsc::UnboundedReceiver<HarnessFault>;
 
-async fn sandboxed(run: &Run<'_>, inside: &Inside) -> Result<Ending, HarnessFault> {
-    let target = &run.plan.target;
-    let addresses: Vec<_> = target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
-    let network = Network::create(inside, &addresses, &target.sysctl)
-        .map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-    let needs = run.plan.workload.needs();
-    if needs.links {
-        try_links(&network).map_err(no_links)?;
-    }
-    run.begin()?;
-    let network = Arc::new(network);
-    let (faults, mut faulted) = mpsc::unbounded_channel();
-    let nodes = run.folder.nodes();
-    let reporting = Reporting { monitor: Arc::clone(&run.monitor), faults: faults.clone() };
-    let started = RunningCluster::start(target, needs, &network, &nodes, &reporting);
-    let Some(cluster) = run.prepare(started, &mut faulted).await? else {
-        return Ok(Ending::Interrupted);
-    };
-    let clock = Clock::start();
-    run.monitor.set_clock(clock);
-    let timestamper =
-        Timestamper::start(&nodes, &LogFile::all(target), &run.folder.log_times(), clock)
-            .map_err(|error| HarnessFault::History(error.to_string()))?;
-    if target.nodes.iter().all(|node| node.site.tells_when_ready()) {
-        run.monitor.cluster_is_ready();
-    }
-    let prepared = async {
-        let mut links = LinkLog::create(&run.folder.links())
-            .map_err(|error| HarnessFault::History(error.to_string()))?;
-        let prober = Prober::start(&network.stations(), clock, move |event| links.write(&event))
-            .map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        let enter = |node: &NodePlan| -> Enter {
-            let (network, name) = (network.clone(), node.name.clone());
-            Box::new(move || network.enter(&name).map_err(|error| error.to_string()))
-        };
-        let (shared, clients) = run.clients(clock, faults.clone(), enter).await?;
-        prober.wait_until_up(LINKS_UP).map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        let prober = Arc::new(prober);
-        let links = SandboxLinks::new(network.clone(), prober.clone(), clock, run.plan.seed);
-        let world = World {
-            nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),
-            servers: cluster.servers(),
-            links: Some(Arc::new(links)),
-            nodes: cluster.nodes().to_vec(),
-            monitor: Arc::clone(&run.monitor),
-        };
-        Ok(run.timeline(world, shared, clients))
-    };
-    let played = run.play(prepared, clock, &mut faulted).await;
-    run.monitor.close();
-    // Whatever is left goes with the sandbox.
-    let _ = tokio::time::timeout(TEARDOWN, cluster.stop()).await;
-    drop(timestamper);
-    run.ending(played?, clock)
-}
-
 fn no_thread(error: std::io::Error) -> HarnessFault {
     HarnessFault::Sandbox(format!("cannot start a thread: {error}"))
 }
 
-fn no_links(error: LinksError) -> HarnessFault {
-    HarnessFault::Sandbox(format!(
-        "link faults require NFQUEUE, which is not available: {error}\nLoad the kernel modules: \
-         sudo modprobe -a nfnetlink_queue xt_NFQUEUE xt_mark iptable_mangle ip6table_mangle"
-    ))
-}
-
-/// Whatever happens, the machines are released before this returns.
-async fn attached(run: &Run<'_>) -> Result<Ending, HarnessFault> {
-    let (faults, mut faulted) = mpsc::unbounded_channel();
-    let cluster = AttachedCluster::attach(run.plan, &faults)
-        .await
-        .map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-    let before = cluster.sightings().await;
-    let clock = Clock::start();
-    run.monitor.set_clock(clock);
-    let prepared = async {
-        run.begin()?;
-        let servers = cluster.servers(run.plan).await;
-        let servers = servers.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        let nemesis = cluster.nemesis(run.plan, clock, &run.folder.links()).await?;
-        let beside = run.plan.target.clients == plan::Clients::Beside;
-        let enter = |node: &NodePlan| -> Enter {
-            let site = node.site.clone();
-            Box::new(move || if beside { namespace::enter(&site) } else { Ok(()) })
-        };
-        let (shared, clients) = run.clients(clock, faults.clone(), enter).await?;
-        let monitor = Arc::clone(&run.monitor);
-        let world = World { nemesis, servers, links: None, nodes: Vec::new(), monitor };
-        Ok(run.timeline(world, shared, clients))
-    };
-    let played = run.play(prepared, clock, &mut faulted).await;
-    if played.is_ok() {
-        cluster.record_exits(&before, &run.monitor, clock).await;
+/// Returns when the run is to end early.
+async fn stopped(stop: &watch::Receiver<bool>) {
+    // An error means that the sender is gone, so the run is never stopped.
+    if stop.clone().wait_for(|&stop| stop).await.is_err() {
+        std::future::pending().await
     }
-    let released = cluster.release().await;
-    run.sweep(released.is_ok()).await;
-    // What went wrong in the run comes first: the rest often follows from it.
-    let ending = run.ending(played?, clock)?;
-    released.map(|()| ending)
 }
-
-/// How a thread of clients gets to its node.
-type Enter = Box<dyn FnOnce() -> Result<(), String> + Send>;
 
 impl Run<'_> {
-    /// Nobody refuses it any more.
-    fn begin(&self) -> Result<(), HarnessFault> {
-        self.folder.become_latest().map_err(|error| HarnessFault::History(error.to_string()))
+    /// Whatever happens, the backend is closed before this returns.
+    async fn on_backend(&self, inside: Option<&Inside>) -> Result<Ending, HarnessFault> {
+        let Run { plan, folder, .. } = *self;
+        let (faults, mut faulted) = mpsc::unbounded_channel();
+        let reporting = Reporting { monitor: Arc::clone(&self.monitor), faults: faults.clone() };
+        let mut backend: Box<dyn Backend + '_> = match inside {
+            Some(inside) => {
+                let start = Sandboxed::start(inside, plan, folder, &reporting);
+                match self.prepare(start, &mut faulted).await? {
+                    Some(backend) => Box::new(backend),
+                    None => return Ok(Ending::Interrupted),
+                }
+            }
+            // Not interruptible: a machine that was claimed has to be released.
+            None => Box::new(Attached::start(plan, folder, &reporting).await?),
+        };
+        let clock = Clock::start();
+        self.monitor.set_clock(clock);
+        let session = async {
+            let handles = backend.open(clock).await?;
+            let (shared, clients) = self.clients(clock, faults, &*backend).await?;
+            Ok(Session::new(plan, folder, handles, Arc::clone(&self.monitor), shared, clients))
+        };
+        let played = self.play(session, clock, &mut faulted).await;
+        let closed = backend.close(clock, played.is_ok()).await;
+        if inside.is_none() {
+            self.sweep(closed.is_ok()).await;
+        }
+        // An error of the run comes first: the others often follow from it.
+        let ending = self.ending(played?, clock)?;
+        closed.map(|()| ending)
     }
 
     /// Awaits a step before the timeline. `None` if the run is stopped first.
@@ -254,18 +174,19 @@ impl Run<'_> {
     /// cannot be found, but not the outer one, such as a failure of the FUSE disk.
     async fn play(
         &self,
-        prepare: impl Future<Output = Result<Timeline, HarnessFault>>,
+        prepare: impl Future<Output = Result<Session, HarnessFault>>,
         clock: Clock,
         faulted: &mut Faulted,
     ) -> Result<Result<Ending, HarnessFault>, HarnessFault> {
         let play = async {
-            let mut timeline = tokio::select! {
+            let session = tokio::select! {
                 biased;
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
-                timeline = prepare => timeline?,
+                session = prepare => session?,
             };
             let _sampler =
                 LeaderSampler::start(self.plan, self.folder, clock).map_err(no_thread)?;
+            let mut timeline = Timeline::new(self.plan, &session);
             let played = timeline.play(self.progress, self.stop.clone()).await;
             if played.is_err() && self.monitor.first_crash().is_some() {
                 timeline.end().await?;
@@ -299,7 +220,7 @@ impl Run<'_> {
         played: Result<Ending, HarnessFault>,
         clock: Clock,
     ) -> Result<Ending, HarnessFault> {
-        let unwritten = |error: std::io::Error| HarnessFault::History(error.to_string());
+        let unwritten = HarnessFault::unwritten;
         let flushed = self.monitor.flush().map_err(unwritten);
         let ending = match (self.monitor.first_crash(), played) {
             (None, played)
@@ -341,9 +262,5 @@ impl Run<'_> {
     fn key_prefix(&self) -> String {
         let name = self.folder.path().file_name().unwrap_or_default().to_string_lossy();
         format!("splitbrain-{name}-")
-    }
-
-    fn timeline(&self, world: World, shared: Arc<Shared>, clients: Vec<NodeClients>) -> Timeline {
-        Timeline::new(self.plan, self.folder.clone(), world, shared, clients)
     }
 }

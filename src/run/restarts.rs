@@ -7,7 +7,7 @@ use splitbrain_checkers::history::{Name, Time};
 use tokio::time::{sleep, sleep_until};
 
 use super::clients::NodeClients;
-use super::stage::Stage;
+use super::session::Session;
 use crate::backend::cluster::monitor::{Monitor, Restart, damaged};
 use crate::store::exits::{Cause, Exit, Reason};
 use crate::support::text;
@@ -20,28 +20,28 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// Waits for the nodes at which no client has had a response since their restart, and records
 /// those that do not come back.
-pub async fn confirm(stage: &Stage) {
-    let monitor = &stage.world.monitor;
-    let (corrupted, others): (Vec<_>, Vec<_>) = (stage.clients.iter())
+pub async fn confirm(session: &Session) {
+    let monitor = &session.monitor;
+    let (corrupted, others): (Vec<_>, Vec<_>) = (session.clients.iter())
         .filter_map(|clients| Some((clients, monitor.unconfirmed_restart(&clients.node)?)))
         .filter(|(clients, _)| !is_given_up(monitor, &clients.node))
         .partition(|(clients, _)| is_corrupted(monitor, &clients.node));
     let has_lost_nodes = !corrupted.is_empty()
-        || stage.clients.iter().any(|clients| is_given_up(monitor, &clients.node));
+        || session.clients.iter().any(|clients| is_given_up(monitor, &clients.node));
     for (clients, restart) in corrupted {
         // It may refuse to serve, but then the rest of the run has to have tested something.
         let served =
             |other: &NodeClients| monitor.last_response(&other.node) > Some(restart.time + PAUSE);
-        if !stage.clients.iter().any(served) && probe(stage, clients).await.is_err() {
+        if !session.clients.iter().any(served) && probe(session, clients).await.is_err() {
             let why = format!("No node responded any more after {}", Reason::Corruption);
-            record(stage, &clients.node, restart, "no response", Cause::Unclear(why));
+            record(session, &clients.node, restart, "no response", Cause::Unclear(why));
         }
     }
     let each = others.into_iter().map(|(clients, restart)| async move {
-        let Err(status) = wait(stage, clients, restart.time).await else { return };
-        let pulse = stage.heart.between(monitor.last_heal(), stage.shared.clock.now());
+        let Err(status) = wait(session, clients, restart.time).await else { return };
+        let pulse = session.heart.between(monitor.last_heal(), session.shared.clock.now());
         let cause = cause(monitor.damage(&clients.node), has_lost_nodes, pulse.is_weak());
-        record(stage, &clients.node, restart, &status, cause);
+        record(session, &clients.node, restart, &status, cause);
     });
     join_all(each).await;
 }
@@ -69,14 +69,14 @@ fn is_corrupted(monitor: &Monitor, node: &Name) -> bool {
 }
 
 /// The error is the status to record.
-async fn wait(stage: &Stage, clients: &NodeClients, restarted: Time) -> Result<(), String> {
-    let clock = stage.shared.clock;
+async fn wait(session: &Session, clients: &NodeClients, restarted: Time) -> Result<(), String> {
+    let clock = session.shared.clock;
     sleep_until(clock.instant(restarted + SHORTEST_UPTIME).into()).await;
-    let allowed = stage.world.node(&clients.node).and_then(|node| node.ready_within());
+    let allowed = session.handles.node(&clients.node).and_then(|node| node.ready_within());
     let within = allowed.unwrap_or_default().max(BACK_WITHIN);
-    let deadline = stage.world.monitor.last_heal().max(restarted) + within;
+    let deadline = session.monitor.last_heal().max(restarted) + within;
     loop {
-        match probe(stage, clients).await {
+        match probe(session, clients).await {
             Ok(()) => return Ok(()),
             Err(error) if clock.now() >= deadline => {
                 let error = text::fit(&text::plain(&error), 200);
@@ -89,18 +89,18 @@ async fn wait(stage: &Stage, clients: &NodeClients, restarted: Time) -> Result<(
 
 /// Either sign is enough: a ready check may expect a role that has since failed over, and a
 /// follower may refuse reads.
-async fn probe(stage: &Stage, clients: &NodeClients) -> Result<(), String> {
+async fn probe(session: &Session, clients: &NodeClients) -> Result<(), String> {
     let read = clients.first_answer(Duration::ZERO).await;
-    match stage.world.node(&clients.node) {
+    match session.handles.node(&clients.node) {
         Some(node) if read.is_err() && node.is_ready().await => Ok(()),
         _ => read,
     }
 }
 
-fn record(stage: &Stage, node: &Name, restart: Restart, status: &str, cause: Cause) {
-    let exit = Exit::crash(node.clone(), stage.shared.clock.now(), status);
-    let log = stage.world.node(node).map_or(0..0, |node| node.current_log());
-    stage.world.monitor.record(Exit { after: Some(restart.fault), cause, log, ..exit });
+fn record(session: &Session, node: &Name, restart: Restart, status: &str, cause: Cause) {
+    let exit = Exit::crash(node.clone(), session.shared.clock.now(), status);
+    let log = session.handles.node(node).map_or(0..0, |node| node.current_log());
+    session.monitor.record(Exit { after: Some(restart.fault), cause, log, ..exit });
 }
 
 #[cfg(test)]

@@ -10,9 +10,10 @@ use tokio::sync::mpsc;
 
 use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
-use super::{Enter, Run, no_thread};
+use super::{Run, no_thread};
+use crate::backend::Backend;
 use crate::plan::drivers;
-use crate::plan::{NodePlan, Plan, Workload};
+use crate::plan::{Plan, Workload};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::{Create, Heard, Keys, Objects};
@@ -27,7 +28,7 @@ impl Run<'_> {
         &self,
         clock: Clock,
         faults: mpsc::UnboundedSender<HarnessFault>,
-        enter: impl Fn(&NodePlan) -> Enter,
+        backend: &dyn Backend,
     ) -> Result<(Arc<Shared>, Vec<NodeClients>), HarnessFault> {
         let plan = self.plan;
         let recorder = Recorder::create(&self.folder.history(), clock)
@@ -65,7 +66,8 @@ impl Run<'_> {
         let mut clients = Vec::new();
         for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
             clients.push(
-                NodeClients::start(shared.clone(), node.clone(), enter(plan)).map_err(no_thread)?,
+                NodeClients::start(shared.clone(), node.clone(), backend.client_entry(plan))
+                    .map_err(no_thread)?,
             );
         }
         self.first_answers(&clients).await?;

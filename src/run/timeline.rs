@@ -1,24 +1,23 @@
-//! The one timeline of clients and faults.
+//! Plays the phases of a workload on a session, and sets the pace of the clients.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Name, Time, Value};
+use splitbrain_checkers::history::{Time, Value};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::clients::{NodeClients, Shared};
+use super::clients::NodeClients;
 use super::enough::Seen;
 use super::final_reads::final_reads;
 use super::pace::Pace;
-use super::restarts;
-use super::stage::{Ongoing, Stage, World, stopped};
-use crate::plan::{Clients, Moment, Phase, Plan, Turn, Workload, schedule};
-use crate::store::{Ending, RunFolder};
+use super::schedule::Schedule;
+use super::session::Session;
+use super::{restarts, stopped};
+use crate::plan::{Phase, Plan, Workload};
+use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
-use crate::support::pulse::Heart;
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);
@@ -30,48 +29,35 @@ const PACE_INTERVAL: Duration = Duration::from_secs(1);
 const LIGHT: f64 = 20.0;
 
 /// A run that is ready to be played.
-pub struct Timeline {
+pub struct Timeline<'a> {
     phases: Vec<Phase>,
     total: Duration,
-    stage: Stage,
+    session: &'a Session,
     began: Instant,
     /// How fast the clients begin operations, and since when.
     pace: (Pace, Time),
 }
 
 /// How long something lasts: until enough was seen, but no less and no more than this.
-struct Stretch<'a> {
-    name: &'a str,
+struct Stretch {
+    /// Shown while no fault is in effect.
+    name: &'static str,
     least: Duration,
     most: Duration,
 }
 
-impl Timeline {
-    pub fn new(
-        plan: &Plan,
-        folder: RunFolder,
-        world: World,
-        shared: Arc<Shared>,
-        clients: Vec<NodeClients>,
-    ) -> Timeline {
+impl<'a> Timeline<'a> {
+    pub fn new(plan: &Plan, session: &'a Session) -> Timeline<'a> {
         Timeline {
             phases: plan.workload.phases.clone(),
             total: plan.workload.phases.iter().map(Phase::length).sum(),
-            stage: Stage {
-                folder,
-                world,
-                heart: Heart::start(shared.clock),
-                shared,
-                clients,
-                clients_are_outside: plan.target.clients == Clients::Outside,
-                failover_allowance: plan.target.failover_allowance,
-            },
+            session,
             began: Instant::now(),
             pace: (Pace::default(), Time::default()),
         }
     }
 
-    /// Plays every phase. When `stop` turns true the cut is healed and the rest is left out.
+    /// Plays every phase. When `stop` turns true the faults are healed and the rest is left out.
     pub async fn play(
         &mut self,
         progress: &Progress,
@@ -83,14 +69,14 @@ impl Timeline {
         for (number, phase) in phases.iter().enumerate() {
             match phase {
                 Phase::Healthy { length } => {
-                    self.stage.mark("healthy", Value::Nil)?;
+                    self.session.mark("healthy", Value::Nil)?;
                     self.resume();
                     let more = match first_cut == Some(number + 1) {
                         true => WELL_WITHIN,
                         false => Duration::ZERO,
                     };
                     let stretch = Stretch { name: "healthy", least: *length, most: *length + more };
-                    let timeout = self.stage.shared.workload.timeout;
+                    let timeout = self.session.shared.workload.timeout;
                     let is_well = |seen: &Seen, now| seen.is_well(timeout, now);
                     self.wait(stretch, is_well, progress, &stop).await?;
                 }
@@ -111,9 +97,9 @@ impl Timeline {
         self.report("waiting for restarted nodes", progress);
         tokio::select! {
             biased;
-            () = restarts::confirm(&self.stage) => {}
+            () = restarts::confirm(self.session) => {}
             // Every phase has run, whatever the node does now.
-            () = self.stage.world.monitor.crashed() => {}
+            () = self.session.monitor.crashed() => {}
             () = stopped(&stop) => return Ok(Ending::Interrupted),
         }
         Ok(Ending::Complete)
@@ -122,72 +108,40 @@ impl Timeline {
     /// Waits for the operations in flight and closes the history.
     pub async fn end(&self) -> Result<(), HarnessFault> {
         self.pause().await;
-        self.stage.mark("end", Value::Nil)
+        self.session.mark("end", Value::Nil)
     }
 
     fn resume(&self) {
-        self.stage.clients.iter().for_each(NodeClients::resume);
+        self.session.clients.iter().for_each(NodeClients::resume);
     }
 
     /// No further operation begins; returns when none is in flight.
     async fn pause(&self) {
-        self.stage.clients.iter().for_each(NodeClients::pause);
-        for node in &self.stage.clients {
+        self.session.clients.iter().for_each(NodeClients::pause);
+        for node in &self.session.clients {
             node.drained().await;
         }
     }
 
-    /// Begins and ends the faults of a phase when their time has come. A cut alone goes on until there
-    /// is enough to judge. What is left at the end is undone in reverse.
+    /// Plays a fault phase. One with only partitions goes on until availability can be judged.
     async fn faults(
         &mut self,
         phase: &Phase,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
-        let nodes: Vec<Name> =
-            self.stage.clients.iter().map(|clients| clients.node.clone()).collect();
-        let mut ongoing: Vec<(Turn, Ongoing)> = Vec::new();
-        // What begins with the phase belongs to its beginning, however long that takes.
-        let mut began = Instant::now();
-        for (at, moment) in schedule(phase) {
-            let least = at.saturating_sub(began.elapsed());
-            let stretch = Stretch { name: &labels(&ongoing, &nodes), least, most: least };
-            self.wait(stretch, |_, _| true, progress, stop).await?;
-            if *stop.borrow() {
-                break;
-            }
-            match moment {
-                Moment::Begin(turn) => {
-                    // A fault strikes at some point during `begin`, so seal on both sides.
-                    self.stage.shared.objects.seal();
-                    let begun = self.stage.begin(phase, turn, &nodes, stop).await?;
-                    self.stage.shared.objects.seal();
-                    ongoing.extend(begun.map(|begun| (turn, begun)));
-                }
-                Moment::End(turn) => {
-                    let place = ongoing.iter().position(|(other, _)| *other == turn);
-                    if let Some(place) = place {
-                        self.stage.shared.objects.seal();
-                        self.stage.end(ongoing.remove(place).1).await?;
-                    }
-                }
-            }
-            if at.is_zero() {
-                began = Instant::now();
-            }
-        }
-        let least = phase.length().saturating_sub(began.elapsed());
-        let most = phase.longest().saturating_sub(began.elapsed());
-        let is_judged = phase.node_faults().is_empty();
-        let is_enough = |seen: &Seen, now| !is_judged || seen.is_enough(&nodes, now);
-        let name = labels(&ongoing, &nodes);
-        self.wait(Stretch { name: &name, least, most }, is_enough, progress, stop).await?;
-        while let Some((_, fault)) = ongoing.pop() {
-            self.stage.shared.objects.seal();
-            self.stage.end(fault).await?;
-        }
-        Ok(())
+        let session = self.session;
+        let schedule = Schedule::new(session, phase, stop);
+        let is_judged = phase.has_only_plain_partitions();
+        let is_enough = |seen: &Seen, now| !is_judged || seen.is_enough(&session.nodes, now);
+        let stretch =
+            Stretch { name: "between faults", least: phase.length(), most: phase.longest() };
+        let duration = async {
+            schedule.opened().await;
+            self.wait(stretch, is_enough, progress, stop).await?;
+            schedule.close().await
+        };
+        futures::future::try_join(schedule.play(), duration).await.map(drop)
     }
 
     /// Ends early when `stop` turns true: what was read until then refutes no agreement.
@@ -198,9 +152,9 @@ impl Timeline {
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
         self.pause().await;
-        self.stage.mark("settle", Value::Nil)?;
+        self.session.mark("settle", Value::Nil)?;
         self.report("settling", progress);
-        let Stage { clients, shared, folder, .. } = &self.stage;
+        let Session { clients, shared, folder, .. } = self.session;
         let history = folder.history();
         tokio::select! {
             read = final_reads(clients, shared, &history, limit) => read,
@@ -211,7 +165,7 @@ impl Timeline {
     /// Waits, showing where the run is; ends early when `stop` turns true.
     async fn wait(
         &mut self,
-        Stretch { name, least, most }: Stretch<'_>,
+        Stretch { name, least, most }: Stretch,
         has_enough: impl Fn(&Seen, Time) -> bool,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
@@ -220,14 +174,15 @@ impl Timeline {
         let mut until = began + least;
         loop {
             while Instant::now() < until {
-                self.report(name, progress);
+                let labels = self.session.labels().join(", ");
+                self.report(if labels.is_empty() { name } else { &labels }, progress);
                 tokio::select! {
                     () = sleep_until(until.min(Instant::now() + INTERVAL)) => {}
                     () = stopped(stop) => return Ok(()),
                 }
                 self.set_pace()?;
             }
-            if has_enough(&self.stage.shared.tally.seen, self.stage.shared.clock.now()) {
+            if has_enough(&self.session.shared.tally.seen, self.session.shared.clock.now()) {
                 return Ok(());
             }
             if until >= began + most {
@@ -243,22 +198,22 @@ impl Timeline {
     /// Once a second: lets clients slow down where the machine has no time left for them.
     fn set_pace(&mut self) -> Result<(), HarnessFault> {
         let (pace, since) = self.pace;
-        let now = self.stage.shared.clock.now();
+        let now = self.session.shared.clock.now();
         if now.since(since) < PACE_INTERVAL {
             return Ok(());
         }
-        let idle_percent = self.stage.heart.between(since, now).idle_percent;
-        let next = pace.next(idle_percent, self.stage.shared.tally.seen.take_slowness());
+        let idle_percent = self.session.heart.between(since, now).idle_percent;
+        let next = pace.next(idle_percent, self.session.shared.tally.seen.take_slowness());
         self.pace = (next, now);
-        if next == pace || is_light(&self.stage.shared.workload) {
+        if next == pace || is_light(&self.session.shared.workload) {
             return Ok(());
         }
-        self.stage.clients.iter().for_each(|clients| clients.set_pace(next));
-        self.stage.mark("pace", Value::Int(next.percent().into()))
+        self.session.clients.iter().for_each(|clients| clients.set_pace(next));
+        self.session.mark("pace", Value::Int(next.percent().into()))
     }
 
     fn report(&self, phase: &str, progress: &Progress) {
-        let tally = &self.stage.shared.tally;
+        let tally = &self.session.shared.tally;
         progress.show(&Update {
             phase: phase.to_string(),
             elapsed_seconds: self.began.elapsed().as_secs_f64(),
@@ -268,12 +223,6 @@ impl Timeline {
             info: tally.info.load(Ordering::Relaxed),
         });
     }
-}
-
-/// The faults in progress, with the nodes that they hit.
-fn labels(ongoing: &[(Turn, Ongoing)], cluster: &[Name]) -> String {
-    let labels: Vec<String> = ongoing.iter().map(|(_, fault)| fault.label(cluster)).collect();
-    if labels.is_empty() { "between faults".into() } else { labels.join(", ") }
 }
 
 /// Whether it is no use to slow its clients down: they wait for answers anyway, or ask seldom.

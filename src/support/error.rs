@@ -31,6 +31,11 @@ pub enum HarnessFault {
 }
 
 impl HarnessFault {
+    /// A file of the run could not be written.
+    pub(crate) fn unwritten(error: std::io::Error) -> HarnessFault {
+        HarnessFault::History(error.to_string())
+    }
+
     /// The log of the node that it is about, if it is about one.
     pub fn log(&self) -> Option<PathBuf> {
         match self {

@@ -11,6 +11,7 @@
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
 
 mod addresses;
+mod backend;
 mod detours;
 mod examine;
 mod filter;
@@ -44,13 +45,14 @@ use tokio::task::JoinHandle;
 use crate::backend::access::{self, AccessError, Machine};
 pub use crate::faults::Servers;
 use crate::faults::partition::Nemesis;
-use crate::faults::{self, Fault, RecoveredBy, Server};
-use crate::plan::{NodeFault, NodePlan, Phase, Plan, Target};
+use crate::faults::{Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
+use crate::plan::{NodePlan, Plan, Target};
 use crate::sandbox::link_log::LinkLog;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::screen::say;
 use addresses::AddressFilter;
+pub(crate) use backend::Attached;
 pub use examine::{examine, leads};
 pub use filter::CUT_AT_MOST;
 use filter::Filter;
@@ -167,9 +169,8 @@ impl AttachedCluster {
     /// # Errors
     /// If the plan has a pause and a machine cannot pause processes.
     pub async fn servers(&self, plan: &Plan) -> Result<Servers, KeeperError> {
-        let faults = || plan.workload.phases.iter().flat_map(Phase::node_faults);
-        let is_pause = |fault: &NodeFault| recovered_by(fault) == Some(RecoveredBy::Kernel);
-        if faults().any(is_pause) {
+        let pauses = |kind: &Fault| kind.leaves == NodeState::Frozen;
+        if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
@@ -231,19 +232,14 @@ pub(crate) async fn signalled(plan: &Plan) -> Vec<String> {
 
 /// The signals that the plan's faults may send to a node through its supervisor.
 fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
-    let faults = plan.workload.phases.iter().flat_map(Phase::node_faults);
-    faults.filter_map(|fault| ends(fault, &node.name)).collect()
-}
-
-fn recovered_by(fault: &NodeFault) -> Option<RecoveredBy> {
-    faults::fault(&fault.fault).map(Fault::recovered_by)
+    plan.workload.faults().filter_map(|fault| ends(&fault, &node.name)).collect()
 }
 
 /// The signal by which a fault may end the processes of that node.
-fn ends(fault: &NodeFault, node: &Name) -> Option<Signal> {
-    let Some(RecoveredBy::Supervisor(signal)) = recovered_by(fault) else { return None };
-    let may_hit =
-        fault.nodes.needs_primary() || fault.nodes.pick(&fault.drawn, None).contains(node);
+fn ends(fault: &FaultSpec, node: &Name) -> Option<Signal> {
+    let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
+    let FaultTarget::Nodes(nodes) = &fault.target else { return None };
+    let may_hit = fault.needs_primary() || nodes.pick(&fault.drawn, None).contains(node);
     may_hit.then_some(signal)
 }
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use splitbrain_checkers::history::Name;
-use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::{Link, Partition};
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
@@ -37,6 +37,8 @@ pub struct AttachedNemesis {
     prober: Option<Prober>,
     /// The rounds that are made while a cut lasts.
     going_on: Mutex<Option<JoinHandle<KeeperError>>>,
+    /// When links were last all open: the injection of the first of the partitions that replaced each other.
+    blocked_since: Mutex<Time>,
 }
 
 impl AttachedNemesis {
@@ -47,7 +49,8 @@ impl AttachedNemesis {
         rounds: Arc<Rounds>,
         prober: Option<Prober>,
     ) -> AttachedNemesis {
-        AttachedNemesis { clock, nodes, firewall, rounds, prober, going_on: Mutex::new(None) }
+        let (going_on, blocked_since) = Default::default();
+        AttachedNemesis { clock, nodes, firewall, rounds, prober, going_on, blocked_since }
     }
 
     async fn try_to_cut(&self, cut: Cut) -> Result<Active, KeeperError> {
@@ -55,13 +58,23 @@ impl AttachedNemesis {
         self.firewall.refresh().await?;
         self.rounds.make_until_whole(self.clock.now() + READY_LIMIT).await?;
         let (commanded, applied) = self.firewall.cut(&cut.links, self.clock).await?;
-        let rounds = Arc::clone(&self.rounds);
-        let going_on = tokio::spawn(async move { rounds.go_on().await });
-        *self.going_on.lock().await = Some(going_on);
+        *self.blocked_since.lock().await = commanded;
+        self.start_rounds().await;
         Ok(Active { cut, commanded, applied })
     }
 
-    async fn try_to_heal(&self, active: &Active) -> Result<Partition, KeeperError> {
+    async fn start_rounds(&self) {
+        let rounds = Arc::clone(&self.rounds);
+        *self.going_on.lock().await = Some(tokio::spawn(async move { rounds.go_on().await }));
+    }
+
+    /// Ends `active` and blocks `next`, which is empty for a heal. Returns the record of `active`, and
+    /// when `next` was in effect.
+    async fn try_to_end(
+        &self,
+        active: &Active,
+        next: &BTreeSet<Link>,
+    ) -> Result<(Partition, Time), KeeperError> {
         if let Some(going_on) = self.going_on.lock().await.take() {
             if going_on.is_finished() {
                 if let Ok(error) = going_on.await {
@@ -71,23 +84,37 @@ impl AttachedNemesis {
                 going_on.abort();
             }
         }
-        // Who was restarted since the last look is still to be seen.
+        let since = *self.blocked_since.lock().await;
+        // Two changes may be due within moments. The set of links between them still has to be tested.
+        let is_chained = since < active.commanded || !next.is_empty();
+        if is_chained && self.rounds.since(active.applied).is_empty() {
+            self.rounds.make().await?;
+        }
+        // A server may have been restarted since the last look.
         follow(&self.firewall, &self.rounds, self.clock).await?;
         let (dropped, doubts) = self.firewall.seen().await?;
-        let (heal_commanded, healed) = self.firewall.cut(&BTreeSet::new(), self.clock).await?;
-        if let Some(prober) = &self.prober {
-            prober.hurry();
+        let (heal_commanded, applied) = self.firewall.cut(next, self.clock).await?;
+        if next.is_empty() {
+            self.prober.iter().for_each(Prober::hurry);
+            self.rounds.make_until_whole(applied + HEAL_LIMIT).await?;
+        } else {
+            self.start_rounds().await;
         }
-        self.rounds.make_until_whole(healed + HEAL_LIMIT).await?;
-        let probes = self.prober.as_ref();
-        let probes = probes.map(|prober| prober.log(active.commanded - verify::BEFORE));
-        Ok(judge(&Observation {
+        let probes = self.prober.as_ref().map(|prober| prober.log(since - verify::BEFORE));
+        // The rounds of the partitions that this one replaced have verified those.
+        let mut rounds = self.rounds.since(since - BEFORE);
+        rounds.retain(|round| round.ended <= since || round.began >= active.commanded);
+        let mut record = judge(&Observation {
             course: active.course(&self.nodes, heal_commanded),
             dropped: &dropped,
-            rounds: &self.rounds.since(active.commanded - BEFORE),
+            rounds: &rounds,
             probes: probes.as_ref(),
             doubts: &doubts,
-        }))
+        });
+        if !next.is_empty() {
+            record.healed = Some(applied);
+        }
+        Ok((record, applied))
     }
 }
 
@@ -98,7 +125,13 @@ impl Nemesis for AttachedNemesis {
     }
 
     async fn heal(&self, active: Active) -> Result<Partition, HarnessFault> {
-        self.try_to_heal(&active).await.map_err(fault)
+        Ok(self.try_to_end(&active, &BTreeSet::new()).await.map_err(fault)?.0)
+    }
+
+    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
+        let (ended, applied) = self.try_to_end(&active, &cut.links).await.map_err(fault)?;
+        let commanded = ended.heal_commanded;
+        Ok((ended, Active { cut, commanded, applied }))
     }
 }
 

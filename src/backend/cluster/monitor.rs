@@ -1,6 +1,6 @@
 //! Decides what each uncommanded exit means, and records it in `exits.json`.
 //!
-//! The timeline reports faults, process watchers report exits. A crash ends the run early.
+//! The session reports faults, process watchers report exits. A crash ends the run early.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -91,8 +91,8 @@ enum Phase {
 #[derive(Default)]
 struct Node {
     restart: Option<Restart>,
-    /// Killed or stopped by a fault that has not healed.
-    is_held_down: bool,
+    /// How many faults that have not healed have killed or stopped it.
+    held_down: usize,
     /// Starting as a new member, which is a first start and not a restart.
     is_joining: bool,
     /// An earlier fault that may have damaged its files.
@@ -165,7 +165,7 @@ impl Monitor {
             self.save(&state);
         }
         if ends_processes(fault) {
-            nodes.iter().for_each(|node| state.node(node).is_held_down = true);
+            nodes.iter().for_each(|node| state.node(node).held_down += 1);
         }
         Injection { fault: fault.to_string(), nodes: nodes.to_vec(), excuses }
     }
@@ -191,7 +191,7 @@ impl Monitor {
         let now = state.now();
         state.last_heal = now;
         if ends_processes(&injection.fault) {
-            injection.nodes.iter().for_each(|node| state.node(node).is_held_down = false);
+            injection.nodes.iter().for_each(|node| state.node(node).held_down -= 1);
         }
         for &index in &injection.excuses {
             let excuse = &mut state.record.excuses[index];
@@ -213,7 +213,7 @@ impl Monitor {
     }
 
     pub fn is_held_down(&self, node: &Name) -> bool {
-        self.state().node(node).is_held_down
+        self.state().node(node).held_down > 0
     }
 
     /// Whether a fault has restarted the node.

@@ -1,13 +1,14 @@
 //! Network partitions.
 //!
-//! A partition is first planned as plain data ([`cut_links`], [`rules`]). [`apply`] installs the firewall
-//! rules, and [`verify`] checks that they took effect. A [`Nemesis`] runs these steps. [`SandboxNemesis`]
-//! does so in the sandbox, where the rules disappear even if the controller crashes. Attached clusters
-//! have their own implementation.
+//! A shape is first resolved to plain data ([`cut_links`], [`rules`]). `active` keeps the union of all
+//! partitions in effect through the backend's [`Nemesis`], which installs the firewall rules and has them
+//! [verified](verify). [`SandboxNemesis`] is that of the sandbox.
 
+mod active;
 pub mod apply;
 mod components;
 pub mod cut;
+mod injector;
 pub mod rules;
 mod sandbox;
 pub(crate) mod shape;
@@ -17,9 +18,11 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
+pub(crate) use active::{ActivePartitions, Change};
 pub use apply::{ApplyError, restore_command};
 pub use components::{are_apart, components};
 pub use cut::{Cut, CutError, cut_links, union};
+pub use injector::PARTITION;
 pub use sandbox::SandboxNemesis;
 pub use verify::Course;
 
@@ -45,7 +48,7 @@ impl Active {
     }
 }
 
-/// Injects and heals partitions. Heal each one before the next.
+/// A backend's firewall. It blocks one set of links at a time.
 #[async_trait]
 pub trait Nemesis: Send + Sync {
     /// Blocks every link of `cut`, on all nodes at once. For simultaneous partitions,
@@ -61,4 +64,13 @@ pub trait Nemesis: Send + Sync {
     /// # Errors
     /// If a rule could not be read or removed: the run has to end.
     async fn heal(&self, active: Active) -> Result<Partition, HarnessFault>;
+
+    /// Ends `active` and blocks the links of `cut` instead. The backends do so in one step, without
+    /// opening the links that stay blocked. The default heals first.
+    ///
+    /// # Errors
+    /// As [`cut`](Nemesis::cut) and [`heal`](Nemesis::heal).
+    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
+        Ok((self.heal(active).await?, self.cut(cut).await?))
+    }
 }

@@ -50,6 +50,25 @@ pub fn apply_texts(
     })
 }
 
+/// The texts that replace the rules for `old` with those for `new`, in one transaction per node and family.
+/// Declaring a chain that exists empties it and resets its counters.
+pub(super) fn replace_texts(
+    old: &BTreeSet<Link>,
+    new: &BTreeSet<Link>,
+    nodes: &[(Name, Ipv4Addr)],
+    families: &[Family],
+    second_ip: bool,
+) -> Vec<RuleText> {
+    let receives = |links: &BTreeSet<Link>, node: &Name| links.iter().any(|link| link.to == *node);
+    let mut texts = apply_texts(new, nodes, families, second_ip);
+    for text in texts.iter_mut().filter(|text| receives(old, &text.node)) {
+        text.text = text.text.replace(&format!("-I INPUT 1 -j {CHAIN}\n"), "");
+    }
+    let removals = undo_texts(old, nodes, families).into_iter();
+    texts.extend(removals.filter(|text| !receives(new, &text.node)));
+    texts
+}
+
 /// A text for `iptables-restore --noflush`: our chain, with what these lines put into it, and no more.
 pub fn table(lines: impl IntoIterator<Item = String>) -> String {
     let lines: String = lines.into_iter().map(|line| line + "\n").collect();

@@ -1,7 +1,7 @@
 //! The nemesis of the sandbox.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -18,6 +18,10 @@ use crate::support::error::HarnessFault;
 
 /// How long to wait after a heal for a probe on every link that was cut.
 const HEAL_LIMIT: Duration = Duration::from_secs(5);
+/// How long a set of links stays blocked at least, if it replaces another or is replaced.
+const SHORTEST: Duration = Duration::from_millis(25);
+/// How far back to look for a probe if a link fault delayed or dropped probes before the partition.
+const BEFORE_LINK_FAULTS: Duration = Duration::from_secs(120);
 
 /// Injects and heals partitions between the sandbox's nodes. Each call blocks for tens of milliseconds,
 /// so the async methods run it on a separate thread.
@@ -26,12 +30,14 @@ pub struct SandboxNemesis {
     network: Arc<Network>,
     prober: Arc<Prober>,
     clock: Clock,
+    /// When links were last all open: the injection of the first of the partitions that replaced each other.
+    blocked_since: Arc<Mutex<Time>>,
 }
 
 impl SandboxNemesis {
     /// A nemesis for these nodes; `clock` is the prober's.
     pub fn new(network: Arc<Network>, prober: Arc<Prober>, clock: Clock) -> SandboxNemesis {
-        SandboxNemesis { network, prober, clock }
+        SandboxNemesis { network, prober, clock, blocked_since: Arc::default() }
     }
 
     /// As [`Nemesis::cut`], on this thread.
@@ -45,6 +51,7 @@ impl SandboxNemesis {
         let texts = rules::apply_texts(&cut.links, &addresses, families, second_ip);
         let armed = apply::arm(&self.network, &texts)?;
         let commanded = self.clock.now();
+        *self.blocked_since() = commanded;
         armed.fire()?;
         Ok(Active { cut, commanded, applied: self.clock.now() })
     }
@@ -60,6 +67,9 @@ impl SandboxNemesis {
         let families = self.prober.families();
         let undo = rules::undo_texts(&active.cut.links, &addresses, families);
         let armed = apply::arm(&self.network, &undo)?;
+        if *self.blocked_since() < active.commanded {
+            self.wait_for_evidence(&active);
+        }
         let dropped = self.dropped_packets()?;
         self.prober.hurry();
         let heal_commanded = self.clock.now();
@@ -71,17 +81,60 @@ impl SandboxNemesis {
                 return Err(ApplyError::StillThere { node, family: family.name() });
             }
         }
+        Ok(self.verify(&active, heal_commanded, &dropped))
+    }
+
+    fn replace_blocking(
+        &self,
+        active: Active,
+        cut: Cut,
+    ) -> Result<(Partition, Active), ApplyError> {
+        ask_for_short_slices();
+        let (addresses, families) = (self.network.addresses(), self.prober.families());
+        let second_ip = self.network.has_second_addresses();
+        let texts =
+            rules::replace_texts(&active.cut.links, &cut.links, &addresses, families, second_ip);
+        let armed = apply::arm(&self.network, &texts)?;
+        self.wait_for_evidence(&active);
+        let dropped = self.dropped_packets()?;
+        let commanded = self.clock.now();
+        armed.fire()?;
+        let applied = self.clock.now();
+        let ended =
+            Partition { healed: Some(applied), ..self.verify(&active, commanded, &dropped) };
+        Ok((ended, Active { cut, commanded, applied }))
+    }
+
+    fn verify(
+        &self,
+        active: &Active,
+        heal_commanded: Time,
+        dropped: &BTreeMap<Stream, u64>,
+    ) -> Partition {
         let nodes = self.network.names();
-        let mut probes = self.prober.log(active.commanded - verify::BEFORE);
-        // What another fault does to the links that stay is not for us to judge.
-        let held_back = self.prober.held_back_since(active.commanded);
+        let since = *self.blocked_since();
+        // A link fault verifies the links that it holds packets on.
+        let held_back = self.prober.held_back_since(since);
+        let before = if held_back.is_empty() { verify::BEFORE } else { BEFORE_LINK_FAULTS };
+        let mut probes = self.prober.log(since - before);
         let is_cut = |stream: &Stream| active.cut.links.contains(&stream.link);
         probes.retain(|stream, _| is_cut(stream) || !held_back.contains(&stream.link));
-        Ok(verify::judge(&verify::Observation {
-            course: active.course(&nodes, heal_commanded),
-            dropped: &dropped,
-            probes: &probes,
-        }))
+        let course = active.course(&nodes, heal_commanded);
+        verify::judge(&verify::Observation { course, dropped, probes: &probes })
+    }
+
+    /// Two changes may be due within milliseconds. The set of links between them still has to be probed.
+    fn wait_for_evidence(&self, active: &Active) {
+        let until = active.applied + SHORTEST;
+        while self.clock.now() < until {
+            self.prober.hurry();
+            thread::sleep(until.since(self.clock.now()));
+            self.prober.take_time();
+        }
+    }
+
+    fn blocked_since(&self) -> MutexGuard<'_, Time> {
+        self.blocked_since.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn wait_for_probes(&self, cut: &Cut, heal_commanded: Time) {
@@ -120,6 +173,11 @@ impl Nemesis for SandboxNemesis {
     async fn heal(&self, active: Active) -> Result<Partition, HarnessFault> {
         let nemesis = self.clone();
         blocking(move || nemesis.heal_blocking(active)).await
+    }
+
+    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
+        let nemesis = self.clone();
+        blocking(move || nemesis.replace_blocking(active, cut)).await
     }
 }
 

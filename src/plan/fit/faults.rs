@@ -6,7 +6,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problems, Subject, count};
-use crate::faults::{self, Choice, NodeState, RecoveredBy};
+use crate::faults::{self, Capabilities, Choice, NodeState};
 use crate::plan::model::NodeFault;
 use crate::plan::names::instead_of;
 use crate::support::duration;
@@ -25,11 +25,8 @@ pub fn check(
         let names = faults::FAULTS.iter().map(|fault| fault.name);
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
-    if cluster.attached && known.recovered_by() == RecoveredBy::Nobody {
-        let message = format!(
-            "`{name}` is not supported on an existing cluster: nothing would revert it if \
-             splitbrain crashed"
-        );
+    let backend = if cluster.attached { Capabilities::ATTACHED } else { Capabilities::SANDBOX };
+    if let Some(message) = backend.rejection(&fault.into()) {
         let accepted = "use `partition`, `pause` or `kill`, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
     }

@@ -1,13 +1,12 @@
 //! What happens in a run when, as the user asked for it: phases, and the faults in them.
 
-use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
 use crate::faults::partition::shape::Partition;
-use crate::faults::{Choice, Options};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Options, Timing};
 use crate::support::duration;
 
 /// A stretch of the run.
@@ -68,6 +67,45 @@ impl Phase {
         matches!(self, Phase::Settle { .. })
     }
 
+    /// Its faults: first the partitions without timing or options, then the others.
+    pub fn faults(&self) -> Vec<FaultSpec> {
+        let Phase::Faults { partitions, drawn, nodes, .. } = self else { return Vec::new() };
+        let plain = partitions.iter().enumerate().map(|(position, shape)| FaultSpec {
+            drawn: drawn.get(position).cloned().unwrap_or_default(),
+            ..FaultSpec::partition(shape.clone())
+        });
+        plain.chain(nodes.iter().map(FaultSpec::from)).collect()
+    }
+
+    /// Replaces the faults of a fault phase. Other phases stay as they are.
+    pub fn set_faults(&mut self, faults: impl IntoIterator<Item = FaultSpec>) {
+        let Phase::Faults { partitions, drawn, nodes, .. } = self else { return };
+        (*partitions, *drawn, *nodes) = Default::default();
+        for fault in faults {
+            match fault.shape().filter(|_| is_plain_partition(&fault)) {
+                Some(shape) => {
+                    partitions.push(shape.clone());
+                    drawn.push(fault.drawn);
+                }
+                None => nodes.push(fault.into()),
+            }
+        }
+        if drawn.iter().all(Vec::is_empty) {
+            drawn.clear();
+        }
+    }
+
+    /// Whether it has only partitions without timing or options. Such a phase may be extended until
+    /// availability can be judged.
+    pub(crate) fn has_only_plain_partitions(&self) -> bool {
+        self.is_fault() && self.faults().iter().all(is_plain_partition)
+    }
+
+    /// Its faults in words: `isolate n1 and isolate n2`.
+    pub fn faults_in_words(&self) -> String {
+        self.faults().iter().map(FaultSpec::to_string).collect::<Vec<_>>().join(" and ")
+    }
+
     /// Every partition of the phase with the nodes that are drawn for it.
     pub fn cuts(&self) -> impl Iterator<Item = (&Partition, &[Name])> {
         let drawn: &[Vec<Name>] = match self {
@@ -86,14 +124,6 @@ impl Phase {
         }
     }
 
-    /// Its faults in words: `isolate n1 and isolate n2`.
-    pub fn faults_in_words(&self) -> String {
-        let cuts = self.partitions().iter().map(Partition::to_string);
-        let words: Vec<String> =
-            cuts.chain(self.node_faults().iter().map(NodeFault::to_string)).collect();
-        words.join(" and ")
-    }
-
     /// The partitions of the phase; empty when it has none.
     pub fn partitions(&self) -> &[Partition] {
         match self {
@@ -103,11 +133,11 @@ impl Phase {
     }
 }
 
-/// A fault of nodes as the user asked for it.
+/// The stored form of a [`FaultSpec`], except for partitions that last for the whole phase.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeFault {
-    /// Its name in [`FAULTS`](crate::faults::FAULTS).
+    /// Its name in [`KINDS`](crate::faults::KINDS).
     pub fault: String,
     pub nodes: Choice,
     /// What it is told beside the nodes.
@@ -127,36 +157,33 @@ pub struct NodeFault {
     pub rolling: Duration,
 }
 
-impl NodeFault {
-    /// Which of its nodes are hit from when to when: all at once, or one after the other. Times are from
-    /// the beginning of the phase, which lasts so long; those of `None` end with it.
-    pub fn turns(&self, phase: Duration) -> Vec<(Duration, Option<Duration>)> {
-        let turn = |number: usize| {
-            let from = self.from + self.rolling * number as u32;
-            let lengths = [self.lasts, self.rolling].into_iter().filter(|time| !time.is_zero());
-            (from, lengths.min().map(|length| from + length).filter(|end| *end < phase))
-        };
-        let turns = match self.rolling.is_zero() {
-            true => 1,
-            false => self.nodes.pick(&self.drawn, self.drawn.first()).len(),
-        };
-        (0..turns).map(turn).collect()
+/// Where a [`NodeFault`] keeps the shape of a partition, among its options.
+const SHAPE: &str = "shape";
+
+/// Whether it is stored in `partitions`, where every release can read it.
+fn is_plain_partition(fault: &FaultSpec) -> bool {
+    fault.shape().is_some() && fault.options.is_empty() && fault.timing == Timing::default()
+}
+
+impl From<&NodeFault> for FaultSpec {
+    fn from(stored: &NodeFault) -> FaultSpec {
+        let NodeFault { fault, nodes, mut options, drawn, from, lasts, rolling } = stored.clone();
+        let target = options.take(SHAPE).map_or(FaultTarget::Nodes(nodes), FaultTarget::Links);
+        FaultSpec { fault, target, options, drawn, timing: Timing { from, lasts, rolling } }
     }
 }
 
-/// `kill the primary of that moment`, with what else was asked for.
-impl fmt::Display for NodeFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&crate::faults::label(&self.fault, &self.nodes.to_string(), &self.options))?;
-        if !self.rolling.is_zero() {
-            write!(f, " in turn, every {}", duration::format(self.rolling))?;
-        }
-        if !self.from.is_zero() {
-            write!(f, " after {}", duration::format(self.from))?;
-        }
-        if !self.lasts.is_zero() {
-            write!(f, " for {}", duration::format(self.lasts))?;
-        }
-        Ok(())
+impl From<FaultSpec> for NodeFault {
+    fn from(spec: FaultSpec) -> NodeFault {
+        let FaultSpec { fault, target, mut options, drawn, timing } = spec;
+        let Timing { from, lasts, rolling } = timing;
+        let nodes = match target {
+            FaultTarget::Nodes(nodes) => nodes,
+            FaultTarget::Links(shape) => {
+                options.put(SHAPE, &shape);
+                Choice::All
+            }
+        };
+        NodeFault { fault, nodes, options, drawn, from, lasts, rolling }
     }
 }

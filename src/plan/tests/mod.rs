@@ -8,6 +8,7 @@ mod newcomer;
 mod own_target;
 mod recipes;
 mod refused;
+mod schedule;
 mod stored;
 mod together;
 

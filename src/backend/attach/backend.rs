@@ -1,0 +1,70 @@
+//! An attached cluster as the backend of a run.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+
+use super::AttachedCluster;
+use super::keeper::KeeperError;
+use super::liveness::Sighting;
+use crate::backend::access::namespace;
+use crate::backend::cluster::Reporting;
+use crate::backend::cluster::monitor::Monitor;
+use crate::backend::{Backend, Enter, Handles};
+use crate::faults::Capabilities;
+use crate::plan::{Clients, NodePlan, Plan};
+use crate::store::RunFolder;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+
+pub(crate) struct Attached<'a> {
+    plan: &'a Plan,
+    folder: &'a RunFolder,
+    monitor: Arc<Monitor>,
+    cluster: AttachedCluster,
+    /// The servers at the start, to find those that exit during the run.
+    before: Vec<Option<Sighting>>,
+}
+
+impl<'a> Attached<'a> {
+    /// Claims the machines. Must be [closed](Backend::close), whatever happens.
+    pub async fn start(
+        plan: &'a Plan,
+        folder: &'a RunFolder,
+        reporting: &Reporting,
+    ) -> Result<Attached<'a>, HarnessFault> {
+        let cluster = AttachedCluster::attach(plan, &reporting.faults).await.map_err(failed)?;
+        let before = cluster.sightings().await;
+        Ok(Attached { plan, folder, monitor: Arc::clone(&reporting.monitor), cluster, before })
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for Attached<'_> {
+    async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
+        self.folder.become_latest().map_err(HarnessFault::unwritten)?;
+        Ok(Handles {
+            capabilities: Capabilities::ATTACHED,
+            servers: self.cluster.servers(self.plan).await.map_err(failed)?,
+            nemesis: self.cluster.nemesis(self.plan, clock, &self.folder.links()).await?,
+            links: None,
+            nodes: Vec::new(),
+        })
+    }
+
+    fn client_entry(&self, node: &NodePlan) -> Enter {
+        let (beside, site) = (self.plan.target.clients == Clients::Beside, node.site.clone());
+        Box::new(move || if beside { namespace::enter(&site) } else { Ok(()) })
+    }
+
+    async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault> {
+        if is_judged {
+            self.cluster.record_exits(&self.before, &self.monitor, clock).await;
+        }
+        self.cluster.release().await
+    }
+}
+
+fn failed(error: KeeperError) -> HarnessFault {
+    HarnessFault::Sandbox(error.to_string())
+}

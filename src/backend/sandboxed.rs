@@ -1,0 +1,111 @@
+//! The sandbox backend: a cluster that the run starts from a recipe, one network namespace per node.
+
+use std::fmt::Display;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use splitbrain_injectors::links::LinksError;
+
+use super::cluster::monitor::Monitor;
+use super::cluster::{Reporting, RunningCluster};
+use super::{Backend, Enter, Handles};
+use crate::faults::Capabilities;
+use crate::faults::partition::SandboxNemesis;
+use crate::plan::{NodePlan, Plan};
+use crate::sandbox::link_log::LinkLog;
+use crate::sandbox::{Inside, Network, Prober, SandboxLinks, try_links};
+use crate::store::RunFolder;
+use crate::store::node_logs::{LogFile, Timestamper};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+
+/// How long it may take until probes get through on every link.
+const LINKS_UP: Duration = Duration::from_secs(10);
+/// How long killed servers may take to exit at the end.
+const TEARDOWN: Duration = Duration::from_secs(10);
+
+pub(crate) struct Sandboxed<'a> {
+    plan: &'a Plan,
+    folder: &'a RunFolder,
+    monitor: Arc<Monitor>,
+    network: Arc<Network>,
+    cluster: RunningCluster,
+    /// Outlives the cluster, to time its last log lines.
+    timestamper: Option<Timestamper>,
+}
+
+impl<'a> Sandboxed<'a> {
+    /// Creates the network, starts the nodes and waits until they are ready.
+    pub async fn start(
+        inside: &Inside,
+        plan: &'a Plan,
+        folder: &'a RunFolder,
+        reporting: &Reporting,
+    ) -> Result<Sandboxed<'a>, HarnessFault> {
+        let target = &plan.target;
+        let addresses: Vec<_> =
+            target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
+        let network = Network::create(inside, &addresses, &target.sysctl).map_err(failed)?;
+        let needs = plan.workload.needs();
+        if needs.links {
+            try_links(&network).map_err(no_links)?;
+        }
+        folder.become_latest().map_err(HarnessFault::unwritten)?;
+        let network = Arc::new(network);
+        let cluster =
+            RunningCluster::start(target, needs, &network, &folder.nodes(), reporting).await?;
+        let monitor = Arc::clone(&reporting.monitor);
+        Ok(Sandboxed { plan, folder, monitor, network, cluster, timestamper: None })
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for Sandboxed<'_> {
+    async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
+        let (target, folder, network) = (&self.plan.target, self.folder, &self.network);
+        let timestamper =
+            Timestamper::start(&folder.nodes(), &LogFile::all(target), &folder.log_times(), clock);
+        self.timestamper = Some(timestamper.map_err(HarnessFault::unwritten)?);
+        if target.nodes.iter().all(|node| node.site.tells_when_ready()) {
+            self.monitor.cluster_is_ready();
+        }
+        let mut log = LinkLog::create(&folder.links()).map_err(HarnessFault::unwritten)?;
+        let prober = Prober::start(&network.stations(), clock, move |event| log.write(&event));
+        let prober = Arc::new(prober.map_err(failed)?);
+        prober.wait_until_up(LINKS_UP).map_err(failed)?;
+        let links = SandboxLinks::new(network.clone(), prober.clone(), clock, self.plan.seed);
+        Ok(Handles {
+            capabilities: Capabilities::SANDBOX,
+            nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),
+            servers: self.cluster.servers(),
+            links: Some(Arc::new(links)),
+            nodes: self.cluster.nodes().to_vec(),
+        })
+    }
+
+    fn client_entry(&self, node: &NodePlan) -> Enter {
+        let (network, name) = (Arc::clone(&self.network), node.name.clone());
+        Box::new(move || network.enter(&name).map_err(|error| error.to_string()))
+    }
+
+    async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
+        let Sandboxed { monitor, cluster, timestamper, .. } = *self;
+        monitor.close();
+        // Whatever is left goes with the sandbox.
+        let _ = tokio::time::timeout(TEARDOWN, cluster.stop()).await;
+        drop(timestamper);
+        Ok(())
+    }
+}
+
+fn failed(error: impl Display) -> HarnessFault {
+    HarnessFault::Sandbox(error.to_string())
+}
+
+fn no_links(error: LinksError) -> HarnessFault {
+    HarnessFault::Sandbox(format!(
+        "link faults require NFQUEUE, which is not available: {error}\nLoad the kernel modules: \
+         sudo modprobe -a nfnetlink_queue xt_NFQUEUE xt_mark iptable_mangle ip6table_mangle"
+    ))
+}

@@ -1,0 +1,132 @@
+//! One planned fault of any kind: what it does, to what, and when. Pure.
+
+use std::fmt;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+
+use super::partition::PARTITION;
+use super::partition::shape::Partition;
+use super::{Choice, Fault, Options};
+use crate::support::duration;
+
+/// A fault as a workload specifies it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FaultSpec {
+    /// The name of its kind in [`KINDS`](super::KINDS).
+    pub fault: String,
+    pub target: FaultTarget,
+    pub options: Options,
+    /// The nodes that the seed drew: all of them in random order, or as many as the shape of a partition
+    /// [draws](Partition::draws). Empty until the plan is complete.
+    pub drawn: Vec<Name>,
+    pub timing: Timing,
+}
+
+/// What a fault applies to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum FaultTarget {
+    Nodes(Choice),
+    /// The links that a partition of this shape blocks.
+    Links(Partition),
+}
+
+/// When a fault starts and ends. The default is the whole phase.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Timing {
+    /// The offset from the start of the phase.
+    pub from: Duration,
+    /// Zero: until the phase ends.
+    pub lasts: Duration,
+    /// The interval from one node to the next. Zero: all nodes at once.
+    pub rolling: Duration,
+}
+
+/// One injection of a fault. A rolling fault has one per node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Turn {
+    /// The offset from the start of the phase.
+    pub from: Duration,
+    /// `None`: until the phase ends.
+    pub to: Option<Duration>,
+}
+
+impl FaultSpec {
+    /// A fault without options that lasts for the whole phase.
+    pub fn on_nodes(fault: &str, nodes: Choice) -> FaultSpec {
+        FaultSpec::new(fault, FaultTarget::Nodes(nodes))
+    }
+
+    /// A partition without options that lasts for the whole phase.
+    pub fn partition(shape: Partition) -> FaultSpec {
+        FaultSpec::new(PARTITION.name, FaultTarget::Links(shape))
+    }
+
+    fn new(fault: &str, target: FaultTarget) -> FaultSpec {
+        let (options, drawn, timing) = Default::default();
+        FaultSpec { fault: fault.into(), target, options, drawn, timing }
+    }
+
+    /// `None` only in a plan that was edited or written by a later release.
+    pub fn kind(&self) -> Option<&'static Fault> {
+        super::fault(&self.fault)
+    }
+
+    /// The shape, if it is a partition.
+    pub fn shape(&self) -> Option<&Partition> {
+        match &self.target {
+            FaultTarget::Links(shape) => Some(shape),
+            FaultTarget::Nodes(_) => None,
+        }
+    }
+
+    /// Whether it is healed as soon as it is in effect.
+    pub fn is_brief(&self) -> bool {
+        self.kind().is_some_and(|kind| kind.is_brief(&self.options))
+    }
+
+    /// Whether the leader must be known before it is injected.
+    pub fn needs_primary(&self) -> bool {
+        match &self.target {
+            FaultTarget::Nodes(nodes) => nodes.needs_primary(),
+            FaultTarget::Links(shape) => shape.needs_primary(),
+        }
+    }
+
+    /// Its injections in a phase of this length. Requires [`drawn`](Self::drawn).
+    pub fn turns(&self, phase: Duration) -> Vec<Turn> {
+        let Timing { from, lasts, rolling, .. } = self.timing;
+        let length = [lasts, rolling].into_iter().filter(|time| !time.is_zero()).min();
+        let turn = |number: usize| {
+            let from = from + rolling * number as u32;
+            Turn { from, to: length.map(|length| from + length).filter(|to| *to < phase) }
+        };
+        let count = match &self.target {
+            FaultTarget::Nodes(nodes) if !rolling.is_zero() => {
+                nodes.pick(&self.drawn, self.drawn.first()).len()
+            }
+            _ => 1,
+        };
+        (0..count).map(turn).collect()
+    }
+}
+
+/// `kill the leader after 2s for 3s`.
+impl fmt::Display for FaultSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let target = match &self.target {
+            FaultTarget::Nodes(nodes) => nodes.to_string(),
+            FaultTarget::Links(shape) => shape.to_string(),
+        };
+        f.write_str(&super::label(&self.fault, &target, &self.options))?;
+        let Timing { from, lasts, rolling, .. } = self.timing;
+        for (words, time) in [("in turn, every", rolling), ("after", from), ("for", lasts)] {
+            if !time.is_zero() {
+                write!(f, " {words} {}", duration::format(time))?;
+            }
+        }
+        Ok(())
+    }
+}

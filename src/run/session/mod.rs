@@ -1,0 +1,262 @@
+//! The fault engine: injects and heals faults on a running cluster, and records them.
+//!
+//! Any number of calls may be in progress at once. The timeline is one caller.
+
+mod order;
+mod partitions;
+mod roles;
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use splitbrain_checkers::history::{Name, Time, Value};
+use splitbrain_checkers::partition::Pulse;
+use tokio::task::JoinHandle;
+
+use super::clients::{NodeClients, Shared};
+use super::record::Entry;
+use crate::backend::Handles;
+use crate::backend::cluster::monitor::{Injection, Monitor};
+use crate::faults::partition::{ActivePartitions, Change};
+use crate::faults::{
+    Fault, FaultContext, FaultId, FaultRecord, FaultSpec, Holds, NodeState, Ongoing, Resolved,
+    Roles,
+};
+use crate::plan::Plan;
+use crate::store::RunFolder;
+use crate::store::exits::Exit;
+use crate::support::error::HarnessFault;
+use crate::support::pulse::Heart;
+use crate::support::screen::say;
+use order::Steps;
+
+pub(crate) struct Session {
+    pub folder: RunFolder,
+    pub handles: Handles,
+    pub monitor: Arc<Monitor>,
+    pub heart: Arc<Heart>,
+    pub shared: Arc<Shared>,
+    pub clients: Vec<NodeClients>,
+    /// The names of the nodes, in cluster order.
+    pub nodes: Vec<Name>,
+    holds: Holds,
+    partitions: Arc<ActivePartitions>,
+    last_id: Cell<FaultId>,
+    active: RefCell<BTreeMap<FaultId, ActiveFault>>,
+    /// Nodes that are being paused or taken down. A command on one of them waits for that.
+    stopping: Steps,
+    /// Nodes on which an `undo` command runs. Their restart waits for it.
+    undoing: Steps,
+}
+
+/// A fault that is in effect.
+struct ActiveFault {
+    kind: &'static Fault,
+    /// Complete once the fault has healed.
+    record: FaultRecord,
+    /// False if it is part of a record in `partitions.jsonl` instead.
+    has_own_record: bool,
+    leader: Option<JoinHandle<Option<Name>>>,
+    ongoing: Box<dyn Ongoing>,
+    injection: Injection,
+}
+
+impl Session {
+    pub fn new(
+        plan: &Plan,
+        folder: &RunFolder,
+        handles: Handles,
+        monitor: Arc<Monitor>,
+        shared: Arc<Shared>,
+        clients: Vec<NodeClients>,
+    ) -> Session {
+        let heart = Arc::new(Heart::start(shared.clock));
+        let log = partitions::PartitionLog::new(plan, folder, &shared, &heart);
+        let observe = Box::new(move |change: Change| log.record(change));
+        Session {
+            folder: folder.clone(),
+            nodes: plan.target.node_names(),
+            holds: Holds::new(&handles.servers),
+            partitions: Arc::new(ActivePartitions::new(Arc::clone(&handles.nemesis), observe)),
+            handles,
+            monitor,
+            heart,
+            shared,
+            clients,
+            last_id: Cell::default(),
+            active: RefCell::default(),
+            stopping: Steps::default(),
+            undoing: Steps::default(),
+        }
+    }
+
+    /// Injects a fault, and returns once it is in effect. `turn` selects the node of a rolling fault.
+    ///
+    /// # Errors
+    /// If the backend does not support it, or the injection fails. The run must end.
+    pub async fn inject(
+        &self,
+        spec: &FaultSpec,
+        roles: &Roles,
+        turn: usize,
+    ) -> Result<FaultId, HarnessFault> {
+        let unknown = || HarnessFault::Sandbox(format!("unknown fault `{}`", spec.fault));
+        let kind = spec.kind().ok_or_else(unknown)?;
+        if let Some(reason) = self.handles.capabilities.rejection(spec) {
+            return Err(HarnessFault::Sandbox(reason));
+        }
+        let resolved = spec.resolve(&self.nodes, roles, turn);
+        let Resolved { name, nodes, options, cut } =
+            resolved.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        let id = FaultId(self.last_id.get().0 + 1);
+        self.last_id.set(id);
+        let _stopping = (kind.leaves != NodeState::Up).then(|| self.stopping.start(&nodes));
+        if kind.is_command() {
+            self.stopping.finished(&nodes).await;
+        }
+        for clients in self.removed_clients(kind, &nodes) {
+            clients.pause();
+            clients.drained().await;
+        }
+        // The distance from the leader explains the latency of a node's clients.
+        let leader = kind.needs(&options).links.then(|| self.look_up_leader());
+        let has_own_record = cut.is_none();
+        if has_own_record {
+            self.mark("fault", Value::Text(name.as_str().into()))?;
+        }
+        let context = FaultContext {
+            options: options.clone(),
+            seed: self.shared.seed,
+            nodes: nodes.clone(),
+            cluster: self.holds.servers(id),
+            links: self.handles.links.clone(),
+            partition: cut.map(|cut| (cut, Arc::clone(&self.partitions))),
+        };
+        let injection = self.monitor.injecting(kind.name, &options, &nodes, &self.nodes);
+        // The fault strikes at some point during the injection, so keys retire on both sides.
+        self.shared.objects.seal();
+        let commanded = self.shared.clock.now();
+        let ongoing = kind.inject(context).await.map_err(|error| failed(&name, error))?;
+        let began = self.shared.clock.now();
+        self.shared.objects.seal();
+        let record = FaultRecord {
+            fault: kind.name.into(),
+            name,
+            options,
+            nodes,
+            commanded,
+            began,
+            heal_commanded: Time::default(),
+            healed: Time::default(),
+            seen: String::new(),
+            one_way: None,
+            one_way_at_most: None,
+            leader: None,
+            pulse: Pulse { wanted: 0, kept: 0, idle_percent: None },
+        };
+        let fault = ActiveFault { kind, record, has_own_record, leader, ongoing, injection };
+        self.active.borrow_mut().insert(id, fault);
+        Ok(id)
+    }
+
+    /// Heals a fault and records it. Does nothing if its heal has started already.
+    ///
+    /// # Errors
+    /// If the heal fails. The run must end.
+    pub async fn heal(&self, id: FaultId) -> Result<(), HarnessFault> {
+        let fault = self.active.borrow_mut().remove(&id);
+        match fault {
+            Some(fault) => self.end(fault).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Heals all faults that are in effect, concurrently. The latest starts first.
+    ///
+    /// # Errors
+    /// If a heal fails. The run must end.
+    pub async fn heal_all(&self) -> Result<(), HarnessFault> {
+        let faults = self.active.take().into_values().rev();
+        try_join_all(faults.map(|fault| self.end(fault))).await.map(drop)
+    }
+
+    /// The faults that are in effect, oldest first: `isolate n1 (primary)`.
+    pub fn labels(&self) -> Vec<String> {
+        self.active.borrow().values().map(|fault| fault.record.label(&self.nodes)).collect()
+    }
+
+    /// Records an event of the nemesis in the history.
+    pub fn mark(&self, f: &str, value: Value) -> Result<(), HarnessFault> {
+        mark(&self.shared, f, value)
+    }
+
+    async fn end(&self, fault: ActiveFault) -> Result<(), HarnessFault> {
+        let ActiveFault { kind, mut record, has_own_record, leader, ongoing, injection } = fault;
+        let _undoing = kind.is_command().then(|| self.undoing.start(&record.nodes));
+        if kind.leaves == NodeState::Ended {
+            self.undoing.finished(&record.nodes).await;
+        }
+        self.shared.objects.seal();
+        let name = Value::Text(record.name.as_str().into());
+        if has_own_record {
+            self.mark("heal", name.clone())?;
+        }
+        record.heal_commanded = self.shared.clock.now();
+        self.monitor.healing(&injection);
+        let (evidence, effect) =
+            ongoing.heal().await.map_err(|error| self.not_healed(kind, &record, error))?;
+        self.monitor.healed(injection);
+        if !has_own_record {
+            return Ok(());
+        }
+        record.healed = self.shared.clock.now();
+        if let Some(over) = evidence.over {
+            record.healed = record.healed - over.elapsed();
+            record.heal_commanded = record.healed;
+        }
+        self.removed_clients(kind, &record.nodes).for_each(NodeClients::resume);
+        self.mark("healed", name)?;
+        record.seen = evidence.words;
+        (record.one_way, record.one_way_at_most) = (evidence.one_way, evidence.one_way_at_most);
+        record.set_effect(effect);
+        record.pulse = self.heart.between(record.began, record.heal_commanded);
+        if let Some(lookup) = leader {
+            record.leader = lookup.await.unwrap_or_default();
+        }
+        self.folder.append_fault(&record).map_err(HarnessFault::unwritten)
+    }
+
+    /// A timeout means that the supervisor of an attached server could not bring it back.
+    fn not_healed(&self, kind: &Fault, record: &FaultRecord, error: io::Error) -> HarnessFault {
+        let is_supervised = kind.leaves == NodeState::Ended && self.handles.nodes.is_empty();
+        if is_supervised && error.kind() == io::ErrorKind::TimedOut {
+            let message = error.to_string();
+            let is_named =
+                |node: &&Name| message.split([' ', ':']).any(|word| word == node.as_str());
+            if let Some(node) = record.nodes.iter().find(is_named) {
+                say(format!("splitbrain: {message}"));
+                let exit = Exit::crash(node.clone(), self.shared.clock.now(), "it is still down");
+                self.monitor.record(Exit { after: Some(record.fault.clone()), ..exit });
+            }
+        }
+        failed(&record.name, error)
+    }
+
+    /// The clients of the nodes that this fault removes from the cluster. They pause meanwhile.
+    fn removed_clients(&self, kind: &Fault, nodes: &[Name]) -> impl Iterator<Item = &NodeClients> {
+        let removes = kind.leaves == NodeState::Outside;
+        self.clients.iter().filter(move |clients| removes && nodes.contains(&clients.node))
+    }
+}
+
+fn mark(shared: &Shared, f: &str, value: Value) -> Result<(), HarnessFault> {
+    tracing::info!(%value, "{f}");
+    shared.recorder.record(Entry::nemesis(f, value)).map(drop).map_err(HarnessFault::unwritten)
+}
+
+fn failed(name: &str, error: io::Error) -> HarnessFault {
+    error.downcast().unwrap_or_else(|error| HarnessFault::Sandbox(format!("{name}: {error}")))
+}

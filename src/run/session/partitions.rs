@@ -1,0 +1,87 @@
+//! Records each change of the blocked links, and passes it on to the clients.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+
+use super::mark;
+use crate::faults::partition::{Change, Cut};
+use crate::plan::{Clients, Plan};
+use crate::run::clients::Shared;
+use crate::run::enough::Begun;
+use crate::store::RunFolder;
+use crate::support::error::HarnessFault;
+use crate::support::pulse::Heart;
+
+pub struct PartitionLog {
+    folder: RunFolder,
+    shared: Arc<Shared>,
+    heart: Arc<Heart>,
+    /// Whether the clients reach every node throughout.
+    clients_are_outside: bool,
+    failover_allowance: Duration,
+}
+
+impl PartitionLog {
+    pub fn new(
+        plan: &Plan,
+        folder: &RunFolder,
+        shared: &Arc<Shared>,
+        heart: &Arc<Heart>,
+    ) -> PartitionLog {
+        PartitionLog {
+            folder: folder.clone(),
+            shared: Arc::clone(shared),
+            heart: Arc::clone(heart),
+            clients_are_outside: plan.target.clients == Clients::Outside,
+            failover_allowance: plan.target.failover_allowance,
+        }
+    }
+
+    pub fn record(&self, change: Change) -> Result<(), HarnessFault> {
+        let shared = &*self.shared;
+        match change {
+            Change::Injecting(cut) => {
+                mark(shared, "partition", history_value(cut))?;
+                self.confine_clients(Some(cut));
+                Ok(())
+            }
+            Change::InEffect(active) => {
+                shared.tally.seen.begin(Begun {
+                    applied: active.applied,
+                    failover_allowance: self.failover_allowance,
+                    timeout: shared.workload.timeout,
+                });
+                Ok(())
+            }
+            Change::Healing(cut) => mark(shared, "heal", Value::Text(cut.name.as_str().into())),
+            Change::Ended(mut record, is_last) => {
+                record.pulse = Some(self.heart.between(record.began, record.heal_commanded));
+                if is_last {
+                    self.confine_clients(None);
+                }
+                mark(shared, "healed", Value::Text(record.name.as_str().into()))?;
+                tracing::info!(?record.proof, name = %record.name, "partition verification");
+                self.folder.append_partition(&record).map_err(HarnessFault::unwritten)
+            }
+        }
+    }
+
+    /// Keeps clients that can reach every node on their own node's side.
+    fn confine_clients(&self, cut: Option<&Cut>) {
+        if self.clients_are_outside {
+            let links = cut.iter().flat_map(|cut| &cut.links);
+            self.shared.cluster.barrier.set(links.map(|link| (link.from.clone(), link.to.clone())));
+        }
+    }
+}
+
+/// The partition's name, then every blocked link as `[from, to]`.
+fn history_value(cut: &Cut) -> Value {
+    let links = cut
+        .links
+        .iter()
+        .map(|link| Value::list([Value::Text(link.from.clone()), Value::Text(link.to.clone())]));
+    Value::list([Value::Text(cut.name.as_str().into()), Value::List(links.collect())])
+}

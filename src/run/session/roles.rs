@@ -1,0 +1,49 @@
+//! Leader lookups for faults that select nodes by role.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::Session;
+use crate::support::error::HarnessFault;
+
+/// How long a cluster may take to name its leader when a fault needs it.
+const PRIMARY_WITHIN: Duration = Duration::from_secs(10);
+/// The same when the leader is only recorded.
+const LEADER_WITHIN: Duration = Duration::from_secs(1);
+const RETRY: Duration = Duration::from_millis(100);
+
+impl Session {
+    /// The current leader.
+    ///
+    /// # Errors
+    /// If none is found in time.
+    pub async fn primary(&self) -> Result<Name, HarnessFault> {
+        let deadline = Instant::now() + PRIMARY_WITHIN;
+        loop {
+            let reason = match self.shared.driver.primary(&self.shared.cluster).await {
+                Ok(Some(primary)) => return Ok(primary),
+                Ok(None) => "no node is the leader".to_string(),
+                Err(reason) => reason,
+            };
+            if Instant::now() >= deadline {
+                return Err(HarnessFault::Sandbox(format!(
+                    "a fault targets the primary or a replica, but no primary was found \
+                     within {PRIMARY_WITHIN:?}: {reason}"
+                )));
+            }
+            sleep(RETRY).await;
+        }
+    }
+
+    /// Asks once, in the background, so that the fault is not delayed.
+    pub(super) fn look_up_leader(&self) -> JoinHandle<Option<Name>> {
+        let shared = Arc::clone(&self.shared);
+        tokio::spawn(async move {
+            timeout(LEADER_WITHIN, shared.driver.primary(&shared.cluster)).await.ok()?.ok()?
+        })
+    }
+}
