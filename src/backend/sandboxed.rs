@@ -46,7 +46,9 @@ impl<'a> Sandboxed<'a> {
         let target = &plan.target;
         let addresses: Vec<_> =
             target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
-        let network = Network::create(inside, &addresses, &target.sysctl).map_err(failed)?;
+        let network =
+            Network::create_with(inside, &addresses, &target.sysctl, plan.names_clients())
+                .map_err(failed)?;
         let needs = plan.workload.needs();
         if needs.links {
             try_links(&network).map_err(no_links)?;
@@ -71,7 +73,12 @@ impl Backend for Sandboxed<'_> {
             self.monitor.cluster_is_ready();
         }
         let mut log = LinkLog::create(&folder.links()).map_err(HarnessFault::unwritten)?;
-        let prober = Prober::start(&network.stations(), clock, move |event| log.write(&event));
+        let nodes = network.names();
+        let prober = Prober::start(&network.stations(), clock, move |event| {
+            if nodes.contains(&event.from) && nodes.contains(&event.to) {
+                log.write(&event);
+            }
+        });
         let prober = Arc::new(prober.map_err(failed)?);
         prober.wait_until_up(LINKS_UP).map_err(failed)?;
         let links = SandboxLinks::new(network.clone(), prober.clone(), clock, self.plan.seed);
@@ -86,7 +93,7 @@ impl Backend for Sandboxed<'_> {
 
     fn client_entry(&self, node: &NodePlan) -> Enter {
         let (network, name) = (Arc::clone(&self.network), node.name.clone());
-        Box::new(move || network.enter(&name).map_err(|error| error.to_string()))
+        Box::new(move || network.enter_as_client(&name).map_err(|error| error.to_string()))
     }
 
     async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {

@@ -6,6 +6,7 @@
 
 mod capabilities;
 mod choice;
+mod clients;
 mod clock;
 mod context;
 mod disk;

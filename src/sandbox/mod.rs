@@ -14,6 +14,7 @@ mod clock;
 pub(crate) mod data_paths;
 mod disk;
 mod enter;
+pub(crate) mod hosts;
 pub(crate) mod link_log;
 mod links;
 mod memory;

@@ -24,6 +24,7 @@ use splitbrain_injectors::system_program;
 
 use super::clock::NodeClock;
 use super::enter::Inside;
+use super::hosts::{Hosts, client_host};
 use super::memory::MemoryGroup;
 use super::node::NodeEntry;
 use super::probe::{Family, Station};
@@ -64,6 +65,8 @@ pub enum NetworkError {
 #[derive(Debug)]
 pub struct Network {
     nodes: Vec<NetworkNode>,
+    /// The client hosts in the order of their nodes, or none.
+    clients: Vec<NetworkNode>,
     ipv6: bool,
     second_addresses: AtomicBool,
 }
@@ -91,13 +94,31 @@ impl Network {
         nodes: &[(Name, Ipv4Addr)],
         sysctl: &BTreeMap<String, String>,
     ) -> Result<Network, NetworkError> {
+        Network::create_with(inside, nodes, sysctl, false)
+    }
+
+    /// As [`Network::create`]. `with_clients` adds a client host for each node, with the same `sysctl`.
+    pub(crate) fn create_with(
+        inside: &Inside,
+        nodes: &[(Name, Ipv4Addr)],
+        sysctl: &BTreeMap<String, String>,
+        with_clients: bool,
+    ) -> Result<Network, NetworkError> {
+        let hosts = Hosts::new(nodes, with_clients);
+        let hosts = hosts.addresses();
         validate(nodes, sysctl)?;
+        validate_addresses(hosts)?;
         let ipv6 = ipv6_works();
-        run_ip(&links_batch(nodes, ipv6))?;
+        run_ip(&links_batch(hosts, ipv6))?;
         sysctl::let_bridge_pass();
-        let opened: Result<Vec<NetworkNode>, NetworkError> =
-            nodes.iter().map(|(name, ip)| open(inside, name, *ip)).collect();
-        let network = Network { nodes: opened?, ipv6, second_addresses: AtomicBool::new(false) };
+        let servers = nodes.iter().map(|(name, ip)| open_node(inside, name, *ip));
+        let clients = hosts[nodes.len()..].iter().map(|(name, ip)| open_host(name, *ip));
+        let network = Network {
+            nodes: servers.collect::<Result<_, _>>()?,
+            clients: clients.collect::<Result<_, _>>()?,
+            ipv6,
+            second_addresses: AtomicBool::new(false),
+        };
         if !Path::new("/etc/hosts").exists() {
             return Err(NetworkError::NoHosts);
         }
@@ -106,7 +127,7 @@ impl Network {
             fs::write(&path, hosts_file(nodes, ipv6))
                 .map_err(|error| NetworkError::Io(path, error))?;
         }
-        for result in network.in_each_node(|name| set_up_node(name, nodes, ipv6, sysctl)) {
+        for result in network.in_each_host(|name| set_up_node(name, hosts, ipv6, sysctl)) {
             result?;
         }
         Ok(network)
@@ -121,7 +142,7 @@ impl Network {
         self.second_addresses.store(true, Ordering::Relaxed);
         let add = |ip, device| run_ip(&format!("addr add {}/24 dev {device}\n", second_ip_of(ip)));
         add(BRIDGE_IP, "sb0")?;
-        self.in_each_node(|name| add(self.node(name).ip, "eth0")).into_iter().collect()
+        self.in_each_host(|name| add(self.node(name).ip, "eth0")).into_iter().collect()
     }
 
     /// Whether the nodes have been given second addresses, which a cut has to know.
@@ -139,13 +160,18 @@ impl Network {
         self.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect()
     }
 
+    /// The nodes and their client hosts.
+    pub(crate) fn hosts(&self) -> Hosts {
+        Hosts::new(&self.addresses(), !self.clients.is_empty())
+    }
+
     /// Whether the nodes have IPv6 addresses. Where the kernel has no IPv6, or no `ip6tables`
     /// that could cut it, they have none and IPv6 is switched off in them.
     pub fn ipv6(&self) -> bool {
         self.ipv6
     }
 
-    /// Where probes of the nodes are sent from and received.
+    /// Where probes are sent from and received: the nodes, then their client hosts, if any.
     pub fn stations(&self) -> Vec<Station> {
         let station = |node: &NetworkNode| {
             let ipv6 = self.ipv6.then(|| (Family::Ipv6, IpAddr::V6(ipv6_of(node.ip))));
@@ -156,7 +182,7 @@ impl Network {
                 addresses: [Some(ipv4), ipv6].into_iter().flatten().collect(),
             }
         };
-        self.nodes.iter().map(station).collect()
+        self.all_hosts().map(station).collect()
     }
 
     /// Moves the calling thread, and only it, into a node's network namespace. Sockets that it
@@ -169,6 +195,11 @@ impl Network {
     /// If there is no such node.
     pub fn enter(&self, node: &str) -> io::Result<()> {
         Ok(setns(self.node(node).namespace.as_fd(), CloneFlags::CLONE_NEWNET)?)
+    }
+
+    /// Like [`Network::enter`], for the thread of a node's clients: enters their host if they have one.
+    pub(crate) fn enter_as_client(&self, node: &str) -> io::Result<()> {
+        if self.clients.is_empty() { self.enter(node) } else { self.enter(&client_host(node)) }
     }
 
     /// What a child process needs to become a process of that node.
@@ -235,6 +266,23 @@ impl Network {
     /// # Panics
     /// If `work` does, or if a namespace cannot be entered, which it can while the sandbox is up.
     pub fn in_each_node<T: Send>(&self, work: impl Fn(&Name) -> T + Sync) -> Vec<T> {
+        self.in_each(self.nodes.iter(), work)
+    }
+
+    /// As [`Network::in_each_node`], for the client hosts too.
+    pub(crate) fn in_each_host<T: Send>(&self, work: impl Fn(&Name) -> T + Sync) -> Vec<T> {
+        self.in_each(self.all_hosts(), work)
+    }
+
+    fn all_hosts(&self) -> impl Iterator<Item = &NetworkNode> {
+        self.nodes.iter().chain(&self.clients)
+    }
+
+    fn in_each<'a, T: Send>(
+        &self,
+        hosts: impl Iterator<Item = &'a NetworkNode>,
+        work: impl Fn(&Name) -> T + Sync,
+    ) -> Vec<T> {
         thread::scope(|scope| {
             let start = |node: &NetworkNode| {
                 let (name, work) = (node.name.clone(), &work);
@@ -243,7 +291,7 @@ impl Network {
                     work(&name)
                 })
             };
-            let threads: Vec<_> = self.nodes.iter().map(start).collect();
+            let threads: Vec<_> = hosts.map(start).collect();
             threads
                 .into_iter()
                 .map(|thread| {
@@ -254,8 +302,7 @@ impl Network {
     }
 
     fn node(&self, name: &str) -> &NetworkNode {
-        self.nodes
-            .iter()
+        self.all_hosts()
             .find(|node| &*node.name == name)
             .unwrap_or_else(|| panic!("no node {name} in the sandbox's network"))
     }
@@ -265,12 +312,19 @@ fn validate(
     nodes: &[(Name, Ipv4Addr)],
     sysctl: &BTreeMap<String, String>,
 ) -> Result<(), NetworkError> {
-    for (position, (name, ip)) in nodes.iter().enumerate() {
+    for (name, _) in nodes {
         let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let begins = name.starts_with(|c: char| c.is_ascii_lowercase());
         if !begins || name.len() > 63 || !name.chars().all(fits) {
             return Err(NetworkError::Name(name.clone()));
         }
+    }
+    validate_addresses(nodes)?;
+    sysctl::validate(sysctl)
+}
+
+fn validate_addresses(nodes: &[(Name, Ipv4Addr)]) -> Result<(), NetworkError> {
+    for (position, (name, ip)) in nodes.iter().enumerate() {
         let [a, b, c, last] = ip.octets();
         if [a, b, c] != [10, 77, 0] || !(1..=253).contains(&last) {
             return Err(NetworkError::Address(name.clone(), *ip));
@@ -279,7 +333,7 @@ fn validate(
             return Err(NetworkError::Twice(name.clone(), *ip));
         }
     }
-    sysctl::validate(sysctl)
+    Ok(())
 }
 
 /// Whether IPv6 exists and can be cut.
@@ -292,14 +346,19 @@ fn ipv6_works() -> bool {
     Path::new("/proc/sys/net/ipv6").exists() && cuts().is_ok_and(|status| status.success())
 }
 
-fn open(inside: &Inside, name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
+fn open_host(name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
     let path = format!("/run/netns/{name}");
     let file = File::open(&path).map_err(|error| NetworkError::Io(path, error))?;
+    let namespace = Arc::new(file.into());
+    Ok(NetworkNode { name: name.clone(), ip, namespace, clock: None, memory: None })
+}
+
+fn open_node(inside: &Inside, name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
     let path = format!("/run/splitbrain-clock-{name}");
     let clock = inside.clocks().map(|clocks| clocks.create(path.as_ref())).transpose();
     let clock = clock.map_err(|error| NetworkError::Io(path, error))?.map(Arc::new);
     let memory = inside.memory().and_then(|groups| groups.of(name));
-    Ok(NetworkNode { name: name.clone(), ip, namespace: Arc::new(file.into()), clock, memory })
+    Ok(NetworkNode { clock, memory, ..open_host(name, ip)? })
 }
 
 /// Runs in the node's namespace.

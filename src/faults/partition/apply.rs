@@ -54,7 +54,7 @@ struct Waiting {
 /// # Errors
 /// If a process cannot be started. No rule is applied then.
 pub fn arm(network: &Network, texts: &[RuleText]) -> Result<Armed, ApplyError> {
-    let started = network.in_each_node(|node| {
+    let started = network.in_each_host(|node| {
         // For the processes that are started here.
         ask_for_short_slices();
         let own = texts.iter().filter(|text| text.node == *node);
@@ -134,7 +134,7 @@ pub fn save(
     network: &Network,
     families: &[Family],
 ) -> Result<BTreeMap<(Name, Family), String>, ApplyError> {
-    let saved = network.in_each_node(|node| {
+    let saved = network.in_each_host(|node| {
         let run = |&family: &Family| {
             let program = saver(family);
             let ended = Command::new(system_program(program)).args(["-c", "-t", "filter"]).output();

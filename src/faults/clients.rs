@@ -1,0 +1,43 @@
+//! `clients` as one end of a link fault or a partition. Pure.
+
+use serde_json::Value;
+use splitbrain_checkers::history::Name;
+
+use super::link::LINK;
+use super::{Choice, FaultSpec, FaultTarget};
+use crate::plan::Plan;
+use crate::sandbox::hosts::{CLIENTS, is_clients};
+
+impl FaultSpec {
+    /// Whether the clients are one of its ends. They need their own hosts then.
+    pub(crate) fn names_clients(&self, cluster: &[Name]) -> bool {
+        let is_named = match &self.target {
+            FaultTarget::Links(shape) => shape.names().iter().any(|name| name.as_str() == CLIENTS),
+            FaultTarget::Nodes(_) if self.fault != LINK.name => return false,
+            FaultTarget::Nodes(Choice::Nodes(nodes)) => {
+                nodes.iter().any(|name| name.as_str() == CLIENTS)
+            }
+            FaultTarget::Nodes(_) => false,
+        };
+        let is_named = is_named || self.options.iter().any(|(_, value)| mentions_clients(value));
+        is_named && is_clients(CLIENTS, cluster)
+    }
+}
+
+impl Plan {
+    /// Whether any fault [names the clients](FaultSpec::names_clients).
+    pub(crate) fn names_clients(&self) -> bool {
+        let nodes = self.target.node_names();
+        let mut faults = self.workload.phases.iter().flat_map(|phase| phase.faults());
+        faults.any(|fault| fault.names_clients(&nodes))
+    }
+}
+
+fn mentions_clients(value: &Value) -> bool {
+    match value {
+        Value::String(word) => word == CLIENTS,
+        Value::Array(items) => items.iter().any(mentions_clients),
+        Value::Object(fields) => fields.values().any(mentions_clients),
+        _ => false,
+    }
+}

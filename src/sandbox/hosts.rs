@@ -1,0 +1,113 @@
+//! The hosts of the sandbox's network: the nodes and, if a plan names `clients`, one client host per node.
+//! Pure.
+//!
+//! A client host is on its node's side of every fault between nodes. Without client hosts, clients run in
+//! their node's network namespace, where their packets cannot be distinguished from the server's.
+
+use std::net::Ipv4Addr;
+
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Link;
+
+/// Stands for all clients as one end of a link. A node of this name takes precedence.
+pub(crate) const CLIENTS: &str = "clients";
+
+/// Client hosts share the nodes' subnet, so access lists such as `10.77.0.0/24` admit them.
+const CLIENT_OFFSET: u8 = 128;
+
+/// Whether `word` means the clients in a cluster with these nodes.
+pub(crate) fn is_clients(word: &str, nodes: &[Name]) -> bool {
+    word == CLIENTS && !nodes.iter().any(|node| node.as_str() == CLIENTS)
+}
+
+/// The name of a node's client host: `clients@n1`. No node can have it.
+pub(crate) fn client_host(node: &str) -> Name {
+    format!("{CLIENTS}@{node}").into()
+}
+
+/// The node that a client host belongs to. `None` if `host` is a node.
+pub(crate) fn node_of_client_host(host: &str) -> Option<&str> {
+    host.strip_prefix(CLIENTS)?.strip_prefix('@')
+}
+
+/// The name and IPv4 address of every host: the nodes in cluster order, then their client hosts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Hosts(Vec<(Name, Ipv4Addr)>);
+
+impl Hosts {
+    /// The clients of 10.77.0.1 get 10.77.0.129.
+    pub fn new(nodes: &[(Name, Ipv4Addr)], with_clients: bool) -> Hosts {
+        let clients = nodes.iter().filter(|_| with_clients).map(|(node, ip)| {
+            let [a, b, c, last] = ip.octets();
+            (client_host(node), Ipv4Addr::new(a, b, c, last.saturating_add(CLIENT_OFFSET)))
+        });
+        Hosts(nodes.iter().cloned().chain(clients).collect())
+    }
+
+    pub fn addresses(&self) -> &[(Name, Ipv4Addr)] {
+        &self.0
+    }
+
+    /// The links between hosts that make up a link of a fault. Either end is a node or `clients`.
+    ///
+    /// `n1 -> n2` includes the client hosts of both. `clients -> n2` is from every client host to n2 alone.
+    pub fn links(&self, link: &Link) -> Vec<Link> {
+        let is_client_link = !(self.has(&link.from) && self.has(&link.to));
+        let hosts_of = |end: &Name| -> Vec<Name> {
+            let belongs = |host: &&Name| match node_of_client_host(host) {
+                None => *host == end,
+                Some(_) if is_client_link => !self.has(end),
+                Some(node) => node == end.as_str(),
+            };
+            self.0.iter().map(|(host, _)| host).filter(belongs).cloned().collect()
+        };
+        let receivers = hosts_of(&link.to);
+        let mut links = Vec::new();
+        for from in hosts_of(&link.from) {
+            let others = receivers.iter().filter(|to| **to != from);
+            links.extend(others.map(|to| Link { from: from.clone(), to: to.clone() }));
+        }
+        links
+    }
+
+    fn has(&self, name: &Name) -> bool {
+        self.0.iter().any(|(host, _)| host == name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hosts(with_clients: bool) -> Hosts {
+        let node = |i| (Name::from(format!("n{i}")), Ipv4Addr::new(10, 77, 0, i));
+        Hosts::new(&[node(1), node(2)], with_clients)
+    }
+
+    fn links(with_clients: bool, from: &str, to: &str) -> Vec<String> {
+        let links = hosts(with_clients).links(&Link { from: from.into(), to: to.into() });
+        links.iter().map(Link::to_string).collect()
+    }
+
+    #[test]
+    fn clients_stay_on_their_nodes_side() {
+        assert_eq!(links(false, "n1", "n2"), ["n1 -> n2"]);
+        assert_eq!(
+            links(true, "n1", "n2"),
+            ["n1 -> n2", "n1 -> clients@n2", "clients@n1 -> n2", "clients@n1 -> clients@n2"]
+        );
+    }
+
+    #[test]
+    fn a_client_link_joins_all_clients_to_the_server_alone() {
+        assert_eq!(links(true, "clients", "n1"), ["clients@n1 -> n1", "clients@n2 -> n1"]);
+        assert_eq!(links(true, "n2", "clients"), ["n2 -> clients@n1", "n2 -> clients@n2"]);
+        assert_eq!(hosts(true).addresses()[3].1, Ipv4Addr::new(10, 77, 0, 130));
+    }
+
+    #[test]
+    fn a_node_named_clients_takes_precedence() {
+        assert!(is_clients("clients", &["n1".into()]));
+        assert!(!is_clients("clients", &["n1".into(), "clients".into()]));
+    }
+}
