@@ -102,7 +102,8 @@ bench:
 	cargo bench --workspace --locked
 
 # Fuzzes each history parser for five minutes. RUSTC_BOOTSTRAP enables the nightly-only instrumentation
-# on a stable compiler. The corpus in fuzz/corpus is seeded with the recorded histories.
+# on a stable compiler. The corpus in fuzz/corpus is seeded with the samples and, if SPLITBRAIN_HISTORIES
+# is set, with the recorded histories there.
 FUZZ_SECONDS := 300
 FUZZ := RUSTC_BOOTSTRAP=1 cargo fuzz run
 FUZZ_LIMITS := -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=10
@@ -110,7 +111,7 @@ FUZZ_LIMITS := -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=10
 fuzz:
 	cargo fuzz --version || cargo install cargo-fuzz --locked
 	mkdir -p fuzz/corpus/read fuzz/corpus/fast_line
-	$(FUZZ) read fuzz/corpus/read fuzz/seeds checkers/testdata -- $(FUZZ_LIMITS)
+	$(FUZZ) read fuzz/corpus/read fuzz/seeds checkers/tests/samples $(SPLITBRAIN_HISTORIES) -- $(FUZZ_LIMITS)
 	$(FUZZ) fast_line fuzz/corpus/fast_line fuzz/seeds -- $(FUZZ_LIMITS)
 
 clean:

@@ -10,6 +10,8 @@
 
 #[path = "register/alone.rs"]
 mod alone;
+#[path = "../tests/corpus/directory.rs"]
+mod directory;
 #[path = "register/file.rs"]
 mod file;
 #[path = "register/measure.rs"]

@@ -12,6 +12,8 @@
 
 #[path = "search/busy.rs"]
 mod busy;
+#[path = "../tests/corpus/directory.rs"]
+mod directory;
 #[path = "search/peers.rs"]
 mod peers;
 #[allow(dead_code, reason = "the oracles use the rest")]
@@ -74,7 +76,11 @@ fn main() {
         println!("\nrecorded histories");
         busy::write();
         let peers = peers::build();
+        let has_corpus = directory::corpus("benchmarks of Porcupine's histories").is_some();
         for recorded in RECORDED {
+            if !has_corpus && !recorded.starts_with("busy-register") {
+                continue;
+            }
             let ours = in_own_process(&format!("recorded {recorded}"));
             let [file, keys, rounds] = words(recorded);
             let (files, whole) = (files(file), keys == "whole");
@@ -109,7 +115,7 @@ fn files(name: &str) -> Vec<PathBuf> {
     match name {
         "etcd" => etcd_logs(),
         "busy-register" => vec![busy::file()],
-        _ => vec![testdata().join("kv").join(name)],
+        _ => vec![porcupine().join("kv").join(name)],
     }
 }
 
@@ -255,12 +261,12 @@ fn sequential(name: &str, count: u64) -> (Object, Vec<Operation>) {
     (object, operations)
 }
 
-fn testdata() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("testdata/porcupine")
+fn porcupine() -> PathBuf {
+    directory::corpus("benchmark").expect("the case needs the corpus").join("porcupine")
 }
 
 fn etcd_logs() -> Vec<PathBuf> {
-    let mut logs: Vec<PathBuf> = std::fs::read_dir(testdata().join("jepsen"))
+    let mut logs: Vec<PathBuf> = std::fs::read_dir(porcupine().join("jepsen"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "log"))

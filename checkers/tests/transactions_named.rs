@@ -1,12 +1,9 @@
-//! Every anomaly by name, in the smallest history that has it; and recorded histories.
+//! Every anomaly by name, in the smallest history that has it.
 
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::format;
-use splitbrain_checkers::history::History;
 use splitbrain_checkers::notation;
-use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::{
     LIST_APPEND, Model, RW_REGISTER, Standing, Workload, analyse,
 };
@@ -310,24 +307,6 @@ fn cycles_are_told_so_that_they_can_be_checked_by_hand() {
         "Internal inconsistency: on key x, T1 appended 1, but then read [] (unrelated elements \
          omitted)."
     );
-}
-
-fn load(file: &str) -> History {
-    let path = format!("{}/testdata/elle-cli/elle/{file}", env!("CARGO_MANIFEST_DIR"));
-    format::read(&std::fs::read(path).unwrap()).unwrap().history
-}
-
-#[test]
-fn recorded_histories_are_refuted_for_the_known_reason() {
-    for (file, checker, reason) in [
-        ("paper-example.json", "list-append", "G-single"),
-        ("rw-register.edn", "rw-register", "garbage-read"),
-        ("rw-register.json", "rw-register", "garbage-read"),
-    ] {
-        let finding = registry::find(checker).unwrap().run(&load(file), &Options::default());
-        assert!(finding.validity.is_invalid(), "{file}: {finding:#?}");
-        assert!(finding.summary.contains(reason), "{file}: {}", finding.summary);
-    }
 }
 
 /// Appends that nobody saw come after what was read in the version order.

@@ -7,6 +7,7 @@ mod brokers;
 mod browser;
 mod bugs;
 mod built_in_recipes;
+mod check;
 mod ci;
 mod clocks;
 mod cost;

@@ -1,8 +1,6 @@
 //! Values written more than once: closed-loop clients on a register with five values, and the
 //! logs of an etcd cluster.
 
-use std::path::Path;
-
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
@@ -11,6 +9,7 @@ use splitbrain_checkers::format;
 use splitbrain_checkers::history::{Function, Operation, Value};
 use splitbrain_checkers::register::{self, repeated};
 
+use crate::directory::corpus;
 use crate::measure::Measure;
 use crate::support::generate::{self, Shape};
 
@@ -64,7 +63,8 @@ fn spoil(operations: &mut [Operation]) {
 
 /// All logs in one process, read and checked.
 pub fn etcd(_: usize) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/porcupine/jepsen");
+    let Some(corpus) = corpus("benchmark of the etcd logs") else { return };
+    let folder = corpus.join("porcupine/jepsen");
     let all = Measure::begin();
     let readings: Vec<_> = (0..60)
         .map(|log| std::fs::read(folder.join(format!("etcd_{log:03}.log"))).unwrap())
