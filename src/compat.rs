@@ -59,8 +59,16 @@ pub mod faults {
 
         pub async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
             let Hit { options, seed, nodes, cluster, links } = hit;
-            self.inject(FaultContext { options, seed, nodes, cluster, links, partition: None })
-                .await
+            self.inject(FaultContext {
+                options,
+                seed,
+                nodes,
+                cluster,
+                links,
+                partition: None,
+                admin: None,
+            })
+            .await
         }
     }
 }

@@ -7,6 +7,7 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use tokio::time::Instant;
 
+use super::admin::AdminContext;
 use super::partition::{ActivePartitions, Cut};
 use super::{Options, Server, Servers};
 use crate::sandbox::SandboxLinks;
@@ -25,6 +26,8 @@ pub(crate) struct FaultContext {
     pub links: Option<Arc<SandboxLinks>>,
     /// For a partition: the links to block, and the partitions that are in effect.
     pub partition: Option<(Cut, Arc<ActivePartitions>)>,
+    /// The operations of the recipe. `None` outside a session.
+    pub admin: Option<AdminContext>,
 }
 
 impl FaultContext {

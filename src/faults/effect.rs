@@ -35,6 +35,7 @@ pub(super) enum Unverified {
     NoPacket { option: String },
     NoClockChange,
     NoDiskWrite,
+    NoAdminEffect { detail: String },
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -127,6 +128,7 @@ impl fmt::Display for Unverified {
             Unverified::NoPacket { option } => {
                 write!(f, "`{option}` affected no packet (raise it or lengthen the fault)")
             }
+            Unverified::NoAdminEffect { detail } => f.write_str(detail),
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")
             }

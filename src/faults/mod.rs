@@ -4,6 +4,7 @@
 //! returns an [`Ongoing`] fault, which heals it. Faults may overlap: `holds` releases a node, and
 //! `partition::active` a link, when its last fault ends.
 
+pub(crate) mod admin;
 mod capabilities;
 mod choice;
 mod clients;
@@ -103,6 +104,7 @@ pub const KINDS: &[&Fault] = &[
     &stop::STOP,
     &stutter::STUTTER,
     &partition::PARTITION,
+    &admin::ADMIN,
 ];
 
 /// Looks up a fault by name.

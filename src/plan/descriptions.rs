@@ -106,6 +106,7 @@ pub const RECIPE: Descriptions = &[
     ("listens", "Port on which every node must listen before `prepare` runs."),
     ("ready", "Readiness probe for each node. Default: wait until clients get responses."),
     ("members", "Shell commands for membership changes. Required for `member` faults."),
+    ("admin", "Shell commands for `admin` faults, by the name of the operation."),
 ];
 
 /// Fields of an existing cluster.

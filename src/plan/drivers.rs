@@ -16,7 +16,7 @@ use crate::plan::{NodePlan, Target, login};
 /// # Errors
 /// If there is no such driver, it does not take the settings, or its login is not to be had.
 pub fn driver(target: &Target) -> Result<Arc<dyn Driver>, String> {
-    let section = login::recall(&target.driver, &target.driver_config)?;
+    let section = login::recall(&target.driver, &target.driver_section())?;
     splitbrain_targets::make_driver(&target.driver, &section, &target.settings)
         .map_err(|error| error.to_string())
 }

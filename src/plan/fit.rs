@@ -83,6 +83,8 @@ pub struct Cluster {
     pub forgets: bool,
     /// Whether the recipe says how members come and go.
     pub members: bool,
+    /// The operations of the recipe's `admin` section.
+    pub admin: std::collections::BTreeMap<String, super::admin::Declared>,
     /// Whether nodes look each other up by their names.
     pub names: bool,
     /// It runs already: its processes are somebody else's.
@@ -138,6 +140,7 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
             faults::check((number, position), fault, phase.length(), cluster, &mut problems);
         }
     }
+    problems.0.extend(super::admin::problems(workload, cluster));
     checks(workload, unclear, &mut problems);
     for (number, expectation) in workload.expect.iter().enumerate() {
         for (message, accepted) in expect::unfit(expectation, workload, unclear, cluster) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Function;
 
+use super::admin;
 use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::names::instead_of;
@@ -20,7 +21,7 @@ pub const MOST_NODES: u64 = 100;
 const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
 
 /// Fields that a setting may change, with an example of each.
-pub const LAYER: [Field; 20] = [
+pub const LAYER: [Field; 21] = [
     ("nodes", "3", Shape::Count),
     ("operations", "[read, write, cas]", Shape::List(&Shape::Word(|| FUNCTIONS.to_vec()))),
     ("failover-allowance", "3s", Shape::Text),
@@ -45,6 +46,7 @@ pub const LAYER: [Field; 20] = [
     ("listens", "9925", Shape::Count),
     ("ready", "{ http: \"http://{ip}:2379/health\", within: 30s }", Shape::Fields(&READY)),
     ("members", "{ remove: command, add: command, start: command }", Shape::Fields(&MEMBERS)),
+    admin::FIELD,
 ];
 
 /// In the command of a new member the recipe's own `start`.
@@ -104,6 +106,7 @@ pub struct Layer {
     pub listens: Option<u16>,
     pub ready: Option<Probe>,
     pub members: Option<Members>,
+    pub admin: Option<BTreeMap<String, admin::Operation>>,
 }
 
 /// How a node leaves the cluster and joins it again.
@@ -157,6 +160,7 @@ impl Layer {
             listens: self.listens.or(below.listens),
             ready: self.ready.or(below.ready),
             members: self.members.or(below.members),
+            admin: self.admin.or(below.admin),
         }
     }
 }
@@ -210,6 +214,7 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
         }),
         ready: fields.get("ready").and_then(|entry| ready(reader, entry, names)),
         members: fields.get("members").and_then(|entry| members(reader, entry, names)),
+        admin: fields.get("admin").and_then(|entry| admin::read(reader, entry, names)),
     }
 }
 

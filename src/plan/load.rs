@@ -16,7 +16,7 @@ use super::opened::{Opened, Read, open, open_recipe, read_recipe};
 use super::recipe::Recipe;
 use super::registry::Registry;
 use super::request::Request;
-use super::{adapt, draw, enough, expect, fitting, gentle, other_faults, scale, workload};
+use super::{adapt, admin, draw, enough, expect, fitting, gentle, other_faults, scale, workload};
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
 pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
@@ -86,6 +86,7 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             draft.workload.isolate_any();
         }
         adapt::durability(draft, is_built_in, !arguments.fault.is_empty());
+        admin::fill_in_nodes(&mut draft.workload, &cluster);
         let written_phases = draft.workload.phases.clone();
         if let Some(nodes) = cluster.nodes.as_ref().filter(|_| is_attached) {
             gentle::make_gentle(&mut draft.workload, nodes.len(), cluster.failover_allowance);
@@ -141,6 +142,11 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
     if let Some(Read { value: draft, reader }) = draft {
         workload = Some(draft.workload);
         mistakes.extend(reader.into_mistakes());
+    }
+    if let (Some(workload), Some(target), Some(recipe)) = (&workload, &mut target, &recipe) {
+        let mut extras = target.extras();
+        extras.admin = recipe.value.1.admin_commands(target, &admin::used(workload));
+        target.set_extras(&extras);
     }
     mistakes.extend(recipe.into_iter().flat_map(|read| read.reader.into_mistakes()));
     mistakes.extend(line.into_mistakes());

@@ -13,6 +13,7 @@
 //! the target, `fit` validates the combination, and `target` fills in settings and placeholders.
 
 mod adapt;
+pub(crate) mod admin;
 mod again;
 mod attached;
 mod behaviour;
@@ -24,6 +25,7 @@ pub(crate) mod drivers;
 mod encoding;
 pub mod enough;
 pub mod expect;
+pub(crate) mod extras;
 mod fields;
 mod files;
 mod fit;

@@ -298,9 +298,10 @@ impl Target {
         self.nodes.iter().map(|node| node.name.clone()).collect()
     }
 
-    /// Leaves out how members come and go, and what only that needs.
+    /// Removes the membership commands, and the programs that only they and admin operations need.
     pub fn forget_members(&mut self) {
-        self.needs.retain(|need| !need.only_for_members);
+        let has_admin = !self.extras().admin.is_empty();
+        self.needs.retain(|need| has_admin || !need.only_for_members);
         for node in &mut self.nodes {
             if let Site::Sandbox(server) = &mut node.site {
                 server.members = None;

@@ -18,7 +18,7 @@ pub struct Need {
     /// Another one that the recipe uses in its place, where it is there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub or: Option<String>,
-    /// Whether only those faults use it that let members come and go.
+    /// Whether only `member` and `admin` faults use it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub only_for_members: bool,
     pub from: Origin,
@@ -111,7 +111,7 @@ pub const NEED: Schema = Schema {
     fields: &[
         ("program", "etcd", Shape::Text),
         ("or", "/opt/etcd/bin/etcd", Shape::Text),
-        ("for", "members", Shape::Word(|| vec!["members"])),
+        ("for", "members", Shape::Word(|| vec!["members", "admin"])),
         ("debian", "etcd-server", Shape::Text),
         (
             "go",
@@ -208,7 +208,9 @@ fn need(reader: &Reader, item: &Node) -> Option<Need> {
         None => None,
     };
     let only_for_members = match fields.get("for") {
-        Some(entry) => reader.word(&entry.value, "use of a program", &[("members", true)])?,
+        Some(entry) => {
+            reader.word(&entry.value, "use of a program", &[("members", true), ("admin", true)])?
+        }
         None => false,
     };
     let from = match source.key.as_str() {

@@ -186,6 +186,11 @@ fn cluster(page: &mut Page, target: &Target) {
             line(page, label, command);
         }
     }
+    for (operation, commands) in target.extras().admin {
+        if let Some((node, command)) = commands.first_key_value() {
+            line(page, "admin", &format!("{operation}, as run on {node}: {command}"));
+        }
+    }
     pairs(page, "sysctl", &target.sysctl);
 }
 

@@ -53,6 +53,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         no_primary: false,
         forgets: false,
         members: true,
+        admin: super::admin::declared_in(target),
         names: true,
         attached: target.is_attached(),
     };
@@ -61,6 +62,13 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         message,
         accepted,
     };
+    if let Err(error) = target.try_extras() {
+        return Err(Mistakes::from(mistake(
+            &["target", "driver_config"].map(str::to_string),
+            format!("invalid plan: {error}"),
+            "a `plan.yaml` written by this or an earlier version of splitbrain".into(),
+        )));
+    }
     let mistakes: Vec<Mistake> = fit::problems(&plan.workload, Unclear::default(), &cluster)
         .into_iter()
         .map(|problem| mistake(&path(&problem.subject), problem.message, problem.accepted))

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
+use super::admin::Commands;
 use super::attached::Attached;
 use super::fields::Reader;
 use super::files::Arguments;
@@ -173,6 +174,12 @@ impl Recipe {
             no_primary: layer.primary == Some(false),
             forgets: layer.keeps_data == Some(false),
             members: layer.members.is_some(),
+            admin: layer
+                .admin
+                .iter()
+                .flatten()
+                .map(|(name, it)| (name.clone(), it.declared()))
+                .collect(),
             names: layer.names == Some(true),
             attached: self.attached.is_some(),
         }
@@ -185,16 +192,7 @@ impl Recipe {
             return self.resolve_attached(name, settings, &layer, attached);
         }
         let count = layer.nodes?;
-        let mut common = settings.clone();
-        if let Some(folder) = &self.folder {
-            common.entry(TARGET_DIR.into()).or_insert_with(|| HostPath::target_dir(folder).plain());
-        }
-        let mut cluster_values = common.clone();
-        for (name, list) in &self.lists {
-            let pieces: Vec<String> =
-                (1..=count).map(|index| list.each.fill(&node_values(index, &common))).collect();
-            cluster_values.insert(name.clone(), pieces.join(&list.join));
-        }
+        let cluster_values = self.cluster_values(&settings, count);
         let start = layer.start.as_ref()?;
         let second_ip = layer.start_needs(SECOND_IP)
             || self.lists.values().any(|list| list.each.uses(SECOND_IP));
@@ -250,6 +248,39 @@ impl Recipe {
 }
 
 impl Recipe {
+    /// The placeholders that are the same on all of `count` nodes.
+    fn cluster_values(
+        &self,
+        settings: &BTreeMap<String, String>,
+        count: usize,
+    ) -> BTreeMap<String, String> {
+        let mut common = settings.clone();
+        if let Some(folder) = &self.folder {
+            common.entry(TARGET_DIR.into()).or_insert_with(|| HostPath::target_dir(folder).plain());
+        }
+        let mut values = common.clone();
+        for (name, list) in &self.lists {
+            let pieces: Vec<String> =
+                (1..=count).map(|index| list.each.fill(&node_values(index, &common))).collect();
+            values.insert(name.clone(), pieces.join(&list.join));
+        }
+        values
+    }
+
+    /// The commands of these admin operations for a target that was resolved from this recipe.
+    pub fn admin_commands(&self, target: &Target, operations: &[String]) -> Commands {
+        let count = target.nodes.len();
+        let values = self.cluster_values(&target.settings, count);
+        let per_node = |command: &Template| {
+            let fill = |index| (node_name(index), command.fill(&node_values(index, &values)));
+            (1..=count).map(fill).collect()
+        };
+        let all = self.effective(&target.settings).admin.into_iter().flatten();
+        all.filter(|(name, _)| operations.contains(name))
+            .map(|(name, operation)| (name, per_node(&operation.command)))
+            .collect()
+    }
+
     /// The recipe's `needs`, and those of every entry of `when` that applies.
     fn needs_with(&self, settings: &BTreeMap<String, String>) -> Vec<Need> {
         let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));

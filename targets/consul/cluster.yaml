@@ -46,6 +46,11 @@ errors: ["panic: ", "fatal error: "]
 members:
   remove: consul leave -http-addr=http://{ip}:8500
   start: rm -r {data}/consul; {start}
+admin:
+  # This version ignores `-id`, so Raft picks the next leader.
+  transfer-leader: consul operator raft transfer-leader -http-addr=http://{ip}:8500
+  snapshot: >
+    consul snapshot save -http-addr=http://{ip}:8500 {data}/backup.snap && rm {data}/backup.snap
 # A failure tolerance of 1 means that all three servers vote.
 ready:
   http: "http://{ip}:8500/v1/operator/autopilot/health"

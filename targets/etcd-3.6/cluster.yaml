@@ -18,6 +18,7 @@ needs:
       module: go.etcd.io/etcd/server/v3
       version: v3.6.16
       checksum: "h1:sLkpvz3RFtiNd/yPrZBKz5kT+XO1ZJkhmuUJeqc7OmA="
+  - { program: etcdctl, debian: etcd-client, for: admin }
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:
@@ -34,6 +35,15 @@ start: >
   --heartbeat-interval 100 --election-timeout 1000
   --log-outputs stderr
 errors: ["panic: ", "fatal error: "]
+admin:
+  transfer-leader: >
+    id=$(etcdctl --endpoints {ip}:2381 member list | sed -n 's/, .*, {to}, .*//p') &&
+    etcdctl --endpoints {ip}:2381 move-leader "$id"
+  snapshot: etcdctl --endpoints {ip}:2381 snapshot save {data}/backup.db && rm {data}/backup.db
+  compact: >
+    revision=$(etcdctl --endpoints {ip}:2381 endpoint status -w fields | sed -n 's/^"Revision" : //p') &&
+    etcdctl --endpoints {ip}:2381 compaction --physical "$revision"
+  defragment: etcdctl --endpoints {ip}:2381 --command-timeout 50s defrag
 ready: { http: "http://{ip}:2379/health", contains: '"health":"true"', within: 30s }
 version: >
   etcd-3.6 --version | sed 's/^etcd Version: //; q'

@@ -46,6 +46,15 @@ members:
     rm -r {data}/etcd; STATE=existing;
     MEMBERS=$(sed -n 's/^ETCD_INITIAL_CLUSTER="\(.*\)"/\1/p' {data}/added);
     {start}
+admin:
+  transfer-leader: >
+    id=$(etcdctl --endpoints {ip}:2379 member list | sed -n 's/, .*, {to}, .*//p') &&
+    etcdctl --endpoints {ip}:2379 move-leader "$id"
+  snapshot: etcdctl --endpoints {ip}:2379 snapshot save {data}/backup.db && rm {data}/backup.db
+  compact: >
+    revision=$(etcdctl --endpoints {ip}:2379 endpoint status -w fields | sed -n 's/^"Revision" : //p') &&
+    etcdctl --endpoints {ip}:2379 compaction --physical "$revision"
+  defragment: etcdctl --endpoints {ip}:2379 --command-timeout 50s defrag
 ready: { http: "http://{ip}:2379/health", contains: '"health":"true"', within: 30s }
 version: >
   etcd --version | sed 's/^etcd Version: //; q'

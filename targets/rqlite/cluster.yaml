@@ -33,6 +33,19 @@ start: >
   exec rqlited -node-id {node} -http-addr {ip}:4001 -raft-addr {ip}:4002
   -bootstrap-expect 3 -join {join} {data}/rqlite
 errors: ["panic: ", "fatal error: "]
+admin:
+  transfer-leader: >
+    curl -sS --fail-with-body -H 'Content-Type: application/json' -d '{{"id": "{to}"}}'
+    http://{ip}:4001/leader
+  # Status 204 means that there was nothing new to snapshot.
+  snapshot: >
+    curl -sSi -X POST http://{ip}:4001/snapshot | tee /dev/stderr | grep -q '^HTTP/1.1 200'
+  compact: >
+    curl -sSi -X POST 'http://{ip}:4001/snapshot?trailing_logs=1' | tee /dev/stderr |
+    grep -q '^HTTP/1.1 200'
+  defragment: >
+    curl -sS -H 'Content-Type: application/json' -d '["VACUUM"]' http://{ip}:4001/db/execute |
+    awk '{{ print }} /"results"/ && !/"error"/ {{ ok = 1 }} END {{ exit !ok }}'
 prepare: >
   for ip in {addresses}; do
   until curl -s http://$ip:4001/readyz | grep -q 'leader ok'; do sleep 0.1; done;

@@ -1,6 +1,7 @@
 //! Whole files through [`load`](super::load): what is refused and where, and what loads.
 
 mod adapt;
+mod admin;
 mod attached;
 mod enough;
 mod good;

@@ -2,6 +2,7 @@
 //!
 //! Any number of calls may be in progress at once. The timeline is one caller.
 
+mod admin;
 mod order;
 mod partitions;
 mod roles;
@@ -20,6 +21,7 @@ use super::clients::{NodeClients, Shared};
 use super::record::Entry;
 use crate::backend::Handles;
 use crate::backend::cluster::monitor::{Injection, Monitor};
+use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
     Fault, FaultContext, FaultId, FaultRecord, FaultSpec, Holds, NodeState, Ongoing, Resolved,
@@ -43,6 +45,7 @@ pub(crate) struct Session {
     /// The names of the nodes, in cluster order.
     pub nodes: Vec<Name>,
     holds: Holds,
+    operator: Arc<dyn Operator>,
     partitions: Arc<ActivePartitions>,
     last_id: Cell<FaultId>,
     active: RefCell<BTreeMap<FaultId, ActiveFault>>,
@@ -80,6 +83,11 @@ impl Session {
             folder: folder.clone(),
             nodes: plan.target.node_names(),
             holds: Holds::new(&handles.servers),
+            operator: Arc::new(admin::RecipeOperator {
+                commands: plan.target.extras().admin,
+                nodes: handles.nodes.clone(),
+                shared: Arc::clone(&shared),
+            }),
             partitions: Arc::new(ActivePartitions::new(Arc::clone(&handles.nemesis), observe)),
             handles,
             monitor,
@@ -133,6 +141,10 @@ impl Session {
             nodes: nodes.clone(),
             cluster: self.holds.servers(id),
             links: self.handles.links.clone(),
+            admin: Some(AdminContext {
+                operator: Arc::clone(&self.operator),
+                leader: roles.primary.clone().filter(|_| turn == 0),
+            }),
             partition: cut.map(|cut| (cut, Arc::clone(&self.partitions))),
         };
         let injection = self.monitor.injecting(kind.name, &options, &nodes, &self.nodes);
