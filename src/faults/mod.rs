@@ -31,6 +31,7 @@ mod server;
 mod spec;
 mod stop;
 mod stutter;
+mod trigger;
 
 use std::io;
 
@@ -51,9 +52,11 @@ pub use load::keep_on;
 pub use member::Membership;
 pub use options::{InvalidOption, Options};
 pub use record::FaultRecord;
-pub(crate) use resolve::{Resolved, Roles};
+pub(crate) use resolve::{Resolved, Roles, is_role};
 pub use server::{Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
+pub(crate) use trigger::{Edge, Firing, TriggerRecord};
+pub use trigger::{Trigger, TriggerEvent};
 
 /// A fault that workloads can request by name.
 pub struct Fault {
@@ -221,6 +224,11 @@ trait Injector: Sync {
 
     fn is_command(&self) -> bool {
         false
+    }
+
+    /// The options whose values name nodes. Role words in them are resolved before `begin`.
+    fn node_options(&self) -> &'static [&'static str] {
+        &[]
     }
 
     fn recovered_by(&self) -> RecoveredBy {

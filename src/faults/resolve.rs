@@ -1,15 +1,30 @@
 //! From a planned fault to the nodes and links that it affects now. Pure.
 
+use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
+use super::partition::shape::Partition;
 use super::partition::{Cut, CutError, components, cut_links};
-use super::{Choice, FaultSpec, FaultTarget, Options};
+use super::{Choice, FaultSpec, FaultTarget, Options, TriggerEvent};
+
+const PRIMARY: &str = "primary";
+/// One follower.
+const REPLICA: &str = "replica";
+/// All followers.
+const REPLICAS: &str = "replicas";
+
+/// Whether a word in a list of nodes stands for a role. A node of that name takes precedence.
+pub(crate) fn is_role(word: &str, cluster: &[Name]) -> bool {
+    [PRIMARY, REPLICA, REPLICAS].contains(&word) && !cluster.iter().any(|node| **node == *word)
+}
 
 /// What is known only at run time about the nodes that a fault selects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Roles {
     /// The leader, if the fault needs it.
     pub primary: Option<Name>,
+    /// The node that `one` and `replica` select if they can, instead of the one that the seed drew.
+    pub preferred: Option<Name>,
 }
 
 /// A fault that is ready to be injected.
@@ -25,6 +40,96 @@ pub(crate) struct Resolved {
 }
 
 impl FaultSpec {
+    /// Whether the leader must be known before it is injected, for a role or for a trigger.
+    pub fn needs_primary(&self, cluster: &[Name]) -> bool {
+        let mut triggers = self.timing.when.iter().chain(&self.timing.until);
+        self.has_roles(cluster) || triggers.any(|trigger| trigger.event == TriggerEvent::NewLeader)
+    }
+
+    /// Whether it selects a node by its role.
+    pub(crate) fn has_roles(&self, cluster: &[Name]) -> bool {
+        let mut has_role = match &self.target {
+            FaultTarget::Nodes(choice) => choice.needs_primary(),
+            FaultTarget::Links(shape) => shape.needs_primary(),
+        };
+        self.map_names(|name| {
+            has_role |= is_role(name, cluster);
+            vec![name.into()]
+        });
+        has_role
+    }
+
+    /// The fault with the role words in its lists of nodes replaced. They stay if no leader is given.
+    pub(crate) fn with_roles(&self, cluster: &[Name], roles: &Roles) -> FaultSpec {
+        self.map_names(|word| self.expand(word, cluster, roles))
+    }
+
+    /// The node that `replica` means.
+    pub(crate) fn replica(&self, cluster: &[Name], roles: &Roles) -> Option<Name> {
+        let mut candidates = roles.preferred.iter().chain(&self.drawn).chain(cluster);
+        candidates.find(|node| Some(*node) != roles.primary.as_ref()).cloned()
+    }
+
+    fn expand(&self, word: &str, cluster: &[Name], roles: &Roles) -> Vec<Name> {
+        match (word, roles.primary.as_ref().filter(|_| is_role(word, cluster))) {
+            (_, None) => vec![word.into()],
+            (PRIMARY, Some(primary)) => vec![primary.clone()],
+            (REPLICA, _) => self.replica(cluster, roles).into_iter().collect(),
+            (_, Some(primary)) => cluster.iter().filter(|node| *node != primary).cloned().collect(),
+        }
+    }
+
+    /// Replaces every name in its target and its options with any number of names.
+    fn map_names(&self, mut map: impl FnMut(&str) -> Vec<Name>) -> FaultSpec {
+        let mut spec = self.clone();
+        let mut list = |names: &mut Vec<Name>| {
+            *names = names.iter().flat_map(|name| map(name)).collect();
+        };
+        match &mut spec.target {
+            FaultTarget::Nodes(Choice::Nodes(names)) => list(names),
+            FaultTarget::Links(Partition::Groups(groups)) => groups.iter_mut().for_each(list),
+            FaultTarget::Links(Partition::OneWay { from, to }) => {
+                [from, to].into_iter().for_each(list)
+            }
+            FaultTarget::Links(Partition::IsolateNode(node) | Partition::Bridge(node)) => {
+                // A word that is not one node stays, and is rejected as an unknown node.
+                if let [one] = &map(node)[..] {
+                    *node = one.clone();
+                }
+            }
+            _ => {}
+        }
+        for option in self.kind().map_or(&[][..], |kind| kind.injector.node_options()) {
+            if let Some(value) = self.options.value(option) {
+                let mut values = map_value(value, &mut map);
+                let is_one = values.len() == 1;
+                spec.options.set(option, if is_one { values.remove(0) } else { values.into() });
+            }
+        }
+        spec
+    }
+
+    /// The nodes that a choice selects, in the order in which a rolling fault takes them.
+    pub(super) fn select(&self, choice: &Choice, cluster: &[Name], roles: &Roles) -> Vec<Name> {
+        let mut nodes = match choice {
+            Choice::Nodes(words) => {
+                words.iter().flat_map(|word| self.expand(word, cluster, roles)).collect()
+            }
+            Choice::One | Choice::Replica => {
+                choice.pick(&self.order(roles), roles.primary.as_ref())
+            }
+            _ => choice.pick(&self.drawn, roles.primary.as_ref()),
+        };
+        // A role may mean a node that is also named.
+        let mut seen = std::collections::BTreeSet::new();
+        nodes.retain(|node| seen.insert(node.clone()));
+        nodes
+    }
+
+    fn order(&self, roles: &Roles) -> Vec<Name> {
+        roles.preferred.iter().chain(&self.drawn).cloned().collect()
+    }
+
     /// Resolves the fault for a cluster. `turn` selects the node of a rolling fault.
     ///
     /// # Errors
@@ -35,15 +140,19 @@ impl FaultSpec {
         roles: &Roles,
         turn: usize,
     ) -> Result<Resolved, CutError> {
-        let (primary, options) = (roles.primary.as_ref(), self.options.clone());
-        match &self.target {
+        let FaultSpec { target, options, .. } = self.with_roles(cluster, roles);
+        match &target {
             FaultTarget::Links(shape) => {
-                let cut = cut_links(shape, &self.drawn, cluster, primary)?;
+                let drawn = match shape {
+                    Partition::IsolateOne | Partition::IsolateReplica => self.order(roles),
+                    _ => self.drawn.clone(),
+                };
+                let cut = cut_links(shape, &drawn, cluster, roles.primary.as_ref())?;
                 let nodes = components(cluster, &cut.links).into_iter().skip(1).flatten().collect();
                 Ok(Resolved { name: cut.name.clone(), nodes, options, cut: Some(cut) })
             }
             FaultTarget::Nodes(choice) => {
-                let mut nodes = choice.pick(&self.drawn, primary);
+                let mut nodes = self.select(choice, cluster, roles);
                 match self.timing.rolling.is_zero() {
                     true => nodes.sort_by_key(|node| cluster.iter().position(|name| name == node)),
                     false => nodes = nodes.into_iter().skip(turn).take(1).collect(),
@@ -56,6 +165,72 @@ impl FaultSpec {
                 let name = format!("{} {}{role}", self.fault, nodes.join(" "));
                 Ok(Resolved { name, nodes, options, cut: None })
             }
+        }
+    }
+}
+
+/// A name becomes any number of values. Inside a list they take its place.
+fn map_value(value: &Value, map: &mut dyn FnMut(&str) -> Vec<Name>) -> Vec<Value> {
+    match value {
+        Value::String(word) => map(word).iter().map(|name| name.as_str().into()).collect(),
+        Value::Array(items) => vec![items.iter().flat_map(|item| map_value(item, map)).collect()],
+        other => vec![other.clone()],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(list: &str) -> Vec<Name> {
+        list.split(' ').map(Name::from).collect()
+    }
+
+    fn name(spec: FaultSpec, cluster: &str, preferred: Option<&str>) -> String {
+        let cluster = names(cluster);
+        let spec = FaultSpec { drawn: cluster.iter().rev().cloned().collect(), ..spec };
+        let roles = Roles { primary: Some("n2".into()), preferred: preferred.map(Name::from) };
+        spec.resolve(&cluster, &roles, 0).unwrap().name
+    }
+
+    fn one_way(from: &str, to: &str) -> FaultSpec {
+        FaultSpec::partition(Partition::OneWay { from: names(from), to: names(to) })
+    }
+
+    #[test]
+    fn roles_stand_for_nodes() {
+        let kill = |nodes| FaultSpec::on_nodes("kill", Choice::Nodes(names(nodes)));
+        let groups = Partition::Groups(vec![names("primary"), names("replicas")]);
+        for (spec, expected) in [
+            (one_way("primary", "replicas"), "one-way n2 -> n1 n3"),
+            (one_way("replica", "primary"), "one-way n3 -> n2"),
+            (FaultSpec::partition(Partition::Bridge("primary".into())), "bridge n2: n1 | n3"),
+            (FaultSpec::partition(groups), "groups n2 | n1 n3"),
+            (kill("replicas"), "kill n1 n3"),
+            (kill("primary n2"), "kill n2"),
+        ] {
+            assert!(spec.needs_primary(&names("n1 n2 n3")));
+            assert_eq!(name(spec, "n1 n2 n3", None), expected);
+        }
+    }
+
+    #[test]
+    fn a_node_may_be_named_like_a_role() {
+        assert!(!one_way("primary", "n2").needs_primary(&names("primary n2")));
+        assert_eq!(name(one_way("primary", "n2"), "primary n2", None), "one-way primary -> n2");
+    }
+
+    #[test]
+    fn the_preferred_node_is_selected_if_it_has_the_role() {
+        let kill = |choice| FaultSpec::on_nodes("kill", choice);
+        for (spec, preferred, expected) in [
+            (kill(Choice::Replica), "n1", "kill n1 (replica)"),
+            (kill(Choice::Replica), "n2", "kill n3 (replica)"),
+            (kill(Choice::One), "n2", "kill n2"),
+            (kill(Choice::Majority), "n1", "kill n2 n3"),
+            (FaultSpec::partition(Partition::IsolateReplica), "n1", "isolate n1 (replica)"),
+        ] {
+            assert_eq!(name(spec, "n1 n2 n3", Some(preferred)), expected);
         }
     }
 }

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 
 use super::partition::PARTITION;
 use super::partition::shape::Partition;
-use super::{Choice, Fault, Options};
+use super::{Choice, Fault, Options, Roles, Trigger};
 use crate::support::duration;
 
 /// A fault as a workload specifies it.
@@ -42,6 +42,12 @@ pub struct Timing {
     pub lasts: Duration,
     /// The interval from one node to the next. Zero: all nodes at once.
     pub rolling: Duration,
+    /// Delays the start until this event. It is armed at `from`.
+    pub when: Option<Trigger>,
+    /// Ends the fault at this event, unless `lasts` or the phase ends it first.
+    pub until: Option<Trigger>,
+    /// Whether `primary` and `replica` mean the nodes that had these roles at the start of the phase.
+    pub fixed_roles: bool,
 }
 
 /// One injection of a fault. A rolling fault has one per node.
@@ -87,14 +93,6 @@ impl FaultSpec {
         self.kind().is_some_and(|kind| kind.is_brief(&self.options))
     }
 
-    /// Whether the leader must be known before it is injected.
-    pub fn needs_primary(&self) -> bool {
-        match &self.target {
-            FaultTarget::Nodes(nodes) => nodes.needs_primary(),
-            FaultTarget::Links(shape) => shape.needs_primary(),
-        }
-    }
-
     /// Its injections in a phase of this length. Requires [`drawn`](Self::drawn).
     pub fn turns(&self, phase: Duration) -> Vec<Turn> {
         let Timing { from, lasts, rolling, .. } = self.timing;
@@ -105,7 +103,9 @@ impl FaultSpec {
         };
         let count = match &self.target {
             FaultTarget::Nodes(nodes) if !rolling.is_zero() => {
-                nodes.pick(&self.drawn, self.drawn.first()).len()
+                // The number of nodes does not depend on which one leads.
+                let roles = Roles { primary: self.drawn.first().cloned(), preferred: None };
+                self.select(nodes, &self.drawn, &roles).len()
             }
             _ => 1,
         };
@@ -125,6 +125,11 @@ impl fmt::Display for FaultSpec {
         for (words, time) in [("in turn, every", rolling), ("after", from), ("for", lasts)] {
             if !time.is_zero() {
                 write!(f, " {words} {}", duration::format(time))?;
+            }
+        }
+        for (word, trigger) in [("when", &self.timing.when), ("until", &self.timing.until)] {
+            if let Some(trigger) = trigger {
+                write!(f, " {word} {trigger}")?;
             }
         }
         Ok(())

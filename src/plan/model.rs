@@ -108,6 +108,11 @@ impl Workload {
         self.phases.iter().flat_map(Phase::faults)
     }
 
+    /// The `when` and `until` of all faults.
+    pub(crate) fn triggers(&self) -> impl Iterator<Item = faults::Trigger> {
+        self.faults().flat_map(|fault| fault.timing.when.into_iter().chain(fault.timing.until))
+    }
+
     /// Whether `durable` is a default check: the type stores data, a fault kills or stops nodes, and
     /// a `settle` phase reads what is left.
     pub fn is_durable_by_default(&self) -> bool {

@@ -1,9 +1,10 @@
-//! Samples who leads, for the leader lane of the report.
+//! Samples who leads, for the leader lane of the report and for `new-leader` triggers.
 //!
 //! The sampler has its own thread, runtime and driver, so faults and clients never wait for it. It
 //! asks from the controller, whose packets no partition drops, with one request per node at a time.
 
 use std::io;
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -13,6 +14,8 @@ use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
+use super::feed::{Event, Feed};
+use crate::faults::TriggerEvent;
 use crate::plan::Plan;
 use crate::plan::drivers;
 use crate::store::{LeaderSample, RunFolder};
@@ -41,6 +44,8 @@ struct Pauses(Duration, Duration);
 
 const SANDBOX: Pauses = Pauses(Duration::from_millis(200), Duration::from_secs(1));
 const ATTACHED: Pauses = Pauses(Duration::from_secs(1), Duration::from_secs(4));
+/// A fault waits for the next sample.
+const TRIGGERS: Pauses = Pauses(Duration::from_millis(25), Duration::from_millis(250));
 
 /// Samples until it is dropped.
 pub struct LeaderSampler {
@@ -48,9 +53,15 @@ pub struct LeaderSampler {
 }
 
 impl LeaderSampler {
-    pub fn start(plan: &Plan, folder: &RunFolder, clock: Clock) -> io::Result<LeaderSampler> {
+    pub fn start(
+        plan: &Plan,
+        folder: &RunFolder,
+        feed: Arc<Feed>,
+        clock: Clock,
+    ) -> io::Result<LeaderSampler> {
         let target = &plan.target;
-        let has_primary = plan.workload.faults().any(|fault| fault.needs_primary());
+        let nodes = target.node_names();
+        let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         // An external driver need not implement `primary` unless the workload uses it.
         let driver = drivers::driver(target).ok().filter(|driver| {
             driver.knows_primary() && (has_primary || target.driver != "external")
@@ -58,7 +69,17 @@ impl LeaderSampler {
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
         let mut cluster = drivers::cluster(target);
         cluster.surroundings.logs = Some(folder.driver_logs());
-        let pauses = if target.is_attached() { ATTACHED } else { SANDBOX };
+        let pauses = match target.is_attached() {
+            _ if plan
+                .workload
+                .triggers()
+                .any(|trigger| trigger.event == TriggerEvent::NewLeader) =>
+            {
+                TRIGGERS
+            }
+            true => ATTACHED,
+            false => SANDBOX,
+        };
         let (singly, folder) = (ASK_SINGLY.contains(&target.driver.as_str()), folder.clone());
         let (stop, stopped) = oneshot::channel();
         let work = move || {
@@ -67,6 +88,9 @@ impl LeaderSampler {
                 Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
             };
             let keep = |sample: LeaderSample| {
+                if let Some(node) = &sample.leader {
+                    feed.publish(|| Event::Leader { node: node.clone(), asked: sample.asked });
+                }
                 if let Err(error) = folder.append_leader(&sample) {
                     tracing::warn!("cannot record the leader: {error}");
                 }
@@ -107,7 +131,8 @@ impl Sampler<'_> {
     /// Finds out on the healthy cluster how the leader can be asked for, then keeps asking.
     async fn run(&self, singly: bool, has_primary: bool) {
         let nodes = if singly { &self.cluster.nodes[..] } else { &[] };
-        for _ in 0..TRIES {
+        // A workload that needs the leader must not lose it to an election at the start.
+        for _ in 0..if has_primary { usize::MAX } else { TRIES } {
             let claims = join_all(nodes.iter().map(|node| self.ask(Some(node)))).await;
             match claims.iter().filter(|claim| claim.leader.is_some()).count() {
                 1 => {

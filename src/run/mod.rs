@@ -6,9 +6,11 @@
 pub mod clients;
 pub(crate) mod driver_test;
 mod enough;
+mod feed;
 mod final_reads;
 pub mod generator;
 mod leaders;
+mod log_follower;
 mod pace;
 pub mod record;
 pub(crate) mod recording;
@@ -22,6 +24,7 @@ mod startup;
 #[cfg(test)]
 mod tests;
 mod timeline;
+mod triggers;
 
 use std::fs::File;
 use std::sync::Arc;
@@ -35,14 +38,18 @@ use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
+use crate::faults::TriggerEvent;
 use crate::plan::{Plan, drivers};
 use crate::sandbox::Inside;
+use crate::store::node_logs::LogFile;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
+use feed::Feed;
 use leaders::LeaderSampler;
+use log_follower::LogFollower;
 use record::{Entry, Recorder};
 use session::Session;
 use timeline::Timeline;
@@ -184,8 +191,10 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
-            let _sampler =
-                LeaderSampler::start(self.plan, self.folder, clock).map_err(no_thread)?;
+            let feed = session.shared.recorder.feed();
+            let _sampler = LeaderSampler::start(self.plan, self.folder, Arc::clone(feed), clock)
+                .map_err(no_thread)?;
+            let _follower = self.follow_logs(feed, clock)?;
             let mut timeline = Timeline::new(self.plan, &session);
             let played = timeline.play(self.progress, self.stop.clone()).await;
             if played.is_err() && self.monitor.first_crash().is_some() {
@@ -212,6 +221,26 @@ impl Run<'_> {
                 Err(reported)
             }
         }
+    }
+
+    /// Follows the logs if a trigger waits for a line.
+    fn follow_logs(
+        &self,
+        feed: &Arc<Feed>,
+        clock: Clock,
+    ) -> Result<Option<LogFollower>, HarnessFault> {
+        if !self
+            .plan
+            .workload
+            .triggers()
+            .any(|trigger| matches!(trigger.event, TriggerEvent::Log { .. }))
+        {
+            return Ok(None);
+        }
+        let logs = LogFile::all(&self.plan.target);
+        LogFollower::start(&self.folder.nodes(), &logs, Arc::clone(feed), clock)
+            .map(Some)
+            .map_err(|error| HarnessFault::Sandbox(format!("cannot follow the logs: {error}")))
     }
 
     /// How the run ended, given that a crash is a finding and not a harness error.

@@ -9,11 +9,12 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use splitbrain_checkers::format::{write_content, write_place};
 use splitbrain_checkers::history::{Event, Function, Kind, Name, Process, Time, Value};
 
+use super::feed::{self, Feed};
 use crate::support::clock::Clock;
 
 /// The open history of a run; shared by all threads.
@@ -21,6 +22,7 @@ use crate::support::clock::Clock;
 pub struct Recorder {
     clock: Clock,
     inner: Mutex<Inner>,
+    feed: Arc<Feed>,
 }
 
 #[derive(Debug)]
@@ -73,7 +75,12 @@ impl Recorder {
     pub fn to(file: File, clock: Clock) -> Recorder {
         let inner =
             Inner { file, next_index: 0, waiting: Vec::with_capacity(1024), last_ok: Vec::new() };
-        Recorder { clock, inner: Mutex::new(inner) }
+        Recorder { clock, inner: Mutex::new(inner), feed: Arc::default() }
+    }
+
+    /// The feed on which every recorded event is published.
+    pub(crate) fn feed(&self) -> &Arc<Feed> {
+        &self.feed
     }
 
     /// Appends an event and returns its time. An error means that the history is incomplete
@@ -104,6 +111,9 @@ impl Recorder {
         let time = self.clock.now();
         write_place(inner.next_index, time, &mut inner.waiting);
         inner.waiting.extend_from_slice(&content);
+        let index = inner.next_index;
+        self.feed
+            .publish(|| feed::Event::History(Arc::new(Event { index, time, ..event.clone() })));
         inner.next_index += 1;
         if let (true, Some(node)) = (may_wait, event.node) {
             match inner.last_ok.iter_mut().find(|(name, _)| *name == node) {

@@ -82,7 +82,7 @@ impl<'a> Timeline<'a> {
                 }
                 Phase::Faults { .. } => {
                     self.resume();
-                    self.faults(phase, progress, &stop).await?;
+                    self.faults((number, phase), progress, &stop).await?;
                 }
                 Phase::Settle { limit } => self.settle(*limit, progress, &stop).await?,
             }
@@ -126,19 +126,24 @@ impl<'a> Timeline<'a> {
     /// Plays a fault phase. One with only partitions goes on until availability can be judged.
     async fn faults(
         &mut self,
-        phase: &Phase,
+        (number, phase): (usize, &Phase),
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
         let session = self.session;
-        let schedule = Schedule::new(session, phase, stop);
+        let schedule = Schedule::new(session, (number, phase), stop);
         let is_judged = phase.has_only_plain_partitions();
         let is_enough = |seen: &Seen, now| !is_judged || seen.is_enough(&session.nodes, now);
         let stretch =
             Stretch { name: "between faults", least: phase.length(), most: phase.longest() };
         let duration = async {
             schedule.opened().await;
-            self.wait(stretch, is_enough, progress, stop).await?;
+            let limit = Instant::now() + stretch.least;
+            tokio::select! {
+                waited = self.wait(stretch, is_enough, progress, stop) => waited?,
+                () = schedule.finished_early() => {}
+            }
+            self.total = self.total.saturating_sub(limit.saturating_duration_since(Instant::now()));
             schedule.close().await
         };
         futures::future::try_join(schedule.play(), duration).await.map(drop)

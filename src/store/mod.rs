@@ -5,6 +5,7 @@
 //! - `plan.yaml`: all that is needed to run it again, seed included
 //! - `history.jsonl`, `links.jsonl`, `partitions.jsonl`, `faults.jsonl`: what happened, written as it
 //!   happened
+//! - `triggers.jsonl`: whether and when each `when` and `until` fired
 //! - `exits.json`: crashes and other exits that were not commanded
 //! - `leaders.jsonl`: samples of who leads
 //! - `log-times.jsonl`: when the logs of the nodes grew
@@ -30,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
-use crate::faults::FaultRecord;
+use crate::faults::{FaultRecord, TriggerRecord};
 use crate::plan::{Plan, stored};
 use crate::store::exits::Exits;
 
@@ -237,6 +238,14 @@ impl RunFolder {
     /// Keeps one fault of nodes; called when it is over.
     pub fn append_fault(&self, fault: &FaultRecord) -> io::Result<()> {
         self.append("faults.jsonl", fault)
+    }
+
+    pub(crate) fn append_trigger(&self, trigger: &TriggerRecord) -> io::Result<()> {
+        self.append("triggers.jsonl", trigger)
+    }
+
+    pub(crate) fn triggers(&self) -> io::Result<Vec<TriggerRecord>> {
+        self.lines("triggers.jsonl")
     }
 
     fn append(&self, name: &str, value: &impl Serialize) -> io::Result<()> {

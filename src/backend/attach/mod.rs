@@ -45,7 +45,7 @@ use tokio::task::JoinHandle;
 use crate::backend::access::{self, AccessError, Machine};
 pub use crate::faults::Servers;
 use crate::faults::partition::Nemesis;
-use crate::faults::{Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
+use crate::faults::{Choice, Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
 use crate::plan::{NodePlan, Plan, Target};
 use crate::sandbox::link_log::LinkLog;
 use crate::support::clock::Clock;
@@ -232,14 +232,18 @@ pub(crate) async fn signalled(plan: &Plan) -> Vec<String> {
 
 /// The signals that the plan's faults may send to a node through its supervisor.
 fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
-    plan.workload.faults().filter_map(|fault| ends(&fault, &node.name)).collect()
+    let cluster = plan.target.node_names();
+    plan.workload.faults().filter_map(|fault| ends(&fault, &node.name, &cluster)).collect()
 }
 
 /// The signal by which a fault may end the processes of that node.
-fn ends(fault: &FaultSpec, node: &Name) -> Option<Signal> {
+fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
     let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
     let FaultTarget::Nodes(nodes) = &fault.target else { return None };
-    let may_hit = fault.needs_primary() || nodes.pick(&fault.drawn, None).contains(node);
+    // A trigger may steer a random choice to the node that fired it.
+    let is_steered = fault.timing.when.is_some() && !matches!(nodes, Choice::Nodes(_));
+    let may_hit =
+        fault.has_roles(cluster) || is_steered || nodes.pick(&fault.drawn, None).contains(node);
     may_hit.then_some(signal)
 }
 

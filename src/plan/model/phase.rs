@@ -157,8 +157,11 @@ pub struct NodeFault {
     pub rolling: Duration,
 }
 
-/// Where a [`NodeFault`] keeps the shape of a partition, among its options.
+// What a `NodeFault` has no field for is kept among its options, under these names.
 const SHAPE: &str = "shape";
+const WHEN: &str = "when";
+const UNTIL: &str = "until";
+const FIXED_ROLES: &str = "fixed-roles";
 
 /// Whether it is stored in `partitions`, where every release can read it.
 fn is_plain_partition(fault: &FaultSpec) -> bool {
@@ -169,14 +172,22 @@ impl From<&NodeFault> for FaultSpec {
     fn from(stored: &NodeFault) -> FaultSpec {
         let NodeFault { fault, nodes, mut options, drawn, from, lasts, rolling } = stored.clone();
         let target = options.take(SHAPE).map_or(FaultTarget::Nodes(nodes), FaultTarget::Links);
-        FaultSpec { fault, target, options, drawn, timing: Timing { from, lasts, rolling } }
+        let (when, until) = (options.take(WHEN), options.take(UNTIL));
+        let fixed_roles = options.take(FIXED_ROLES).unwrap_or(false);
+        let timing = Timing { from, lasts, rolling, when, until, fixed_roles };
+        FaultSpec { fault, target, options, drawn, timing }
     }
 }
 
 impl From<FaultSpec> for NodeFault {
     fn from(spec: FaultSpec) -> NodeFault {
         let FaultSpec { fault, target, mut options, drawn, timing } = spec;
-        let Timing { from, lasts, rolling } = timing;
+        let Timing { from, lasts, rolling, when, until, fixed_roles } = timing;
+        when.iter().for_each(|trigger| options.put(WHEN, trigger));
+        until.iter().for_each(|trigger| options.put(UNTIL, trigger));
+        if fixed_roles {
+            options.put(FIXED_ROLES, &true);
+        }
         let nodes = match target {
             FaultTarget::Nodes(nodes) => nodes,
             FaultTarget::Links(shape) => {

@@ -18,6 +18,7 @@ use splitbrain_checkers::partition::Pulse;
 use tokio::task::JoinHandle;
 
 use super::clients::{NodeClients, Shared};
+use super::feed::Events;
 use super::record::Entry;
 use crate::backend::Handles;
 use crate::backend::cluster::monitor::{Injection, Monitor};
@@ -198,6 +199,16 @@ impl Session {
     /// The faults that are in effect, oldest first: `isolate n1 (primary)`.
     pub fn labels(&self) -> Vec<String> {
         self.active.borrow().values().map(|fault| fault.record.label(&self.nodes)).collect()
+    }
+
+    /// The nodes that a fault affects and when it took effect, unless its heal has started.
+    pub fn affected(&self, id: FaultId) -> Option<(Vec<Name>, Time)> {
+        self.active.borrow().get(&id).map(|fault| (fault.record.nodes.clone(), fault.record.began))
+    }
+
+    /// Subscribes to the run's event feed.
+    pub fn events(&self) -> Events {
+        self.shared.recorder.feed().subscribe()
     }
 
     /// Records an event of the nemesis in the history.

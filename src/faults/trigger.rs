@@ -1,0 +1,91 @@
+//! Events that start or end a fault, and the record of whether they occurred.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{Name, Time};
+
+use crate::support::{duration, text};
+
+/// The value of `when` or `until`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Trigger {
+    pub event: TriggerEvent,
+    /// How long after the event the fault starts or ends.
+    #[serde(default, with = "duration", skip_serializing_if = "Duration::is_zero")]
+    pub plus: Duration,
+}
+
+/// What a trigger waits for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+#[non_exhaustive]
+pub enum TriggerEvent {
+    /// A new log line contains the pattern, on this node or on any.
+    Log {
+        pattern: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<Name>,
+    },
+    /// A node claims to lead that did not lead when the trigger was armed.
+    NewLeader,
+    /// A write that began after the trigger was armed is acknowledged at a node that the fault does not
+    /// affect. For `when`, and for a fault on all nodes: at a node other than the leader.
+    WriteElsewhere,
+    /// Every fault of the phase that has an end of its own has ended. Only for `until`.
+    OthersEnd,
+}
+
+/// `a new leader is elected, plus 1s`.
+impl fmt::Display for Trigger {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.event {
+            TriggerEvent::Log { pattern, node } => {
+                write!(
+                    f,
+                    "{} logs \"{}\"",
+                    node.as_deref().unwrap_or("a node"),
+                    text::plain(pattern)
+                )
+            }
+            TriggerEvent::NewLeader => f.write_str("a new leader is elected"),
+            TriggerEvent::WriteElsewhere => f.write_str("another node acknowledges a write"),
+            TriggerEvent::OthersEnd => f.write_str("the other faults end"),
+        }?;
+        match self.plus.is_zero() {
+            true => Ok(()),
+            false => write!(f, ", plus {}", duration::format(self.plus)),
+        }
+    }
+}
+
+/// Which end of a fault a trigger controls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Edge {
+    When,
+    Until,
+}
+
+/// One trigger of a run: a line of `triggers.jsonl`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TriggerRecord {
+    /// Indices into the plan's phases, and into that phase's faults.
+    pub phase: usize,
+    pub fault: usize,
+    pub edge: Edge,
+    pub trigger: Trigger,
+    pub armed: Time,
+    /// `None` if the limit came first.
+    pub fired: Option<Firing>,
+}
+
+/// The event that fired a trigger.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Firing {
+    pub time: Time,
+    /// The node that logged the line, leads now, or acknowledged the write.
+    pub node: Name,
+}

@@ -1,0 +1,50 @@
+//! The event feed of a run: operations, leader samples and log lines, as they happen.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use splitbrain_checkers::history::{self, Name, Time};
+use tokio::sync::mpsc;
+
+#[derive(Debug, Clone)]
+pub(crate) enum Event {
+    /// An event of the history.
+    History(Arc<history::Event>),
+    /// A node claimed to lead, in response to a request that was sent at `asked`.
+    Leader { node: Name, asked: Time },
+    /// A line of a node's log, and when it was read.
+    Log { node: Name, line: Arc<str>, time: Time },
+}
+
+/// Receives every event from its creation on, without loss. Dropping it unsubscribes.
+pub(crate) type Events = mpsc::UnboundedReceiver<Event>;
+
+#[derive(Debug, Default)]
+pub(crate) struct Feed {
+    subscribers: Mutex<Vec<mpsc::UnboundedSender<Event>>>,
+    /// Spares the clients a lock and a copy of each event while there is no subscriber.
+    is_observed: AtomicBool,
+}
+
+impl Feed {
+    pub fn subscribe(&self) -> Events {
+        let (sender, events) = mpsc::unbounded_channel();
+        let mut subscribers = self.subscribers();
+        subscribers.push(sender);
+        self.is_observed.store(true, Ordering::Relaxed);
+        events
+    }
+
+    /// `event` is called only if there is a subscriber.
+    pub fn publish(&self, event: impl FnOnce() -> Event) {
+        if self.is_observed.load(Ordering::Relaxed) {
+            let (event, mut subscribers) = (event(), self.subscribers());
+            subscribers.retain(|subscriber| subscriber.send(event.clone()).is_ok());
+            self.is_observed.store(!subscribers.is_empty(), Ordering::Relaxed);
+        }
+    }
+
+    fn subscribers(&self) -> MutexGuard<'_, Vec<mpsc::UnboundedSender<Event>>> {
+        self.subscribers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
