@@ -9,7 +9,7 @@ use super::model::{Check, Partition, Phase, Plan, Workload};
 use super::source::Source;
 use super::workload::Draft;
 use super::{built_in, other_faults};
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultTarget};
 
 const REMOVE: &str = "remove";
 
@@ -65,19 +65,15 @@ fn without_leader(phase: &mut Phase, shared: &Name) {
         0 | 1 => (Partition::IsolateOne, Choice::One),
         _ => (Partition::IsolateNode(shared.clone()), Choice::Nodes(vec![shared.clone()])),
     };
-    let Phase::Faults { partitions, nodes, .. } = phase else { return };
-    for partition in partitions.iter_mut().filter(|partition| partition.needs_primary()) {
-        *partition = isolate.clone();
-    }
-    for fault in nodes.iter_mut().filter(|fault| fault.nodes.needs_primary()) {
-        fault.nodes = choice.clone();
-    }
+    phase.change_faults(|fault| match &mut fault.target {
+        FaultTarget::Links(shape) if shape.needs_primary() => *shape = isolate.clone(),
+        FaultTarget::Nodes(nodes) if nodes.needs_primary() => *nodes = choice.clone(),
+        _ => {}
+    });
 }
 
 fn faults_needing_leader(phase: &Phase) -> usize {
-    let partitions = phase.partitions().iter().filter(|partition| partition.needs_primary());
-    let others = phase.node_faults().iter().filter(|fault| fault.nodes.needs_primary());
-    partitions.count() + others.count()
+    phase.faults().iter().filter(|fault| fault.needs_primary()).count()
 }
 
 impl Plan {

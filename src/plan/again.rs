@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition;
 
-use super::model::{Partition, Phase, Plan};
+use super::model::{Partition, Plan};
 
 /// What a cut lasts longer than it has to if nothing keeps it, because its rules take time.
 const SLACK: Duration = Duration::from_millis(500);
@@ -16,19 +16,21 @@ const SLACK: Duration = Duration::from_millis(500);
 pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
     let phases = plan.workload.phases.iter_mut();
-    for (phase, cut) in phases.filter(|phase| !phase.partitions().is_empty()).zip(cuts) {
-        let Phase::Faults { partitions, drawn, length, most, .. } = phase else { continue };
+    for (phase, cut) in phases.filter(|phase| phase.has_partition()).zip(cuts) {
         let lasted = cut.heal_commanded.since(cut.began);
-        if lasted > *length + SLACK {
-            *length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
-            *most = (*most).max(*length);
+        if lasted > phase.length() + SLACK {
+            let length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
+            phase.set_lengths(length, length.max(phase.longest()));
         }
-        let names = cut.name.split(" and ");
-        for ((partition, drawn), name) in partitions.iter().zip(drawn).zip(names) {
-            if let Some(recorded) = draw_of(partition, name, drawn, &nodes) {
-                *drawn = recorded;
+        let mut names = cut.name.split(" and ");
+        phase.change_faults(|fault| {
+            if let Some(shape) = fault.shape()
+                && let Some(name) = names.next()
+                && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)
+            {
+                fault.drawn = recorded;
             }
-        }
+        });
     }
 }
 

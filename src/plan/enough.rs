@@ -14,7 +14,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
 use splitbrain_checkers::history::Function;
 
-use super::model::{Check, Phase, Plan, Workload};
+use super::model::{Check, Phase, Plan, Workload, cap_phases};
 use super::workload::{MOST_WEIGHT, running_time};
 use super::{built_in, scale};
 use crate::support::duration;
@@ -97,18 +97,14 @@ pub fn lengthen(workload: &mut Workload, failover_allowance: Duration) {
     let judges = workload.checks.contains(&Check::Available);
     let least = shortest(workload, failover_allowance);
     let estimate = needed(workload, failover_allowance).filter(|_| workload.rate.is_some());
-    // A partition that overlaps another fault is not judged.
-    let is_judged =
-        |phase: &&mut Phase| phase.node_faults().is_empty() && !phase.partitions().is_empty();
-    for phase in workload.phases.iter_mut().filter(is_judged) {
-        if let Phase::Faults { length, most, .. } = phase {
-            let stretched = length.saturating_mul(STRETCH).min(duration::LONGEST);
-            let ample = estimate.map_or(stretched, |it| whole(it.saturating_mul(STRETCH)));
-            *most = match judges && least.is_some_and(|least| least <= stretched) {
-                true => ample.min(stretched).max(*length),
-                false => *length,
-            };
-        }
+    let judged = if judges { cap_phases(&workload.phases) } else { Vec::new() };
+    for (number, phase) in workload.phases.iter_mut().enumerate() {
+        let length = phase.length();
+        let stretched = length.saturating_mul(STRETCH).min(duration::LONGEST);
+        let ample = estimate.map_or(stretched, |it| whole(it.saturating_mul(STRETCH)));
+        let is_extended = judged.contains(&number) && least.is_some_and(|it| it <= stretched);
+        let longest = if is_extended { ample.min(stretched).max(length) } else { length };
+        phase.set_lengths(length, longest);
     }
 }
 
@@ -120,7 +116,8 @@ pub fn warning(plan: &Plan) -> Option<String> {
         return None;
     }
     let needed = needed(workload, allowance);
-    let short = workload.phases.iter().enumerate().filter(|(_, phase)| is_too_short(phase, needed));
+    let judged = cap_phases(&workload.phases).into_iter().map(|at| (at, &workload.phases[at]));
+    let short = judged.filter(|(_, phase)| is_too_short(phase, needed));
     let (number, phase) = short.min_by_key(|(_, phase)| phase.length())?;
     let why = match needed {
         Some(needed) => format!(
@@ -161,12 +158,12 @@ pub fn whole(length: Duration) -> Duration {
 
 /// Whether a phase cuts links for too short a time to be judged, however long that may last.
 pub fn is_too_short(phase: &Phase, needed: Option<Duration>) -> bool {
-    !phase.partitions().is_empty() && needed.is_none_or(|needed| phase.longest() < needed)
+    phase.has_partition() && needed.is_none_or(|needed| phase.longest() < needed)
 }
 
 /// The least `--time` with which every cut can be judged without lasting longer than it has to.
 pub fn least_time(phases: &[Phase], running: Duration, needed: Duration) -> Option<Duration> {
-    let cuts = phases.iter().filter(|phase| !phase.partitions().is_empty());
+    let cuts = cap_phases(phases).into_iter().map(|number| &phases[number]);
     let shortest = cuts.map(Phase::length).min().filter(|length| !length.is_zero())?;
     let times = running.as_secs_f64() / shortest.as_secs_f64();
     // A millisecond more, as phases are scaled to the millisecond.
@@ -198,11 +195,7 @@ impl Change {
     /// Makes it, that of a length in this phase.
     pub fn make(&self, workload: &mut Workload, number: usize) {
         match self {
-            Change::Length(new) => {
-                if let Phase::Faults { length, most, .. } = &mut workload.phases[number] {
-                    (*length, *most) = (*new, *new);
-                }
-            }
+            Change::Length(new) => workload.phases[number].set_lengths(*new, *new),
             Change::Rate(rate) => workload.rate = Some(*rate),
             Change::Clients(clients) => workload.clients = *clients,
             Change::Weight(function, weight) => {

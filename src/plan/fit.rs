@@ -11,7 +11,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Function, Name};
 
 use super::expect;
-use super::model::{Check, Partition, Phase, Workload};
+use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use crate::workload::{HOLD, REGISTER};
 
@@ -29,14 +29,12 @@ pub enum Subject {
     Timeout,
     Phases,
     Phase(usize),
-    /// Phase and number of the partition in it.
-    Partition(usize, usize),
-    /// Phase, partition and number of the name in [`Partition::names`].
-    Node(usize, usize, usize),
-    /// Phase and number of the fault of nodes in it.
+    /// The phase, and the position in [`Phase::faults`].
     Fault(usize, usize),
-    /// The same, and the option that it is told.
-    Told(usize, usize, String),
+    /// A fault, and the position in [`Partition::names`](super::Partition::names).
+    Node(usize, usize, usize),
+    /// A fault, and one of its options or timing fields.
+    Option(usize, usize, String),
     Checks,
     Check(Check),
     /// By its number.
@@ -44,15 +42,25 @@ pub enum Subject {
 }
 
 impl Subject {
+    /// The phase and position of the fault that it belongs to.
+    pub fn fault(&self) -> Option<(usize, usize)> {
+        match self {
+            Subject::Fault(phase, fault)
+            | Subject::Node(phase, fault, _)
+            | Subject::Option(phase, fault, _) => Some((*phase, *fault)),
+            _ => None,
+        }
+    }
+
     /// What a part is in, if that too is a part.
     pub fn parent(&self) -> Option<Subject> {
         match self {
             Subject::Operation(_) => Some(Subject::Operations),
             Subject::Phase(_) => Some(Subject::Phases),
-            Subject::Told(phase, fault, _) => Some(Subject::Fault(*phase, *fault)),
-            Subject::Partition(phase, _)
-            | Subject::Node(phase, _, _)
-            | Subject::Fault(phase, _) => Some(Subject::Phase(*phase)),
+            Subject::Option(phase, fault, _) | Subject::Node(phase, fault, _) => {
+                Some(Subject::Fault(*phase, *fault))
+            }
+            Subject::Fault(phase, _) => Some(Subject::Phase(*phase)),
             Subject::Check(_) => Some(Subject::Checks),
             _ => None,
         }
@@ -118,25 +126,8 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
     if !unclear.phases {
         sequence(workload, &mut problems);
     }
-    if let Some(nodes) = &cluster.nodes {
-        for (phase, partition, number) in partitions(workload) {
-            cuts::check(phase, number, partition, nodes, cluster.no_primary, &mut problems);
-        }
-    }
-    for (phase, partition, number) in partitions(workload) {
-        if cluster.no_primary && partition.needs_primary() {
-            problems.add(
-                Subject::Partition(phase, number),
-                format!(
-                    "{} has no known leader, so `primary` and `replica` cannot be chosen",
-                    cluster.description
-                ),
-                "use `isolate: one` or a node name",
-            );
-        }
-    }
     for (number, phase) in workload.phases.iter().enumerate() {
-        for (position, fault) in phase.node_faults().iter().enumerate() {
+        for (position, fault) in phase.faults().iter().enumerate() {
             faults::check((number, position), fault, phase.length(), cluster, &mut problems);
         }
     }
@@ -148,17 +139,6 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
         }
     }
     problems.0
-}
-
-/// Every partition with its phase and its number in the phase.
-fn partitions(workload: &Workload) -> impl Iterator<Item = (usize, &Partition, usize)> {
-    workload.phases.iter().enumerate().flat_map(|(phase, faults)| {
-        faults
-            .partitions()
-            .iter()
-            .enumerate()
-            .map(move |(number, partition)| (phase, partition, number))
-    })
 }
 
 fn numbers(workload: &Workload, problems: &mut Problems) {
@@ -289,9 +269,9 @@ fn sequence(workload: &Workload, problems: &mut Problems) {
         } else if number + 1 == phases.len() && phase.is_fault() {
             problems.add(
                 subject,
-                match phase.partitions() {
-                    [] => "the run ends during a fault",
-                    _ => "the run ends during a partition",
+                match phase.has_partition() {
+                    false => "the run ends during a fault",
+                    true => "the run ends during a partition",
                 },
                 "add a phase for recovery: `- settle: 10s` or `- healthy: 3s`",
             );
@@ -339,7 +319,7 @@ fn checks(workload: &Workload, unclear: Unclear, problems: &mut Problems) {
                 "add `- settle: 10s` as the last phase",
             ),
             Check::Available if !unclear.phases => needs(
-                partitions(workload).next().is_some(),
+                workload.phases.iter().any(Phase::has_partition),
                 "requires a partition",
                 "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
             ),
@@ -358,7 +338,8 @@ fn checks(workload: &Workload, unclear: Unclear, problems: &mut Problems) {
             _ => {}
         }
         if check == Check::Available
-            && let Some(fault) = workload.phases.iter().flat_map(Phase::node_faults).next()
+            && cap_phases(&workload.phases).is_empty()
+            && let Some(fault) = workload.faults().find(|fault| fault.shape().is_none())
         {
             problems.add(
                 Subject::Check(check),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::fields::Reader;
 use super::files::Arguments;
 use super::fit::{self, Cluster, Problem, Subject, Unclear};
-use super::model::Workload;
+use super::model::{Phase, Workload};
 use super::recipe::Recipe;
 use super::registry::Registry;
 use super::{adapt, built_in};
@@ -72,8 +72,8 @@ pub fn summary(workload: &Workload, problems: &[Problem]) -> String {
 fn similarity(one: &Workload, other: &Workload) -> (bool, usize) {
     let operations =
         one.operations.keys().filter(|function| other.operations.contains_key(function));
-    let partitions = one.phases.iter().map(|phase| phase.partitions()).filter(|partitions| {
-        !partitions.is_empty() && other.phases.iter().any(|phase| phase.partitions() == *partitions)
+    let partitions = one.phases.iter().map(Phase::shapes).filter(|partitions| {
+        !partitions.is_empty() && other.phases.iter().any(|phase| phase.shapes() == *partitions)
     });
     (one.data_type == other.data_type, operations.count() + partitions.count())
 }

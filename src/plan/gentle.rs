@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::enough;
-use super::model::{Check, Phase, Workload};
+use super::model::{Check, Workload, cap_phases};
 
 /// Operations per second, in all.
 const OPERATIONS: f64 = 100.0;
@@ -20,13 +20,8 @@ pub fn make_gentle(workload: &mut Workload, nodes: usize, failover_allowance: Op
         .filter(|_| workload.checks.contains(&Check::Available))
         .and_then(|allowance| enough::needed(workload, allowance));
     let Some(needed) = needed.map(enough::whole) else { return };
-    for phase in &mut workload.phases {
-        let cuts = !phase.partitions().is_empty();
-        if let Phase::Faults { length, most, .. } = phase
-            && cuts
-        {
-            *length = needed.max(*length);
-            *most = (*length).max(*most);
-        }
+    for number in cap_phases(&workload.phases) {
+        let phase = &mut workload.phases[number];
+        phase.set_lengths(needed.max(phase.length()), needed.max(phase.longest()));
     }
 }

@@ -26,6 +26,7 @@ mod encoding;
 pub mod enough;
 pub mod expect;
 pub(crate) mod extras;
+mod fault;
 mod fields;
 mod files;
 mod fit;
@@ -40,7 +41,6 @@ mod mistakes;
 mod model;
 mod names;
 mod needs;
-mod node_fault;
 mod opened;
 mod other_faults;
 mod own_target;
@@ -61,6 +61,7 @@ mod target;
 mod template;
 #[cfg(test)]
 mod tests;
+mod timing;
 mod unseen;
 mod workload;
 mod written;
@@ -76,6 +77,7 @@ pub use kinds::Kind;
 pub use load::{Measured, load, load_matrix, load_needs, load_target};
 pub use matrix::{Claim, Promise, Row, word};
 pub use mistakes::{Mistake, Mistakes};
+pub(crate) use model::cap_phases;
 pub use model::{
     CHECKS, Check, NodeFault, NodePlan, Partition, Phase, Plan, Ready, ReadyProbe, Target, Workload,
 };

@@ -1,5 +1,6 @@
 //! The types of a plan. They are what `plan.yaml` holds, so a plan can be written and read again.
 
+mod faults;
 mod phase;
 
 use std::collections::BTreeMap;
@@ -17,9 +18,10 @@ use super::expect::Expectation;
 use super::needs::Need;
 use super::site::{Clients, Site, is_false};
 pub use crate::faults::partition::shape::Partition;
-use crate::faults::{self, FaultSpec, Needs};
+use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, REGISTER, Transaction};
+pub(crate) use faults::cap_phases;
 pub use phase::{NodeFault, Phase};
 
 /// All that is needed to run it, and to run it again: the content of `plan.yaml`.
@@ -96,10 +98,11 @@ impl Workload {
     pub fn isolate_any(&mut self) {
         let is_told = self.promise.is_some() || self.data_type != &REGISTER;
         for phase in self.phases.iter_mut().filter(|_| is_told) {
-            let Phase::Faults { partitions, .. } = phase else { continue };
-            for partition in partitions.iter_mut().filter(|it| **it == Partition::IsolatePrimary) {
-                *partition = Partition::IsolateOne;
-            }
+            phase.change_faults(|fault| {
+                if fault.shape() == Some(&Partition::IsolatePrimary) {
+                    fault.target = FaultTarget::Links(Partition::IsolateOne);
+                }
+            });
         }
     }
 
@@ -123,16 +126,12 @@ impl Workload {
 
     /// Whether a fault kills or stops a node or cuts its power.
     pub fn ends_nodes(&self) -> bool {
-        let all = self.phases.iter().flat_map(Phase::node_faults);
-        let mut known = all.filter_map(|fault| faults::fault(&fault.fault));
-        known.any(|fault| fault.leaves == faults::NodeState::Ended)
+        self.faults().filter_map(|fault| fault.kind()).any(|kind| kind.leaves == NodeState::Ended)
     }
 
     /// What its faults need before the nodes start.
     pub fn needs(&self) -> Needs {
-        let faults = self.phases.iter().flat_map(Phase::node_faults);
-        let needs =
-            faults.filter_map(|fault| Some(faults::fault(&fault.fault)?.needs(&fault.options)));
+        let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
         needs.fold(Needs::default(), |all, one| Needs {
             clock: all.clock || one.clock,
             disk: all.disk || one.disk,
@@ -148,11 +147,8 @@ impl Workload {
     pub fn as_written(&self) -> Workload {
         let mut workload = Workload { expect: Vec::new(), promise: None, ..self.clone() };
         for phase in &mut workload.phases {
-            if let Phase::Faults { drawn, nodes, length, most, .. } = phase {
-                drawn.clear();
-                nodes.iter_mut().for_each(|fault| fault.drawn.clear());
-                *most = *length;
-            }
+            phase.change_faults(|fault| fault.drawn.clear());
+            phase.set_lengths(phase.length(), phase.length());
         }
         workload
     }

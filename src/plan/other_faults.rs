@@ -1,61 +1,49 @@
 //! `--fault`: other faults in the place of those of the workload.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::document;
+use super::fault::{self, Read};
 use super::fields::Reader;
 use super::fit::Subject;
-use super::model::{Check, Phase};
+use super::model::{Check, cap_phases};
 use super::names;
 use super::phases;
 use super::source::Source;
 use super::workload::Draft;
-use crate::faults::{Choice, FAULTS};
+use crate::faults::{Choice, FaultTarget, KINDS};
 
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
 
-/// Where each of them stands, partitions and faults of nodes counted apart.
+/// The position on the command line of each fault, by its phase and its number there.
 #[derive(Default)]
-pub struct Places {
-    partitions: Vec<Range<usize>>,
-    nodes: Vec<Range<usize>>,
-}
+pub struct Places(BTreeMap<(usize, usize), Range<usize>>);
 
 impl Places {
-    /// Where the fault stands that this is said of.
+    /// The position of the fault that the subject belongs to.
     pub fn of(&self, subject: &Subject) -> Option<&Range<usize>> {
-        match subject {
-            Subject::Partition(_, number) | Subject::Node(_, number, _) => {
-                self.partitions.get(*number)
-            }
-            Subject::Fault(_, number) | Subject::Told(_, number, _) => self.nodes.get(*number),
-            _ => None,
-        }
+        self.0.get(&subject.fault()?)
     }
 }
 
 /// Replaces the faults of every fault phase with all of those written. `available` is checked only if
-/// they are all partitions. With `leaderless`, a fault given by its bare name hits a random node where it
+/// they can get a CAP result. With `leaderless`, a fault given by its bare name hits a random node where it
 /// would hit the leader.
 pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool) -> Places {
     let mut places = Places::default();
     let Some(((_, first), (_, last))) = written.first().zip(written.last()) else { return places };
     let mut read = Vec::new();
-    let mut keep = |fault: phases::Read, bytes: &Range<usize>| {
-        match &fault {
-            phases::Read::Cut(_) => places.partitions.push(bytes.clone()),
-            phases::Read::Fault(_) => places.nodes.push(bytes.clone()),
-        }
-        read.push(fault);
-    };
+    let mut keep =
+        |fault: Read, bytes: &Range<usize>| read.push(Read { bytes: bytes.clone(), ..fault });
     for (text, bytes) in written {
         if let Some(mut fault) = by_name(text.trim()) {
-            if let phases::Read::Fault(read) = &mut fault
+            if let FaultTarget::Nodes(nodes) = &mut fault.spec.target
                 && leaderless
-                && read.fault.nodes.needs_primary()
+                && nodes.needs_primary()
             {
-                read.fault.nodes = Choice::One;
+                *nodes = Choice::One;
             }
             keep(fault, bytes);
             continue;
@@ -70,28 +58,28 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
         }
         reader.into_mistakes().into_iter().for_each(|mistake| line.note(mistake));
     }
-    let (partitions, nodes) = phases::by_kind(&read);
     let bytes = first.start..last.end;
     let mut has_fault = false;
-    for phase in &mut draft.workload.phases {
-        if let Phase::Faults { partitions: cuts, nodes: others, .. } = phase {
-            (*cuts, *others) = (partitions.clone(), nodes.clone());
-            has_fault = true;
-        }
+    let phases = draft.workload.phases.iter_mut().enumerate();
+    for (number, phase) in phases.filter(|(_, phase)| phase.is_fault()) {
+        let (replaced, read) = fault::phase_of(read.clone(), phase.length());
+        *phase = replaced;
+        places.0.extend(read.into_iter().enumerate().map(|(at, read)| ((number, at), read.bytes)));
+        has_fault = true;
     }
     if !has_fault && !draft.unclear.phases {
         let message = "`--fault` has nothing to replace: the workload has no fault phase";
         line.refuse(&bytes, message, "use a workload with a fault phase, such as `register`");
     }
-    if partitions.is_empty() || !nodes.is_empty() {
+    if read.is_empty() || cap_phases(&draft.workload.phases).is_empty() {
         draft.workload.checks.retain(|check| *check != Check::Available);
     }
     places
 }
 
-/// The fault of nodes of that name, as its example has it.
-pub fn by_name(name: &str) -> Option<phases::Read> {
-    let fault = super::node_fault::known(name)?;
+/// The fault of that name, as its example has it.
+pub fn by_name(name: &str) -> Option<Read> {
+    let fault = crate::faults::fault(name)?;
     let source = Source::new("example", format!("{}: {}", fault.name, fault.example));
     let tree = document::parse(&source).ok()?;
     phases::fault(&Reader::new(&source), &tree, &mut Draft::new("", 0))
@@ -99,5 +87,5 @@ pub fn by_name(name: &str) -> Option<phases::Read> {
 
 /// What is meant by an unknown name.
 pub fn instead_of(name: &str) -> String {
-    names::instead_of(name, FAULTS.iter().map(|fault| fault.name).chain(["partition"]))
+    names::instead_of(name, KINDS.iter().map(|fault| fault.name))
 }

@@ -1,4 +1,4 @@
-//! A cut of links in a workload: what stands after `partition:`.
+//! The shape of a partition in a workload: the value of `partition:`.
 
 use std::ops::Range;
 
@@ -42,10 +42,7 @@ pub const CUTS: [(&str, &str); 12] = [
     ),
 ];
 
-/// The field of a phase or a fault.
-pub const CUT: Field = ("partition", "{ isolate: one }", CUT_SHAPE);
-const CUT_SHAPE: Shape =
-    Shape::Either(&[Shape::Word(|| shape::names(&WORDS)), Shape::Fields(&PARTITION)]);
+pub const WORD: Shape = Shape::Word(|| shape::names(&WORDS));
 
 /// Partitions that are one word.
 const WORDS: [(&str, Partition); 3] = [
@@ -57,16 +54,13 @@ const WORDS: [(&str, Partition); 3] = [
 /// One node or several.
 pub const NODES: Shape = Shape::List(&Shape::Text);
 
-const PARTITION: Schema = Schema {
-    what: "a partition",
-    fields: &[
-        ("isolate", "one", Shape::Text),
-        ("halves", "random", Shape::Word(|| vec!["random"])),
-        ("groups", "[[n1], [n2, n3]]", Shape::Either(&[Shape::Count, Shape::List(&NODES)])),
-        ("bridge", "n3", Shape::Text),
-        ("one-way", "{ from: [n1], to: [n2] }", Shape::Fields(&ONE_WAY)),
-    ],
-};
+pub const SHAPES: [Field; 5] = [
+    ("isolate", "one", Shape::Text),
+    ("halves", "random", Shape::Word(|| vec!["random"])),
+    ("groups", "[[n1], [n2, n3]]", Shape::Either(&[Shape::Count, Shape::List(&NODES)])),
+    ("bridge", "n3", Shape::Text),
+    ("one-way", "{ from: [n1], to: [n2] }", Shape::Fields(&ONE_WAY)),
+];
 
 const PARTITIONS: &str = "one of: { isolate: one|primary|replica|NODE }, minority, \
                           { halves: random }, { groups: 3 }, { groups: [[n1], [n2, n3]] }, \
@@ -80,33 +74,36 @@ const ONE_WAY: Schema = Schema {
 /// A partition with the place of every node that it names.
 pub type Located = (Partition, Vec<Range<usize>>);
 
-/// A partition with its own place too.
-pub struct Placed {
-    pub shape: Located,
-    /// The key `partition`.
-    pub bytes: Range<usize>,
-}
-
 /// Whether a key says how a partition looks: `isolate`.
 pub fn is_shape(key: &str) -> bool {
-    PARTITION.names().chain(shape::names(&WORDS)).any(|name| name == key)
+    shape_keys().chain(shape::names(&WORDS)).any(|name| name == key)
 }
 
-/// The map without a `for`, which is refused as a whole.
-fn without_length(node: &Node) -> Node {
-    let mut node = node.clone();
-    if let Kind::Map(entries) = &mut node.kind {
-        entries.retain(|entry| entry.key != "for");
+fn shape_keys() -> impl Iterator<Item = &'static str> {
+    SHAPES.into_iter().map(|(name, ..)| name)
+}
+
+/// A `for` that stands inside `partition` instead of beside it.
+pub fn misplaced_length(partition: &Entry) -> Option<&Entry> {
+    let Kind::Map(entries) = &partition.value.kind else { return None };
+    entries.iter().find(|entry| entry.key == "for")
+}
+
+/// Reads the shape. `schema` also has the options, which the caller reads.
+pub fn read(reader: &Reader, entry: &Entry, schema: &Schema, draft: &mut Draft) -> Option<Located> {
+    let mut node = entry.value.clone();
+    if let Some(length) = misplaced_length(entry) {
+        let value = reader.source.text[length.value.bytes.clone()].trim();
+        let accepted = format!("move `for: {value}` to the same level as `partition`");
+        reader.refuse(&length.key_bytes, "`for` cannot be inside `partition`", accepted);
     }
-    node
-}
-
-/// What is after `partition:`.
-pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) -> Option<Placed> {
-    let node = &without_length(&entry.value);
-    let placed = |shape| Placed { shape, bytes: entry.key_bytes.clone() };
+    if let Kind::Map(entries) = &mut node.kind {
+        let is_option = |key: &str| !is_shape(key) && schema.names().any(|name| name == key);
+        entries.retain(|entry| entry.key != "for" && !is_option(&entry.key));
+    }
+    let node = &node;
     if let Some((_, known)) = WORDS.into_iter().find(|(word, _)| is_word(node, word)) {
-        return Some(placed((known, Vec::new())));
+        return Some((known, Vec::new()));
     }
     let Kind::Map(entries) = &node.kind else {
         let message = match &node.kind {
@@ -129,9 +126,9 @@ pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) -> Option<Placed>
         draft.isolated_together.push((entries[0].value.bytes.clone(), several));
         return None;
     }
-    reader.fields(node, &entry.key_bytes, &PARTITION)?;
+    reader.fields(node, &entry.key_bytes, schema)?;
     match entries.iter().filter(|entry| is_shape(&entry.key)).collect::<Vec<_>>()[..] {
-        [one] if entries.len() == 1 => shape(reader, one).map(placed),
+        [one] if entries.len() == 1 => shape(reader, one),
         [] if entries.is_empty() => {
             reader.refuse(&node.bytes, "the partition is empty", PARTITIONS);
             None

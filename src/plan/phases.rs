@@ -1,20 +1,20 @@
-//! The phases of a workload file: `healthy`, `partition`, `faults`, `settle`, and a fault of nodes by its
-//! name.
+//! The phases of a workload file: `healthy`, `settle`, `random`, `faults`, or one fault by its name.
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use super::descriptions::{self, Descriptions};
 use super::document::{Entry, Kind, Node};
+use super::fault::{self, Read};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::fit::Subject;
-use super::model::{NodeFault, Partition, Phase};
-use super::node_fault;
-use super::partition::{self, CUT, Placed};
+use super::model::Phase;
 use super::random::{self, RANDOM};
 use super::shape::Shape;
 use super::workload::Draft;
-use crate::faults::FAULTS;
+use super::{partition, timing};
+use crate::faults::partition::PARTITION;
+use crate::faults::{Fault, KINDS};
 
 /// Two faults at once that make sense with three nodes already.
 const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } }, \
@@ -28,53 +28,43 @@ pub static PARTS: [(&str, &LazyLock<Schema<'static>>, Descriptions); 2] =
 static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
     let own: [Field; 7] = [
         ("healthy", "3s", Shape::Text),
-        CUT,
+        fault::field(&PARTITION),
         ("faults", TWO_FAULTS, Shape::List(&Shape::Part("fault"))),
         ("for", "8s", Shape::Text),
         ("after", "3s", Shape::Text),
         ("settle", "10s", Shape::Text),
         ("random", "{ faults: [partition, kill, pause] }", Shape::Fields(&RANDOM)),
     ];
-    with_node_faults("a phase", &own)
+    with_faults("a phase", &own)
 });
 
 /// What one of several faults at once may hold.
-static FAULT: LazyLock<Schema<'static>> =
-    LazyLock::new(|| with_node_faults("a fault", &[CUT, ("for", "3s", Shape::Text)]));
+static FAULT: LazyLock<Schema<'static>> = LazyLock::new(|| {
+    with_faults("a fault", &[fault::field(&PARTITION), ("for", "3s", Shape::Text)])
+});
 
-fn with_node_faults(what: &'static str, own: &[Field<'static>]) -> Schema<'static> {
-    let others = node_fault::FIELDS.iter().chain(&node_fault::BESIDE).copied();
-    let fields: Vec<Field> =
-        own.iter().copied().chain(others).chain(node_fault::options_of_all()).collect();
+fn with_faults(what: &'static str, own: &[Field<'static>]) -> Schema<'static> {
+    let mut fields = own.to_vec();
+    fields.extend(other_kinds().map(fault::field));
+    fields.push(fault::NODE);
+    fields.extend(timing::FIELDS);
+    fields.extend(fault::options_of_all());
     Schema { what, fields: fields.leak() }
 }
 
-/// What each phase says exactly one of.
+/// Messages list `partition` before these.
+fn other_kinds() -> impl Iterator<Item = &'static Fault> {
+    KINDS.iter().copied().filter(|kind| kind.name != PARTITION.name)
+}
+
+/// A phase has exactly one of these keys.
 fn kinds() -> impl Iterator<Item = &'static str> {
     let own = ["healthy", "partition", "faults", "random", "settle"].into_iter();
-    own.chain(FAULTS.into_iter().map(|fault| fault.name))
+    own.chain(other_kinds().map(|fault| fault.name))
 }
 
 fn is_kind(name: &str) -> bool {
     kinds().any(|kind| kind == name)
-}
-
-/// One fault of a phase.
-pub enum Read {
-    Cut(Placed),
-    Fault(node_fault::Read),
-}
-
-/// Faults by their kind, as a phase has them.
-pub fn by_kind(read: &[Read]) -> (Vec<Partition>, Vec<NodeFault>) {
-    let (mut partitions, mut nodes) = (Vec::new(), Vec::new());
-    for read in read {
-        match read {
-            Read::Cut(partition) => partitions.push(partition.shape.0.clone()),
-            Read::Fault(fault) => nodes.push(fault.fault.clone()),
-        }
-    }
-    (partitions, nodes)
 }
 
 /// Reads the phases into the draft.
@@ -110,7 +100,7 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
     }
     let fields = reader.fields(item, &item.bytes, &PHASE)?;
     let kind = kind(reader, item, &fields, "phase")?;
-    if super::node_fault::known(&kind.key).is_none() {
+    if crate::faults::fault(&kind.key).is_none() {
         alone(reader, &fields, kind)?;
     }
     if kind.key == "random" {
@@ -128,30 +118,20 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
         _ => self::faults(reader, &fields, kind, draft)?,
     };
     draft.put(Subject::Phase(number), &kind.key_bytes);
-    let (mut cuts, mut others) = (0, 0);
-    for read in read {
-        match read {
-            Read::Cut(partition) => {
-                draft.put(Subject::Partition(number, cuts), &partition.bytes);
-                for (name, place) in partition.shape.1.iter().enumerate() {
-                    draft.put(Subject::Node(number, cuts, name), place);
-                }
-                cuts += 1;
-            }
-            Read::Fault(fault) => {
-                draft.put(Subject::Fault(number, others), &fault.bytes);
-                for (option, place) in fault.options {
-                    draft.put(Subject::Told(number, others, option), &place);
-                }
-                others += 1;
-            }
+    for (position, fault) in read.into_iter().enumerate() {
+        draft.put(Subject::Fault(number, position), &fault.bytes);
+        for (name, place) in fault.names.iter().enumerate() {
+            draft.put(Subject::Node(number, position, name), place);
+        }
+        for (option, place) in fault.options {
+            draft.put(Subject::Option(number, position, option), &place);
         }
     }
     draft.workload.phases.push(phase);
     Some(())
 }
 
-/// Refuses what only a fault of nodes can be told.
+/// Rejects the fields that only a single fault can have.
 fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
     let is_own = |entry: &&Entry| entry.key == "for" || is_kind(&entry.key);
     let other = fields.all().iter().find(|entry| !is_own(entry));
@@ -160,7 +140,7 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
         reader.refuse(
             &other.key_bytes,
             message,
-            "remove it: only node faults such as `kill` take options",
+            "move it beside a fault such as `kill`, or remove it",
         );
     }
     other.is_none().then_some(())
@@ -241,68 +221,20 @@ fn faults(
     kind: &Entry,
     draft: &mut Draft,
 ) -> Option<(Phase, Vec<Read>)> {
-    let is_inside = match super::node_fault::known(&kind.key) {
-        Some(_) => false,
-        None => refuse_length_inside(reader, &kind.value),
-    };
+    let is_inside = kind.key == PARTITION.name && partition::misplaced_length(kind).is_some();
     let length = match fields.get("for") {
         None if is_inside => None,
         _ => fault_length(reader, fields, kind),
     };
     let read: Vec<Option<Read>> = match kind.key.as_str() {
-        "partition" => vec![partition::read(reader, kind, draft).map(Read::Cut)],
         "faults" => {
             let items = reader.list(&kind.value, "faults", fields.example("faults"))?;
             items.iter().map(|item| fault(reader, item, draft)).collect()
         }
-        _ => vec![node_fault(reader, fields, kind, "after")],
+        _ => vec![fault::read(reader, fields, kind, "after", draft)],
     };
     let read: Vec<Read> = read.into_iter().collect::<Option<_>>()?;
-    let (partitions, nodes) = by_kind(&read);
-    let length = length?;
-    Some((Phase::Faults { partitions, drawn: Vec::new(), nodes, length, most: length }, read))
-}
-
-/// A fault of nodes; `lasts` is the field that says how long, if not as long as the phase.
-fn node_fault(reader: &Reader, fields: &Fields, kind: &Entry, lasts: &str) -> Option<Read> {
-    let mut read = node_fault::read(reader, fields, kind)?;
-    if let Some(entry) = fields.get(lasts) {
-        read.fault.lasts = reader.duration(&entry.value, lasts, "3s")?;
-    }
-    Some(Read::Fault(read))
-}
-
-/// Refuses every `for` that stands in a partition and not beside it; whether there is one. Beside a
-/// fault of nodes it says how long that lasts.
-fn refuse_length_inside(reader: &Reader, node: &Node) -> bool {
-    let mut found = false;
-    match &node.kind {
-        Kind::List(items) => {
-            for item in items {
-                found |= refuse_length_inside(reader, item);
-            }
-        }
-        Kind::Map(entries)
-            if entries.iter().any(|entry| super::node_fault::known(&entry.key).is_some()) => {}
-        Kind::Map(entries) => {
-            for entry in entries {
-                if entry.key == "for" {
-                    let length = reader.source.text[entry.value.bytes.clone()].trim();
-                    let accepted = format!(
-                        "move `for: {length}` to the phase, at the same level as its `partition` \
-                         or `faults`"
-                    );
-                    let message =
-                        "a partition cannot have its own `for`: it lasts for the whole phase";
-                    reader.refuse(&entry.key_bytes, message, accepted);
-                    found = true;
-                }
-                found |= refuse_length_inside(reader, &entry.value);
-            }
-        }
-        _ => {}
-    }
-    found
+    Some(fault::phase_of(read, length?))
 }
 
 /// One item of `faults:`, or a fault of the command line.
@@ -312,9 +244,5 @@ pub fn fault(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Read> {
         fields.require("partition")?;
     }
     let kind = kind(reader, item, &fields, "fault")?;
-    if kind.key != "partition" {
-        return node_fault(reader, &fields, kind, "for");
-    }
-    alone(reader, &fields, kind)?;
-    partition::read(reader, kind, draft).map(Read::Cut)
+    fault::read(reader, &fields, kind, "for", draft)
 }

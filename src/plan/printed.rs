@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::expect::Expectation;
-use super::model::{NodePlan, Partition, Phase, Plan, ReadyProbe, Target, Workload};
+use super::model::{NodePlan, Phase, Plan, ReadyProbe, Target, Workload};
 use super::site::{Clients, Server, Site, SshHost};
 use super::workload::running_time;
 use crate::support::duration::format as time;
@@ -80,9 +80,10 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
             Phase::Settle { .. } => {
                 "settle: final reads of every key until all nodes agree".to_string()
             }
-            Phase::Faults { nodes, .. } if !nodes.is_empty() => phase.faults_in_words(),
-            Phase::Faults { partitions, .. } => {
-                let names: Vec<String> = partitions.iter().map(Partition::to_string).collect();
+            Phase::Faults { .. } if phase.shapes().len() < phase.faults().len() => {
+                phase.faults_in_words()
+            }
+            Phase::Faults { .. } => {
                 let longer = match phase.longest() > phase.length() {
                     true => format!(
                         ", extended to at most {} if more operations are needed",
@@ -90,12 +91,12 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
                     ),
                     false => String::new(),
                 };
-                format!("partition: {}{longer}", names.join(" and "))
+                format!("partition: {}{longer}", phase.faults_in_words())
             }
         };
         let head = format!("{:>8}  {length:>9}  ", time(start));
         page.wrapped(&head, PHASE_INDENT, &what);
-        if !phase.partitions().is_empty() {
+        if phase.has_partition() {
             for rule in rules(phase).lines() {
                 page.put(&format!("{:RULES_INDENT$}{rule}", ""));
             }

@@ -10,12 +10,12 @@ use rand_chacha::ChaCha8Rng;
 
 use super::document::{Entry, Kind, Node};
 use super::fields::{Reader, Schema};
-use super::model::{NodeFault, Partition, Phase};
+use super::model::{Partition, Phase};
 use super::other_faults;
 use super::phases;
 use super::shape::Shape;
 use super::workload::Draft;
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::support::duration;
 
 /// `partition` or the name of a fault, or a fault as it stands in a phase.
@@ -33,8 +33,8 @@ pub const RANDOM: Schema = Schema {
 /// Lengths are drawn to the tenth of a second.
 const STEP: Duration = Duration::from_millis(100);
 
-/// What may be drawn: the partitions or the fault of nodes of a phase.
-type Choices = Vec<(Vec<Partition>, Vec<NodeFault>)>;
+/// The faults that one item of `faults` stands for.
+type Choices = Vec<FaultSpec>;
 
 /// The phases that take `total`; `None` after a mistake.
 pub fn read(
@@ -87,10 +87,8 @@ fn draw(
             return phases;
         }
         let drawn = choices.choose(random).and_then(|choices| choices.choose(random));
-        let (partitions, nodes) = drawn.cloned().unwrap_or_default();
         phases.push(Phase::Healthy { length: pause });
-        let drawn = Vec::new();
-        phases.push(Phase::Faults { partitions, drawn, nodes, length: lasts, most: lasts });
+        phases.push(Phase::of_faults(drawn.cloned(), lasts));
         left -= pause + lasts;
     }
 }
@@ -98,20 +96,19 @@ fn draw(
 /// What an item of `faults` stands for. By a word alone never more than a minority is hit.
 fn choices(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Choices> {
     let Kind::Text(word) = &item.kind else {
-        return Some(vec![phases::by_kind(&[phases::fault(reader, item, draft)?])]);
+        return Some(vec![phases::fault(reader, item, draft)?.spec]);
     };
     if word == "partition" {
         let cuts = [Partition::IsolateOne, Partition::HalvesRandom];
-        return Some(cuts.map(|cut| (vec![cut], Vec::new())).into());
+        return Some(cuts.map(FaultSpec::partition).into());
     }
-    let Some(fault) = other_faults::by_name(word) else {
+    let Some(mut fault) = other_faults::by_name(word) else {
         let message = format!("unknown fault `{word}`");
         reader.refuse(&item.bytes, message, other_faults::instead_of(word));
         return None;
     };
-    let (partitions, mut nodes) = phases::by_kind(&[fault]);
-    nodes.iter_mut().for_each(|fault| fault.nodes = Choice::One);
-    Some(vec![(partitions, nodes)])
+    fault.spec.target = FaultTarget::Nodes(Choice::One);
+    Some(vec![fault.spec])
 }
 
 /// `5s..15s`, or one length.
@@ -142,7 +139,7 @@ mod tests {
 
     #[test]
     fn it_fills_its_time_and_repeats_by_seed() {
-        let choices = vec![vec![(vec![Partition::IsolateOne], Vec::new())]];
+        let choices = vec![vec![FaultSpec::partition(Partition::IsolateOne)]];
         let seconds = |from, to| Duration::from_secs(from)..=Duration::from_secs(to);
         for seed in 0..200 {
             let phases = || {

@@ -63,7 +63,7 @@ fn shortest_phase(phases: &[Phase]) -> Duration {
 }
 
 fn longest_partition(phases: &[Phase]) -> Duration {
-    let partitions = phases.iter().filter(|phase| !phase.partitions().is_empty());
+    let partitions = phases.iter().filter(|phase| phase.has_partition());
     partitions.map(Phase::length).max().unwrap_or_default()
 }
 
@@ -98,13 +98,7 @@ mod tests {
         let seconds = Duration::from_secs;
         let mut phases = vec![
             Phase::Healthy { length: seconds(3) },
-            Phase::Faults {
-                partitions: Vec::new(),
-                drawn: Vec::new(),
-                nodes: Vec::new(),
-                length: seconds(10),
-                most: seconds(10),
-            },
+            Phase::of_faults([], seconds(10)),
             Phase::Healthy { length: seconds(4) },
             Phase::Settle { limit: seconds(15) },
         ];

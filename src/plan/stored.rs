@@ -6,7 +6,7 @@ use super::document;
 use super::draw;
 use super::fit::{self, Cluster, Subject, Unclear};
 use super::mistakes::{Mistake, Mistakes};
-use super::model::Plan;
+use super::model::{Phase, Plan};
 use super::source::{Place, Source};
 
 /// The content of `plan.yaml`. [`parse`] reads back an equal plan.
@@ -71,7 +71,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
     }
     let mistakes: Vec<Mistake> = fit::problems(&plan.workload, Unclear::default(), &cluster)
         .into_iter()
-        .map(|problem| mistake(&path(&problem.subject), problem.message, problem.accepted))
+        .map(|it| mistake(&path(&it.subject, &plan.workload.phases), it.message, it.accepted))
         .collect();
     if !mistakes.is_empty() {
         return Err(Mistakes::new(mistakes));
@@ -92,7 +92,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
 }
 
 /// Where a part of the workload stands in a `plan.yaml`.
-fn path(subject: &Subject) -> Vec<String> {
+fn path(subject: &Subject, phases: &[Phase]) -> Vec<String> {
     let steps = match subject {
         Subject::Type => vec!["data_type".to_string()],
         Subject::Operations => vec!["operations".to_string()],
@@ -105,13 +105,16 @@ fn path(subject: &Subject) -> Vec<String> {
         Subject::Timeout => vec!["timeout".to_string()],
         Subject::Phases => vec!["phases".to_string()],
         Subject::Phase(number) => vec!["phases".to_string(), number.to_string()],
-        Subject::Partition(phase, number) | Subject::Node(phase, number, _) => {
-            ["phases", &phase.to_string(), "faults", "partitions", &number.to_string()]
-                .map(str::to_string)
-                .to_vec()
-        }
-        Subject::Fault(phase, number) | Subject::Told(phase, number, _) => {
-            ["phases", &phase.to_string(), "faults", "nodes", &number.to_string()]
+        Subject::Fault(phase, number)
+        | Subject::Node(phase, number, _)
+        | Subject::Option(phase, number, _) => {
+            let (list, number) = match &phases[*phase] {
+                Phase::Faults { partitions, .. } if *number >= partitions.len() => {
+                    ("nodes", number - partitions.len())
+                }
+                _ => ("partitions", *number),
+            };
+            ["phases", &phase.to_string(), "faults", list, &number.to_string()]
                 .map(str::to_string)
                 .to_vec()
         }

@@ -13,7 +13,7 @@ use splitbrain_checkers::transactions::Model as Isolation;
 use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::fit::{Subject, Unclear};
-use super::model::{Check, Phase, Workload};
+use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use super::own_target::{self, CONTROL, OwnTargets};
 use super::shape::{Shape, names};
@@ -332,12 +332,11 @@ fn usual_checks(draft: &mut Draft) {
     let data_type = draft.workload.data_type;
     let phases = &draft.workload.phases;
     let settles = phases.iter().any(Phase::is_settle);
-    let cuts = phases.iter().any(|phase| !phase.partitions().is_empty());
-    let is_else = phases.iter().any(|phase| !phase.node_faults().is_empty());
+    let has_cap_result = !cap_phases(phases).is_empty();
     let is_usual = |check: &Check| match check {
         Check::Linearizable => true,
         Check::Convergent => settles,
-        Check::Available => cuts && !is_else,
+        Check::Available => has_cap_result,
         Check::Model(name) => *name == data_type.model,
         Check::Durable => is_durable,
         Check::Isolation(_) => false,

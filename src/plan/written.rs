@@ -3,10 +3,9 @@
 use splitbrain_checkers::history::Name;
 
 use super::dealt;
-use super::model::{Check, NodeFault, Partition, Phase, Workload};
-use super::partition::CUT;
+use super::model::{Check, Partition, Phase, Workload};
 use super::workload::AUTO;
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
@@ -15,30 +14,30 @@ use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 pub fn as_drawn(phases: &[Phase], nodes: &[Name]) -> Vec<Phase> {
     let mut phases = phases.to_vec();
     for phase in &mut phases {
-        let Phase::Faults { partitions, drawn, nodes: faults, most, length } = phase else {
-            continue;
-        };
-        for (partition, drawn) in partitions.iter_mut().zip(&*drawn) {
-            *partition = match (&*partition, &drawn[..]) {
-                (Partition::IsolateOne, [node]) => Partition::IsolateNode(node.clone()),
-                (Partition::HalvesRandom | Partition::Minority, side) => {
-                    let others = nodes.iter().filter(|node| !side.contains(node)).cloned();
-                    Partition::Groups(vec![side.to_vec(), others.collect()])
-                }
-                (Partition::GroupsRandom(count), order) => Partition::Groups(dealt(order, *count)),
-                (other, _) => other.clone(),
-            };
-        }
-        for fault in faults {
-            if !fault.nodes.needs_primary() {
-                fault.nodes = Choice::Nodes(fault.nodes.pick(&fault.drawn, None));
+        phase.change_faults(|fault| {
+            let drawn = std::mem::take(&mut fault.drawn);
+            match &mut fault.target {
+                FaultTarget::Links(shape) => *shape = drawn_shape(shape, &drawn, nodes),
+                FaultTarget::Nodes(choice) if choice.needs_primary() => {}
+                FaultTarget::Nodes(choice) => *choice = Choice::Nodes(choice.pick(&drawn, None)),
             }
-            fault.drawn.clear();
-        }
-        drawn.clear();
-        *most = *length;
+        });
+        phase.set_lengths(phase.length(), phase.length());
     }
     phases
+}
+
+fn drawn_shape(shape: &Partition, drawn: &[Name], nodes: &[Name]) -> Partition {
+    match (shape, drawn) {
+        (_, []) => shape.clone(),
+        (Partition::IsolateOne, [node]) => Partition::IsolateNode(node.clone()),
+        (Partition::HalvesRandom | Partition::Minority, side) => {
+            let others = nodes.iter().filter(|node| !side.contains(node)).cloned();
+            Partition::Groups(vec![side.to_vec(), others.collect()])
+        }
+        (Partition::GroupsRandom(count), order) => Partition::Groups(dealt(order, *count)),
+        _ => shape.clone(),
+    }
 }
 
 /// The text of a workload file that does the same to this target with these settings (`NAME=VALUE`); what
@@ -93,13 +92,10 @@ fn written_phase(phase: &Phase) -> String {
     let faults: Vec<String> = match phase {
         Phase::Healthy { length } => return format!("  - healthy: {}\n", time(*length)),
         Phase::Settle { limit } => return format!("  - settle: {}\n", time(*limit)),
-        Phase::Faults { partitions, nodes, .. } => {
-            let cuts = partitions.iter().map(|cut| format!("{}: {}", CUT.0, written_cut(cut)));
-            cuts.chain(nodes.iter().map(written_fault)).collect()
-        }
+        Phase::Faults { .. } => phase.faults().iter().map(written_fault).collect(),
     };
     let length = time(phase.length());
-    let has_own_times = phase.node_faults().iter().any(|fault| !fault.lasts.is_zero());
+    let has_own_times = phase.faults().iter().any(|fault| !fault.timing.lasts.is_zero());
     if let ([fault], false) = (&faults[..], has_own_times) {
         return format!("  - {{ {fault}, for: {length} }}\n");
     }
@@ -128,25 +124,30 @@ fn written_cut(cut: &Partition) -> String {
     }
 }
 
-fn written_fault(fault: &NodeFault) -> String {
-    let nodes = match &fault.nodes {
+fn written_fault(fault: &FaultSpec) -> String {
+    // JSON values are valid YAML.
+    let options = fault.options.iter().map(|(name, value)| format!("{name}: {value}"));
+    let options: Vec<String> = options.collect();
+    let (value, beside) = match &fault.target {
+        FaultTarget::Links(shape) => (written_cut(shape), options),
+        FaultTarget::Nodes(nodes) if options.is_empty() => (written_nodes(nodes), options),
+        FaultTarget::Nodes(nodes) => {
+            (format!("{{ node: {}, {} }}", written_nodes(nodes), options.join(", ")), Vec::new())
+        }
+    };
+    let timing = &fault.timing;
+    let times = [("from", timing.from), ("for", timing.lasts), ("rolling", timing.rolling)];
+    let times = times.into_iter().filter(|(_, length)| !length.is_zero());
+    let times = times.map(|(name, length)| format!("{name}: {}", time(length)));
+    joined([format!("{}: {value}", fault.fault)].into_iter().chain(beside).chain(times))
+}
+
+fn written_nodes(choice: &Choice) -> String {
+    match choice {
         Choice::Nodes(nodes) if nodes.len() == 1 => in_yaml(&nodes[0]),
         Choice::Nodes(nodes) => list(nodes),
         choice => choice.word().into(),
-    };
-    // What is told is JSON, and so it is YAML.
-    let options = fault.options.iter().map(|(name, value)| format!("{name}: {value}"));
-    let inside = match fault.options.is_empty() {
-        true => nodes,
-        false => {
-            let all = [format!("node: {nodes}")].into_iter().chain(options);
-            format!("{{ {} }}", joined(all))
-        }
-    };
-    let times = [("from", fault.from), ("for", fault.lasts), ("rolling", fault.rolling)];
-    let times = times.into_iter().filter(|(_, length)| !length.is_zero());
-    let times = times.map(|(name, length)| format!("{name}: {}", time(length)));
-    joined([format!("{}: {inside}", fault.fault)].into_iter().chain(times))
+    }
 }
 
 fn list(names: &[Name]) -> String {
@@ -250,14 +251,14 @@ mod tests {
         .phases;
         draw::draw(&mut phases, &nodes, 7);
         let drawn = as_drawn(&phases, &nodes);
-        let first = &phases[0].cuts().next().unwrap().1[0];
-        assert_eq!(drawn[0].partitions(), [Partition::IsolateNode(first.clone())]);
+        let first = &phases[0].faults()[0].drawn[0];
+        assert_eq!(drawn[0].shapes(), [Partition::IsolateNode(first.clone())]);
         for (phase, sides) in [(1, 2), (4, 2), (5, 3)] {
-            let cut = &drawn[phase].partitions()[0];
+            let cut = &drawn[phase].shapes()[0];
             assert!(matches!(cut, Partition::Groups(groups) if groups.len() == sides), "{cut}");
         }
-        let killed = phases[2].node_faults()[0].drawn[0].clone();
-        assert_eq!(drawn[2].node_faults()[0].nodes, Choice::Nodes(vec![killed]));
-        assert_eq!(drawn[3].node_faults()[0].nodes, Choice::Replica);
+        let killed = phases[2].faults()[0].drawn[0].clone();
+        assert_eq!(drawn[2].faults()[0].target, FaultTarget::Nodes(Choice::Nodes(vec![killed])));
+        assert_eq!(drawn[3].faults()[0].target, FaultTarget::Nodes(Choice::Replica));
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use splitbrain_checkers::history::Name;
 
 use super::shrink::{Case, without};
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::plan::{Partition, Phase};
 
 /// From the nodes that stay to their names in the smaller cluster.
@@ -14,8 +14,8 @@ type Names = BTreeMap<Name, Name>;
 /// The case with so many nodes: those stay that faults single out most often, under the names that so
 /// small a cluster has. What was done to the others alone is left out.
 pub fn with_nodes(case: &Case, count: usize) -> Case {
-    let mut singled_out: BTreeMap<&Name, usize> = BTreeMap::new();
-    for name in case.workload.phases.iter().flat_map(named) {
+    let mut singled_out: BTreeMap<Name, usize> = BTreeMap::new();
+    for name in case.workload.faults().flat_map(named) {
         *singled_out.entry(name).or_default() += 1;
     }
     let mut kept: Vec<usize> = (0..case.nodes.len()).collect();
@@ -28,21 +28,19 @@ pub fn with_nodes(case: &Case, count: usize) -> Case {
     let mut workload = case.workload.clone();
     workload.phases.iter_mut().for_each(|phase| rename(phase, &names));
     let phases = workload.phases.iter().enumerate();
-    let empty = phases.filter(|(_, phase)| {
-        phase.is_fault() && phase.partitions().is_empty() && phase.node_faults().is_empty()
-    });
+    let empty = phases.filter(|(_, phase)| phase.is_fault() && phase.faults().is_empty());
     let empty: Vec<usize> = empty.map(|(number, _)| number).collect();
     without(&mut workload, &empty);
     Case { workload, nodes }
 }
 
-/// The nodes that a phase singles out.
-fn named(phase: &Phase) -> Vec<&Name> {
-    let hit = phase.node_faults().iter().flat_map(|fault| match &fault.nodes {
-        Choice::Nodes(nodes) => nodes.iter().collect(),
-        _ => Vec::new(),
-    });
-    phase.partitions().iter().flat_map(cut_off).chain(hit).collect()
+/// The nodes that a fault singles out.
+fn named(fault: FaultSpec) -> Vec<Name> {
+    match fault.target {
+        FaultTarget::Nodes(Choice::Nodes(nodes)) => nodes,
+        FaultTarget::Nodes(_) => Vec::new(),
+        FaultTarget::Links(shape) => cut_off(&shape).into_iter().cloned().collect(),
+    }
 }
 
 /// Of groups all but the largest.
@@ -55,32 +53,30 @@ fn cut_off(cut: &Partition) -> Vec<&Name> {
 }
 
 fn rename(phase: &mut Phase, names: &Names) {
-    let Phase::Faults { partitions, nodes: faults, .. } = phase else { return };
     let renamed = |nodes: &[Name]| -> Vec<Name> {
         nodes.iter().filter_map(|node| names.get(node).cloned()).collect()
     };
-    partitions.retain_mut(|cut| match cut {
-        Partition::IsolateNode(node) | Partition::Bridge(node) => {
+    let mut faults = phase.faults();
+    faults.retain_mut(|fault| match &mut fault.target {
+        FaultTarget::Links(Partition::IsolateNode(node) | Partition::Bridge(node)) => {
             names.get(node).map(|name| *node = name.clone()).is_some()
         }
-        Partition::Groups(groups) => {
+        FaultTarget::Links(Partition::Groups(groups)) => {
             groups.iter_mut().for_each(|group| *group = renamed(group));
             groups.retain(|group| !group.is_empty());
             groups.len() > 1
         }
-        Partition::OneWay { from, to } => {
+        FaultTarget::Links(Partition::OneWay { from, to }) => {
             (*from, *to) = (renamed(from), renamed(to));
             !from.is_empty() && !to.is_empty()
         }
-        _ => true,
-    });
-    faults.retain_mut(|fault| match &mut fault.nodes {
-        Choice::Nodes(nodes) => {
+        FaultTarget::Nodes(Choice::Nodes(nodes)) => {
             *nodes = renamed(nodes);
             !nodes.is_empty()
         }
         _ => true,
     });
+    phase.set_faults(faults);
 }
 
 #[cfg(test)]
@@ -96,11 +92,7 @@ mod tests {
             let names = |group: &&[&str]| group.iter().map(|name| Name::from(*name)).collect();
             Partition::Groups(groups.iter().map(names).collect())
         };
-        let cut = |cut: Partition| {
-            let length = Duration::from_secs(8);
-            let (drawn, nodes) = (Vec::new(), Vec::new());
-            Phase::Faults { partitions: vec![cut], drawn, nodes, length, most: length }
-        };
+        let cut = |cut| Phase::of_faults([FaultSpec::partition(cut)], Duration::from_secs(8));
         let mut workload = synthetic::consistent().plan.workload;
         workload.phases = vec![
             cut(groups(&[&["n1", "n4", "n3"], &["n2", "n5"]])),
@@ -113,8 +105,7 @@ mod tests {
         // n4 and n5 are hit twice, n1 and n2 once.
         let smaller = with_nodes(&Case { workload, nodes }, 2);
         assert_eq!(smaller.nodes.join(" "), "n1 n2");
-        let cuts: Vec<Partition> =
-            smaller.workload.phases.iter().flat_map(|phase| phase.partitions().to_vec()).collect();
+        let cuts: Vec<Partition> = smaller.workload.phases.iter().flat_map(Phase::shapes).collect();
         let isolate = |node: &str| Partition::IsolateNode(node.into());
         assert_eq!(
             cuts,

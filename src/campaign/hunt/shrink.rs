@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::nodes::with_nodes;
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::plan::{Partition, Phase, Workload};
 
 /// No phase becomes shorter.
@@ -85,24 +85,22 @@ pub fn around(case: &Case, violation: &Range<Duration>) -> Vec<Case> {
 
 /// Does to the node that leads then what was to be done to a single one.
 fn aim_at_the_primary(phase: &mut Phase) {
-    let Phase::Faults { partitions, nodes: faults, .. } = phase else { return };
-    for cut in partitions {
-        let is_of_one = match cut {
-            Partition::IsolateNode(_) => true,
-            Partition::Groups(groups) => {
-                groups.len() == 2 && groups.iter().any(|group| group.len() == 1)
+    phase.change_faults(|fault| {
+        fault.target = match &fault.target {
+            FaultTarget::Links(Partition::IsolateNode(_)) => {
+                FaultTarget::Links(Partition::IsolatePrimary)
             }
-            _ => false,
-        };
-        if is_of_one {
-            *cut = Partition::IsolatePrimary;
+            FaultTarget::Links(Partition::Groups(groups))
+                if groups.len() == 2 && groups.iter().any(|group| group.len() == 1) =>
+            {
+                FaultTarget::Links(Partition::IsolatePrimary)
+            }
+            FaultTarget::Nodes(Choice::Nodes(nodes)) if nodes.len() == 1 => {
+                FaultTarget::Nodes(Choice::Primary)
+            }
+            _ => return,
         }
-    }
-    for fault in faults {
-        if matches!(&fault.nodes, Choice::Nodes(nodes) if nodes.len() == 1) {
-            fault.nodes = Choice::Primary;
-        }
-    }
+    });
 }
 
 /// What to try next, the greatest steps first: half of the faults, one fault, one of several at once,
@@ -126,13 +124,9 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     }
     faults.iter().for_each(|fault| add(&|case| without(&mut case.workload, &[*fault])));
     for (number, phase) in workload.phases.iter().enumerate() {
-        if phase.partitions().len() + phase.node_faults().len() > 1 {
-            for fault in 0..phase.partitions().len() {
-                add(&|case| without_one(&mut case.workload.phases[number], Some(fault), None));
-            }
-            for fault in 0..phase.node_faults().len() {
-                add(&|case| without_one(&mut case.workload.phases[number], None, Some(fault)));
-            }
+        let count = phase.faults().len();
+        for fault in (0..count).filter(|_| count > 1) {
+            add(&|case| without_one(&mut case.workload.phases[number], fault));
         }
     }
     for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
@@ -153,16 +147,10 @@ pub fn without(workload: &mut Workload, faults: &[usize]) {
     workload.phases.dedup_by(|later, earlier| is_rest(later) && is_rest(earlier));
 }
 
-fn without_one(phase: &mut Phase, partition: Option<usize>, fault: Option<usize>) {
-    if let Phase::Faults { partitions, drawn, nodes, .. } = phase {
-        if let Some(partition) = partition {
-            partitions.remove(partition);
-            drawn.clear();
-        }
-        if let Some(fault) = fault {
-            nodes.remove(fault);
-        }
-    }
+fn without_one(phase: &mut Phase, fault: usize) {
+    let mut faults = phase.faults();
+    faults.remove(fault);
+    phase.set_faults(faults);
 }
 
 /// Halves the length, in whole seconds.
@@ -171,11 +159,12 @@ fn halve(phase: &mut Phase) {
         |length: Duration| Duration::from_secs(length.as_secs() / 2).max(SHORTEST).min(length);
     match phase {
         Phase::Healthy { length } => *length = half(*length),
-        Phase::Faults { length, most, nodes, .. } => {
-            // What has times of its own in the phase would no longer fit.
-            if nodes.iter().all(|fault| fault.from.is_zero() && fault.rolling.is_zero()) {
-                *length = half(*length);
-                *most = *length;
+        Phase::Faults { .. } => {
+            // A later start would no longer fit into the phase.
+            let starts_at_once =
+                |it: &FaultSpec| it.timing.from.is_zero() && it.timing.rolling.is_zero();
+            if phase.faults().iter().all(starts_at_once) {
+                phase.set_lengths(half(phase.length()), half(phase.length()));
             }
         }
         // It ends by itself when all agree.
@@ -189,9 +178,8 @@ mod tests {
     use crate::analysis::synthetic;
 
     fn cut(node: &str) -> Phase {
-        let length = Duration::from_secs(8);
-        let partitions = vec![Partition::IsolateNode(node.into())];
-        Phase::Faults { partitions, drawn: Vec::new(), nodes: Vec::new(), length, most: length }
+        let fault = FaultSpec::partition(Partition::IsolateNode(node.into()));
+        Phase::of_faults([fault], Duration::from_secs(8))
     }
 
     #[test]
@@ -206,7 +194,7 @@ mod tests {
         // Two faults at two nodes, and three nodes are needed.
         let mut shows = |case: &Case| {
             asked += 1;
-            let cut = |phase: &Phase| phase.partitions().first().cloned();
+            let cut = |phase: &Phase| phase.shapes().first().cloned();
             let mut cuts: Vec<_> = case.workload.phases.iter().filter_map(cut).collect();
             cuts.dedup();
             let both = case.nodes.len() < 12 || {
@@ -234,11 +222,12 @@ mod tests {
         let tried = |from: u64, to: u64| -> Vec<String> {
             let violation = Duration::from_secs(from)..Duration::from_secs(to);
             let faults = |case: Case| {
-                let cuts = case.workload.phases.iter().flat_map(Phase::partitions);
-                if cuts.clone().all(|cut| *cut == Partition::IsolatePrimary) {
-                    return format!("{} led", cuts.count());
+                let cuts: Vec<_> = case.workload.phases.iter().flat_map(Phase::shapes).collect();
+                if cuts.iter().all(|cut| *cut == Partition::IsolatePrimary) {
+                    return format!("{} led", cuts.len());
                 }
-                cuts.flat_map(Partition::names)
+                cuts.iter()
+                    .flat_map(Partition::names)
                     .map(|name| name.as_str())
                     .collect::<Vec<_>>()
                     .join(" ")

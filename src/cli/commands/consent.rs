@@ -7,8 +7,9 @@ use std::path::PathBuf;
 
 use super::{outlook, refuse, runtime};
 use crate::backend::attach;
+use crate::faults::{FaultSpec, Timing};
 use crate::plan::drivers;
-use crate::plan::{NodePlan, Partition, Phase, Plan};
+use crate::plan::{NodePlan, Phase, Plan};
 use crate::support::duration;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -53,17 +54,13 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
     let nodes: Vec<String> =
         target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
-    let partitions = per_phase(plan, |phase| {
-        let names = phase.cuts().map(|(partition, drawn)| match partition {
-            // The node is chosen during the run.
-            Partition::IsolatePrimary | Partition::IsolateReplica => partition.to_string(),
-            _ => outlook::likely_cut(target, partition, drawn)
-                .map_or_else(|_| partition.to_string(), |cut| cut.name),
-        });
-        names.collect()
+    let partitions = per_phase(plan, |fault| {
+        fault.shape()?;
+        let is_known = !fault.needs_primary() && fault.timing == Timing::default();
+        let cut = outlook::likely_cut(target, fault).ok().filter(|_| is_known);
+        Some(cut.map_or_else(|| fault.to_string(), |cut| cut.name))
     });
-    let processes =
-        per_phase(plan, |phase| phase.node_faults().iter().map(ToString::to_string).collect());
+    let processes = per_phase(plan, |fault| fault.shape().is_none().then(|| fault.to_string()));
     let signalled =
         (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
     let rate = match workload.rate {
@@ -104,9 +101,10 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
 }
 
 /// The faults of each phase that has any, with their longest duration.
-fn per_phase(plan: &Plan, faults: impl Fn(&Phase) -> Vec<String>) -> Option<String> {
+fn per_phase(plan: &Plan, name: impl Fn(&FaultSpec) -> Option<String>) -> Option<String> {
     let describe = |phase: &Phase| {
-        let (faults, longest) = (faults(phase), duration::format(phase.longest()));
+        let faults: Vec<String> = phase.faults().iter().filter_map(&name).collect();
+        let longest = duration::format(phase.longest());
         (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))
     };
     let phases: Vec<String> = plan.workload.phases.iter().filter_map(describe).collect();

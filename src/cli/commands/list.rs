@@ -5,7 +5,8 @@ use splitbrain_checkers::registry;
 
 use super::{fault, loading};
 use crate::cli::{ListArguments, Listing};
-use crate::faults::{FAULTS, Fault};
+use crate::faults::partition::PARTITION;
+use crate::faults::{Fault, KINDS};
 use crate::install::is_found;
 use crate::plan::expect::{FIGURES, Figure, Takes};
 use crate::plan::{CHECKS, CUTS, WORKLOADS, for_any_target, is_listed};
@@ -90,7 +91,8 @@ pub fn list(arguments: &ListArguments) -> Exit {
         Listing::Faults => {
             let cuts = CUTS.iter().map(|(name, about)| entry(name, about));
             let written = |fault: &Fault| format!("{}: {}", fault.name, fault.example);
-            let others = FAULTS.into_iter().map(|fault| entry(&written(fault), fault.about));
+            let others = KINDS.iter().filter(|fault| fault.name != PARTITION.name);
+            let others = others.map(|fault| entry(&written(fault), fault.about));
             cuts.chain(others).collect()
         }
         Listing::Checkers => checkers(),

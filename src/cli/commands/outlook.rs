@@ -1,9 +1,8 @@
 //! The notes and warnings that `plan` and `run` print before anything starts.
 
-use splitbrain_checkers::history::Name;
-
-use crate::faults::partition::{Cut, CutError, are_apart, cut_links, union};
-use crate::plan::{Check, Partition, Phase, Plan, Target, enough, login};
+use crate::faults::partition::{Cut, CutError, are_apart, union};
+use crate::faults::{FaultSpec, Roles};
+use crate::plan::{Check, Phase, Plan, Target, cap_phases, enough, login};
 use crate::support::duration;
 
 /// Why a partition that leaves a path between all nodes gives no CAP verdict.
@@ -15,7 +14,7 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<String> =
         plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
     let phases = &plan.workload.phases;
-    let partitions: Vec<&Phase> = phases.iter().filter(|it| !it.partitions().is_empty()).collect();
+    let partitions: Vec<&Phase> = phases.iter().filter(|it| it.has_partition()).collect();
     if plan.target.is_attached()
         && let Some(longest) = partitions.iter().map(|phase| phase.longest()).max()
     {
@@ -31,9 +30,9 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
         ));
     }
     lines.extend(enough::warning(plan).map(|warning| format!("warning: {warning}")));
-    let only_partitions = phases.iter().all(|phase| phase.node_faults().is_empty());
-    if only_partitions && !partitions.is_empty() && !plan.workload.is_of_promise() {
-        let reasons = why_no_verdict(plan, &partitions).into_iter();
+    let judged: Vec<&Phase> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
+    if !judged.is_empty() && !plan.workload.is_of_promise() {
+        let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
     }
     lines
@@ -67,15 +66,17 @@ fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
 
 /// The partition of a phase, if it does not split the cluster into separate sides.
 pub fn without_sides(plan: &Plan, phase: &Phase) -> Option<Cut> {
-    let cuts = phase.cuts().map(|(partition, drawn)| likely_cut(&plan.target, partition, drawn));
+    let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
+    let cuts = partitions.map(|fault| likely_cut(&plan.target, &fault));
     let cut = union(&cuts.collect::<Result<Vec<Cut>, _>>().ok()?);
     (!are_apart(&plan.target.node_names(), &cut.links)).then_some(cut)
 }
 
 /// The links that a partition blocks. If they depend on the leader, a leader is assumed.
-pub fn likely_cut(target: &Target, partition: &Partition, drawn: &[Name]) -> Result<Cut, CutError> {
+pub fn likely_cut(target: &Target, partition: &FaultSpec) -> Result<Cut, CutError> {
     let names = target.node_names();
-    // Of a replica this is the second that was drawn, so that the first is cut off.
-    let leads = drawn.last().or(names.first());
-    cut_links(partition, drawn, &names, leads)
+    // Of a replica this is the second that was drawn, so that the first is isolated.
+    let primary = partition.drawn.last().or(names.first()).cloned();
+    let resolved = partition.resolve(&names, &Roles { primary, ..Roles::default() }, 0)?;
+    resolved.cut.ok_or(CutError::Nothing("partition"))
 }

@@ -1,11 +1,10 @@
 //! `splitbrain plan`: prints the timeline and the firewall rules without starting anything.
 
-use splitbrain_checkers::history::Name;
-
 use super::loading::{Planned, planned};
 use super::outlook;
 use crate::backend::attach;
 use crate::cli::PlanArguments;
+use crate::faults::FaultSpec;
 use crate::faults::partition::{restore_command, rules};
 use crate::plan::printed::printed;
 use crate::plan::{Partition, Phase, Plan};
@@ -32,7 +31,8 @@ pub fn plan(arguments: &PlanArguments) -> Exit {
 
 /// The rules of a phase that cuts links, partition by partition.
 fn exact_rules(plan: &Plan, phase: &Phase) -> String {
-    let rules = phase.cuts().map(|(partition, drawn)| rules_of(plan, partition, drawn));
+    let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
+    let rules = partitions.map(|fault| rules_of(plan, &fault));
     let note = outlook::without_sides(plan, phase)
         .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
     note.into_iter().chain(rules).collect()
@@ -40,18 +40,18 @@ fn exact_rules(plan: &Plan, phase: &Phase) -> String {
 
 /// The rules of a partition, as each node's `iptables-restore` gets them. Where the choice of a node
 /// waits for who leads then, they are those for one who may, and it is said who it is.
-fn rules_of(plan: &Plan, partition: &Partition, drawn: &[Name]) -> String {
+fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
     let addresses: Vec<_> =
         plan.target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
-    let cut = match outlook::likely_cut(&plan.target, partition, drawn) {
+    let cut = match outlook::likely_cut(&plan.target, partition) {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),
     };
-    let mut text = match (partition, drawn) {
-        (Partition::IsolatePrimary, _) => {
+    let mut text = match (partition.shape(), &partition.drawn[..]) {
+        (Some(Partition::IsolatePrimary), _) => {
             format!("depends on the leader at that time; if it is {}:\n", plan.target.nodes[0].name)
         }
-        (Partition::IsolateReplica, [first, second]) => {
+        (Some(Partition::IsolateReplica), [first, second]) => {
             format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
         }
         _ => format!("{}:\n", cut.name),

@@ -124,13 +124,12 @@ pub fn unfit(
         let message = format!("`{limit}` cannot be measured: the workload has no {class}");
         problems.push((message, format!("add {class} to `operations`, or remove the limit")));
     }
-    let is_cut = |phase: &Phase| !phase.partitions().is_empty();
     let goes_on = |pair: &[Phase]| pair[0].is_fault() && matches!(pair[1], Phase::Healthy { .. });
     let is_loss = limit.figure.quantity == Quantity::Lost;
     let (is_met, why, accepted) = match limit.figure.needs {
         Needs::Nothing => return problems,
         Needs::Cut => (
-            unclear.phases || workload.phases.iter().any(is_cut),
+            unclear.phases || workload.phases.iter().any(Phase::has_partition),
             "the workload has no partition",
             "add a phase such as `- { partition: { isolate: one }, for: 8s }`",
         ),
@@ -166,8 +165,8 @@ pub fn unfit(
 
 /// Why no such verdict can come of a workload that does something to nodes.
 fn without_cuts(kind: Kind, workload: &Workload) -> Vec<(String, String)> {
-    let mut phases = workload.phases.iter();
-    let of_nodes = phases.any(|phase| !phase.node_faults().is_empty());
+    let of_nodes =
+        workload.faults().next().is_some() && crate::plan::cap_phases(&workload.phases).is_empty();
     if !of_nodes && !workload.is_of_promise() || kind == Kind::Inconclusive {
         return Vec::new();
     }

@@ -16,7 +16,7 @@ pub(super) fn check(
     no_primary: bool,
     problems: &mut Problems,
 ) {
-    let subject = Subject::Partition(phase, number);
+    let subject = Subject::Fault(phase, number);
     let (least, why) = match partition {
         Partition::Bridge(_) => (3, "it needs a node between two halves"),
         Partition::Ring | Partition::MajoritiesRing => {
@@ -56,7 +56,7 @@ pub(super) fn check(
     }
     match partition {
         Partition::GroupsRandom(count) if !(2..=nodes.len()).contains(count) => problems.add(
-            Subject::Partition(phase, number),
+            Subject::Fault(phase, number),
             format!("cannot partition {} with `groups: {count}`", self::count(nodes)),
             format!("2 to {} groups", nodes.len()),
         ),
@@ -105,14 +105,14 @@ fn groups_cover(
         nodes.iter().filter(|node| !seen.contains(node)).map(|node| &**node).collect();
     if !missing.is_empty() {
         problems.add(
-            Subject::Partition(phase, number),
+            Subject::Fault(phase, number),
             format!("`groups` does not include {}", missing.join(", ")),
             "every node in exactly one group",
         );
     }
     if groups.len() < 2 {
         problems.add(
-            Subject::Partition(phase, number),
+            Subject::Fault(phase, number),
             "a single group is not a partition",
             "at least two groups, such as `[[n1], [n2, n3]]`",
         );

@@ -1,40 +1,39 @@
-//! Whether a cluster can have a fault of nodes, as it was asked for.
+//! Validates a fault against a cluster.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
-use super::{Cluster, Problems, Subject, count};
-use crate::faults::{self, Capabilities, Choice, NodeState};
-use crate::plan::model::NodeFault;
+use super::{Cluster, Problems, Subject, count, cuts};
+use crate::faults::{self, Capabilities, Choice, FaultSpec, FaultTarget, InvalidOption, NodeState};
 use crate::plan::names::instead_of;
 use crate::support::duration;
 
 /// Checks the fault at `place` (the number of its phase, and its own there) in a phase of that length.
 pub fn check(
     place: (usize, usize),
-    fault: &NodeFault,
+    fault: &FaultSpec,
     phase: Duration,
     cluster: &Cluster,
     problems: &mut Problems,
 ) {
     let subject = Subject::Fault(place.0, place.1);
     let name = &fault.fault;
-    let Some(known) = faults::fault(name) else {
-        let names = faults::FAULTS.iter().map(|fault| fault.name);
+    let Some(known) = fault.kind() else {
+        let names = faults::KINDS.iter().map(|fault| fault.name);
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
     let backend = if cluster.attached { Capabilities::ATTACHED } else { Capabilities::SANDBOX };
-    if let Some(message) = backend.rejection(&fault.into()) {
+    if let Some(message) = backend.rejection(fault) {
         let accepted = "use `partition`, `pause` or `kill`, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
     }
-    let there = |nodes: &Vec<Name>| known.validate_for(&fault.nodes, &fault.options, nodes);
-    let there = cluster.nodes.as_ref().map(there).unwrap_or_default();
-    for unfit in known.validate(&fault.options).into_iter().chain(there) {
-        let told = Subject::Told(place.0, place.1, unfit.option.into());
-        problems.add(told, unfit.message, unfit.accepted);
+    invalid_options(place, known.validate(&fault.options), problems);
+    if fault.shape().is_some() && !fault.timing.rolling.is_zero() {
+        let rolling = Subject::Option(place.0, place.1, "rolling".into());
+        let accepted = "use several partitions with `from` and `for`";
+        problems.add(rolling, "`partition` does not support `rolling`", accepted);
     }
     if cluster.forgets && known.leaves == NodeState::Ended {
         let target = &cluster.description;
@@ -58,18 +57,56 @@ pub fn check(
         );
         problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
     }
-    if cluster.no_primary && fault.nodes.needs_primary() {
+    if cluster.no_primary && fault.needs_primary() {
+        let key = if fault.shape().is_some() { "isolate" } else { name };
         problems.add(
             subject.clone(),
             format!(
                 "{} has no known leader, so `primary` and `replica` cannot be chosen",
                 cluster.description
             ),
-            format!("use `{name}: one` or a node name"),
+            format!("use `{key}: one` or a node name"),
         );
     }
     let Some(nodes) = &cluster.nodes else { return };
-    if let Choice::Nodes(names) = &fault.nodes {
+    let choice = match &fault.target {
+        FaultTarget::Links(shape) => {
+            cuts::check(place.0, place.1, shape, nodes, cluster.no_primary, problems);
+            &Choice::All
+        }
+        FaultTarget::Nodes(choice) => {
+            selection(&subject, name, choice, nodes, problems);
+            choice
+        }
+    };
+    invalid_options(place, known.validate_for(choice, &fault.options, nodes), problems);
+    let drawn = FaultSpec { drawn: nodes.clone(), ..fault.clone() };
+    if let Some(last) = drawn.turns(phase).last().map(|turn| turn.from)
+        && last >= phase
+        && !phase.is_zero()
+    {
+        let (last, phase) = (duration::format(last), duration::format(phase));
+        let message =
+            format!("`{name}` would start after {last}, but the phase lasts only {phase}");
+        problems.add(subject, message, format!("use a `for` longer than {last} for the phase"));
+    }
+}
+
+fn invalid_options(place: (usize, usize), invalid: Vec<InvalidOption>, problems: &mut Problems) {
+    for InvalidOption { option, message, accepted } in invalid {
+        problems.add(Subject::Option(place.0, place.1, option.into()), message, accepted);
+    }
+}
+
+/// Validates the nodes that the fault `name` selects.
+fn selection(
+    subject: &Subject,
+    name: &str,
+    choice: &Choice,
+    nodes: &[Name],
+    problems: &mut Problems,
+) {
+    if let Choice::Nodes(names) = choice {
         let words = || Choice::WORDS.iter().map(|(word, _)| *word);
         for node in names.iter().filter(|name| !nodes.contains(name)) {
             problems.add(
@@ -79,25 +116,12 @@ pub fn check(
             );
         }
         if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
-            problems.add(
-                subject.clone(),
-                format!("`{name}` lists a node twice"),
-                "remove the duplicate",
-            );
+            let message = format!("`{name}` lists a node twice");
+            problems.add(subject.clone(), message, "remove the duplicate");
         }
-    } else if fault.nodes.pick(nodes, nodes.first()).is_empty() {
-        let word = fault.nodes.word();
+    } else if choice.pick(nodes, nodes.first()).is_empty() {
+        let word = choice.word();
         let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
         problems.add(subject.clone(), message, format!("use `{name}: one`"));
-    }
-    let drawn = NodeFault { drawn: nodes.clone(), ..fault.clone() };
-    if let Some((last, _)) = drawn.turns(phase).last()
-        && *last >= phase
-        && !phase.is_zero()
-    {
-        let (last, phase) = (duration::format(*last), duration::format(phase));
-        let message =
-            format!("`{name}` would start after {last}, but the phase lasts only {phase}");
-        problems.add(subject, message, format!("use a `for` longer than {last} for the phase"));
     }
 }

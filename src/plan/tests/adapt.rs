@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Function;
 
 use super::super::{Able, Check, Mistakes, Partition, Plan, Registry, Request, load, stored};
 use super::{TARGET, WORKLOAD, built_in, load_texts, registry, with};
-use crate::faults::Choice;
+use crate::faults::{Choice, FaultTarget};
 
 fn without_cas() -> String {
     with(TARGET, "[read, write, cas]", "[read, write]")
@@ -65,20 +65,20 @@ fn only_what_the_target_lacks_is_replaced() {
     let plan = good("kill", &without_cas(), &[]);
     let weights = BTreeMap::from([(Function::Read, 5), (Function::Write, 5)]);
     assert_eq!(plan.workload.operations, weights);
-    assert_eq!(plan.workload.phases[1].node_faults()[0].nodes, Choice::Primary);
+    assert_eq!(plan.workload.phases[1].faults()[0].target, FaultTarget::Nodes(Choice::Primary));
     let line = "store has no compare-and-set, so `kill` uses `write` instead of `cas`";
     assert_eq!(plan.adaptation().as_deref(), Some(line));
 
     let workload = good("kill", &leaderless(TARGET), &[]).workload;
     assert_eq!(workload.operations[&Function::Cas], 2);
-    assert_eq!(workload.phases[1].node_faults()[0].nodes, Choice::One);
+    assert_eq!(workload.phases[1].faults()[0].target, FaultTarget::Nodes(Choice::One));
 }
 
 #[test]
 fn simultaneous_faults_of_the_leader_still_hit_the_same_node() {
     let phase = &good("clock-jump", &leaderless(TARGET), &[]).workload.phases[3];
-    let [Partition::IsolateNode(isolated)] = phase.partitions() else { panic!("{phase:?}") };
-    assert_eq!(phase.node_faults()[0].nodes, Choice::Nodes(vec![isolated.clone()]));
+    let [Partition::IsolateNode(isolated)] = &phase.shapes()[..] else { panic!("{phase:?}") };
+    assert_eq!(phase.faults()[1].target, FaultTarget::Nodes(Choice::Nodes(vec![isolated.clone()])));
 }
 
 #[test]

@@ -12,7 +12,7 @@ use super::super::{
     Clients, Mistakes, Site, SshHost, Target, enough, load_matrix, load_needs, load_target,
 };
 use super::{TARGET, WORKLOAD, good as plan, load_texts, registry, with};
-use crate::faults::FAULTS;
+use crate::faults::KINDS;
 
 const LOCAL: &str = "\
 driver: store
@@ -242,7 +242,7 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
                   nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002, n3: 127.0.0.1:7003 }\n\
                   failover-allowance: 2s\nhttp: { read: { method: GET } }\n";
     let workload = with(&with(WORKLOAD, ", cas: 2", ""), ", available", "");
-    let accepted = FAULTS.iter().filter(|fault| {
+    let accepted = KINDS.iter().filter(|fault| {
         let phase = format!("{}: {}", fault.name, fault.example);
         let loaded =
             load_texts(&with(&workload, "partition: { isolate: one }", &phase), target, &[], None);
@@ -254,6 +254,6 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
     });
     assert_eq!(
         accepted.map(|fault| fault.name).collect::<Vec<_>>(),
-        ["kill", "pause", "restart", "stop"]
+        ["kill", "pause", "restart", "stop", "partition"]
     );
 }

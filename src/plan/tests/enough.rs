@@ -104,7 +104,7 @@ fn the_time_that_is_advised_lets_every_cut_be_judged() {
         let plan = good(&workload, &target, &[], Some(advised));
         assert!(plan.workload.checks.contains(&Check::Available));
         let needed = needed(&plan.workload, plan.target.failover_allowance).expect("a length");
-        let cuts = plan.workload.phases.iter().filter(|phase| !phase.partitions().is_empty());
+        let cuts = plan.workload.phases.iter().filter(|phase| phase.has_partition());
         assert!(cuts.map(Phase::length).all(|length| length >= needed), "{warning}");
     }
 }

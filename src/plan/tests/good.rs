@@ -12,7 +12,7 @@ use super::super::printed::printed;
 use super::super::stored;
 use super::super::{Check, Partition, Phase, Plan, Request, Site, WORKLOADS, Workload, load};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, server, with};
-use crate::faults::{Choice, FAULTS, Membership};
+use crate::faults::{Choice, FaultTarget, KINDS, Membership};
 use crate::workload::{REGISTER, TYPES};
 
 fn seconds(seconds: u64) -> Duration {
@@ -55,11 +55,11 @@ fn what_may_be_left_out() {
 #[test]
 fn every_fault_plans_as_its_example_has_it() {
     let workload = with(WORKLOAD, "convergent, available", "convergent");
-    for fault in FAULTS {
+    for fault in KINDS {
         let written = format!("{}: {}", fault.name, fault.example);
         let workload = with(&workload, "partition: { isolate: one }", &written);
         let plan = good(&workload, TARGET, &[], None);
-        let [planned] = plan.workload.phases[1].node_faults() else { panic!("{written}") };
+        let [planned] = &plan.workload.phases[1].faults()[..] else { panic!("{written}") };
         assert_eq!(planned.fault, fault.name);
     }
 }
@@ -75,8 +75,11 @@ fn members_are_named_by_what_is_done_to_them() {
     ] {
         let fault = format!("member: {written}");
         let plan = good(&with(&workload, "partition: { isolate: one }", &fault), TARGET, &[], None);
-        let [planned] = plan.workload.phases[1].node_faults() else { panic!("{written}") };
-        assert_eq!((&planned.nodes, planned.options.to_string()), (&nodes, told.into()));
+        let [planned] = &plan.workload.phases[1].faults()[..] else { panic!("{written}") };
+        assert_eq!(
+            (&planned.target, planned.options.to_string()),
+            (&FaultTarget::Nodes(nodes), told.into())
+        );
         let Some(Membership { remove, add, start }) = &server(&plan.target.nodes[2]).members else {
             panic!("the recipe has `members`")
         };
@@ -169,7 +172,7 @@ fn every_form_of_a_partition() {
         ),
     ] {
         let plan = good(&with(WORKLOAD, "{ isolate: one }", written), &target, &[], None);
-        assert_eq!(plan.workload.phases[1].partitions(), [expected], "{written}");
+        assert_eq!(plan.workload.phases[1].shapes(), [expected], "{written}");
         let again = stored::parse("plan.yaml", &stored::to_yaml(&plan).expect("YAML"));
         assert_eq!(again, Ok(plan), "{written}");
     }
@@ -180,7 +183,7 @@ fn several_faults_at_once() {
     let faults = "faults: [{ partition: { isolate: n1 } }, { partition: { isolate: n2 } }]";
     let plan = good(&with(WORKLOAD, "partition: { isolate: one }", faults), TARGET, &[], None);
     let isolated = |name: &str| Partition::IsolateNode(name.into());
-    assert_eq!(plan.workload.phases[1].partitions(), [isolated("n1"), isolated("n2")]);
+    assert_eq!(plan.workload.phases[1].shapes(), [isolated("n1"), isolated("n2")]);
 }
 
 #[test]
@@ -225,7 +228,7 @@ fn where_no_node_leads_a_scenario_cuts_off_any_of_them() {
     let request =
         Request { workload: "inventory".into(), target: "store".into(), ..Request::default() };
     let plan = load(&request, &registry(&[("store", &nobody)])).unwrap();
-    assert_eq!(plan.workload.phases[1].partitions(), [Partition::IsolateOne]);
+    assert_eq!(plan.workload.phases[1].shapes(), [Partition::IsolateOne]);
 }
 
 #[test]
@@ -331,7 +334,8 @@ fn a_plan_that_was_edited_is_checked_again() {
 #[test]
 fn the_timeline() {
     let plan = good(WORKLOAD, TARGET, &["mode=quorum"], None);
-    let rules = |phase: &Phase| format!("rules of {:?}", phase.cuts().collect::<Vec<_>>());
+    let rules =
+        |phase: &Phase| format!("rules of {:?}", [(&phase.shapes()[0], &phase.faults()[0].drawn)]);
     let expected = "\
 workload      w
 target        t (driver http)

@@ -88,6 +88,6 @@ fn the_plan_names_what_was_drawn() {
     let yaml = stored::to_yaml(&plan()).expect("YAML");
     assert!(yaml.contains("drawn:\n"), "{yaml}");
     let phase = &plan().workload.phases[1];
-    let [(partition, drawn)] = phase.cuts().collect::<Vec<_>>()[..] else { panic!("one") };
-    assert_eq!((partition, drawn.len()), (&Partition::IsolateReplica, 2));
+    let [fault] = &phase.faults()[..] else { panic!("one") };
+    assert_eq!((fault.shape(), fault.drawn.len()), (Some(&Partition::IsolateReplica), 2));
 }
