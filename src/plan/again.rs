@@ -5,20 +5,25 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition;
 
-use super::model::{Partition, Plan};
+use super::model::{Partition, Plan, spans_phase};
+use crate::faults::FaultSpec;
 
 /// What a cut lasts longer than it has to if nothing keeps it, because its rules take time.
 const SLACK: Duration = Duration::from_millis(500);
 
-/// Lets every phase cut what it cut when it was recorded, for as long. Where that depends on who
-/// leads, the node that was cut is preferred if it has the same role again. Phases that were not
-/// reached stay as they were planned.
+/// Makes each phase repeat its recorded partition, for as long. Where the partition depends on the leader,
+/// the recorded node is preferred if it has the same role again.
+///
+/// A partition with its own timing leaves any number of records, so they cannot be matched from its phase
+/// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
+    let is_timed = |fault: &FaultSpec| fault.shape().is_some() && !spans_phase(fault);
     let phases = plan.workload.phases.iter_mut();
+    let phases = phases.take_while(|phase| !phase.faults().iter().any(is_timed));
     for (phase, cut) in phases.filter(|phase| phase.has_partition()).zip(cuts) {
         let lasted = cut.heal_commanded.since(cut.began);
-        if lasted > phase.length() + SLACK {
+        if phase.has_only_plain_partitions() && lasted > phase.length() + SLACK {
             let length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
             phase.set_lengths(length, length.max(phase.longest()));
         }

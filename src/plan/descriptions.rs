@@ -36,7 +36,7 @@ const NODE: (&str, &str) = (
     "node",
     "The nodes that a fault hits: names, or one, primary, replica, minority, majority or all.",
 );
-const FROM: (&str, &str) = ("from", "Delay from the start of the phase until a node fault starts.");
+const FROM: (&str, &str) = ("from", "Delay from the start of the phase until the fault starts.");
 const ROLLING: (&str, &str) = ("rolling", "Hit the nodes one at a time, at this interval.");
 
 pub const PHASE: Descriptions = &[
@@ -44,9 +44,11 @@ pub const PHASE: Descriptions = &[
     PARTITION,
     ("faults", "Several faults in the same phase."),
     ("for", "Duration of a fault phase."),
-    ("after", "Revert a node fault after this long, instead of at the end of the phase."),
+    ("after", "Heal the fault after this long, instead of at the end of the phase."),
     ("settle", "Stop writing and do the final reads, for at most this long."),
     ("random", "A schedule of faults chosen by the seed."),
+    ("repeat", "Run this phase, or the group in `phases`, this many times."),
+    ("phases", "A group of phases to `repeat`."),
     NODE,
     FROM,
     ROLLING,
@@ -54,7 +56,7 @@ pub const PHASE: Descriptions = &[
 
 pub const FAULT: Descriptions = &[
     PARTITION,
-    ("for", "Duration of a node fault. Default: until the end of the phase."),
+    ("for", "Duration of the fault, from its injection. Default: until the end of the phase."),
     NODE,
     FROM,
     ROLLING,

@@ -98,8 +98,12 @@ pub fn read(
     } else {
         values.set(kind.subject.unwrap_or(NODE.0), entry)?;
     }
-    let accepted: Vec<&str> = schema.names().filter(|name| !partition::is_shape(name)).collect();
+    let accepted: Vec<&str> =
+        schema.names().filter(|name| shape.is_none() || !partition::is_shape(name)).collect();
     let inside: &[Entry] = if let Kind::Map(entries) = &entry.value.kind { entries } else { &[] };
+    if shape.is_some() && inside.iter().any(|entry| entry.key == "between") {
+        values.options.set(partition::BOTH_WAYS, Value::Bool(true));
+    }
     // Unknown fields inside have been rejected.
     let inside = inside.iter().filter(|entry| accepted.contains(&&*entry.key));
     let all = options_of_all();

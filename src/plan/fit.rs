@@ -15,6 +15,10 @@ use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use crate::workload::{HOLD, REGISTER};
 
+/// Describes the phases that [`cap_phases`] selects.
+pub const CAP_PHASE: &str = "a phase with only partitions (without `port`, `clients` or timing \
+                             fields) before any other kind of fault";
+
 /// A part of a workload that a rule can point at.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
@@ -338,17 +342,14 @@ fn checks(workload: &Workload, unclear: Unclear, problems: &mut Problems) {
             _ => {}
         }
         if check == Check::Available
+            && workload.phases.iter().any(Phase::has_partition)
             && cap_phases(&workload.phases).is_empty()
-            && let Some(fault) = workload.faults().find(|fault| fault.shape().is_none())
+            && !unclear.phases
         {
             problems.add(
                 Subject::Check(check),
-                format!(
-                    "`available` cannot be combined with `{}`: it measures the effect of \
-                         partitions alone",
-                    fault.fault
-                ),
-                "remove the check or the fault",
+                "`available` requires a partition that gets a CAP result",
+                format!("remove the check, or add {CAP_PHASE}"),
             );
         }
     }

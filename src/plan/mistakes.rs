@@ -1,5 +1,6 @@
 //! Errors in the user's input. They are reported together, each with its position and a hint.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde_json::json;
@@ -30,7 +31,11 @@ impl Mistakes {
             let key = |mistake: &Mistake| (mistake.place.bytes.start, mistake.place.bytes.end);
             a.place.source.name.cmp(&b.place.source.name).then(key(a).cmp(&key(b)))
         });
-        mistakes.dedup();
+        let mut seen = BTreeSet::new();
+        mistakes.retain(|Mistake { place, message, accepted }| {
+            let text = (place.source.name.clone(), message.clone(), accepted.clone());
+            seen.insert((place.bytes.start, place.bytes.end, text))
+        });
         Mistakes(mistakes)
     }
 

@@ -51,6 +51,7 @@ mod random;
 mod recipe;
 mod registry;
 mod render;
+mod repeat;
 mod request;
 mod scale;
 mod shape;

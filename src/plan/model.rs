@@ -21,7 +21,7 @@ pub use crate::faults::partition::shape::Partition;
 use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, REGISTER, Transaction};
-pub(crate) use faults::cap_phases;
+pub(crate) use faults::{cap_phases, spans_phase};
 pub use phase::{NodeFault, Phase};
 
 /// All that is needed to run it, and to run it again: the content of `plan.yaml`.

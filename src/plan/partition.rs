@@ -51,20 +51,24 @@ const WORDS: [(&str, Partition); 3] = [
     ("majorities-ring", Partition::MajoritiesRing),
 ];
 
+const BETWEEN: &str = "[[n1], [n2]]";
+
 /// One node or several.
 pub const NODES: Shape = Shape::List(&Shape::Text);
 
-pub const SHAPES: [Field; 5] = [
+pub const SHAPES: [Field; 6] = [
     ("isolate", "one", Shape::Text),
     ("halves", "random", Shape::Word(|| vec!["random"])),
     ("groups", "[[n1], [n2, n3]]", Shape::Either(&[Shape::Count, Shape::List(&NODES)])),
     ("bridge", "n3", Shape::Text),
     ("one-way", "{ from: [n1], to: [n2] }", Shape::Fields(&ONE_WAY)),
+    ("between", BETWEEN, Shape::List(&NODES)),
 ];
 
 const PARTITIONS: &str = "one of: { isolate: one|primary|replica|NODE }, minority, \
                           { halves: random }, { groups: 3 }, { groups: [[n1], [n2, n3]] }, \
-                          { bridge: NODE }, ring, majorities-ring, { one-way: { from: [n1], to: [n2] } }";
+                          { bridge: NODE }, ring, majorities-ring, { one-way: { from: [n1], to: [n2] } }, \
+                          { between: [[n1], [n2]] }";
 
 const ONE_WAY: Schema = Schema {
     what: "a one-way partition",
@@ -82,6 +86,9 @@ pub fn is_shape(key: &str) -> bool {
 fn shape_keys() -> impl Iterator<Item = &'static str> {
     SHAPES.into_iter().map(|(name, ..)| name)
 }
+
+/// `between` is stored as a one-way partition with this option.
+pub const BOTH_WAYS: &str = "both-ways";
 
 /// A `for` that stands inside `partition` instead of beside it.
 pub fn misplaced_length(partition: &Entry) -> Option<&Entry> {
@@ -210,6 +217,17 @@ fn shape(reader: &Reader, entry: &Entry) -> Option<Located> {
             let side =
                 |side| names(reader, &fields.require(side)?.value, side, fields.example(side));
             let (from, to) = (side("from"), side("to"));
+            let ((from, from_places), (to, to_places)) = (from?, to?);
+            Some((Partition::OneWay { from, to }, [from_places, to_places].concat()))
+        }
+        "between" => {
+            let [one, other] = reader.list(node, "between", BETWEEN)? else {
+                let accepted = format!("two lists of nodes, such as `{BETWEEN}`");
+                reader.refuse(&node.bytes, "`between` must have exactly two sides", accepted);
+                return None;
+            };
+            let side = |side| names(reader, side, "a side", "[n1]");
+            let (from, to) = (side(one), side(other));
             let ((from, from_places), (to, to_places)) = (from?, to?);
             Some((Partition::OneWay { from, to }, [from_places, to_places].concat()))
         }

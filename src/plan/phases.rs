@@ -1,4 +1,5 @@
-//! The phases of a workload file: `healthy`, `settle`, `random`, `faults`, or one fault by its name.
+//! The phases of a workload file: `healthy`, `settle`, `random`, `faults`, one fault by its name, or a
+//! repeated group of phases.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use super::model::Phase;
 use super::random::{self, RANDOM};
 use super::shape::Shape;
 use super::workload::Draft;
-use super::{partition, timing};
+use super::{partition, repeat, timing};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
 
@@ -20,13 +21,15 @@ use crate::faults::{Fault, KINDS};
 const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } }, \
                           { partition: { one-way: { from: [n2], to: [n3] } } }]";
 
+const GROUP: &str = "[{ kill: primary, for: 3s }, { healthy: 2s }]";
+
 /// What a workload holds several of, by name.
 pub static PARTS: [(&str, &LazyLock<Schema<'static>>, Descriptions); 2] =
     [("phase", &PHASE, descriptions::PHASE), ("fault", &FAULT, descriptions::FAULT)];
 
 /// What a phase may hold.
 static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
-    let own: [Field; 7] = [
+    let own: [Field; 9] = [
         ("healthy", "3s", Shape::Text),
         fault::field(&PARTITION),
         ("faults", TWO_FAULTS, Shape::List(&Shape::Part("fault"))),
@@ -34,6 +37,8 @@ static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
         ("after", "3s", Shape::Text),
         ("settle", "10s", Shape::Text),
         ("random", "{ faults: [partition, kill, pause] }", Shape::Fields(&RANDOM)),
+        ("repeat", "4", Shape::Count),
+        ("phases", GROUP, Shape::List(&Shape::Part("phase"))),
     ];
     with_faults("a phase", &own)
 });
@@ -59,7 +64,7 @@ fn other_kinds() -> impl Iterator<Item = &'static Fault> {
 
 /// A phase has exactly one of these keys.
 fn kinds() -> impl Iterator<Item = &'static str> {
-    let own = ["healthy", "partition", "faults", "random", "settle"].into_iter();
+    let own = ["healthy", "partition", "faults", "random", "settle", "phases"].into_iter();
     own.chain(other_kinds().map(|fault| fault.name))
 }
 
@@ -70,15 +75,17 @@ fn is_kind(name: &str) -> bool {
 /// Reads the phases into the draft.
 pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) {
     draft.put(Subject::Phases, &entry.key_bytes);
-    let Some(items) = reader.list(&entry.value, "phases", "[{ healthy: 3s }, { settle: 10s }]")
-    else {
-        return;
-    };
+    let example = "[{ healthy: 3s }, { settle: 10s }]";
+    draft.unclear.phases = list(reader, entry, example, draft).is_none();
+}
+
+/// Reads every phase of a list; `None` if any has an error.
+fn list(reader: &Reader, entry: &Entry, example: &str, draft: &mut Draft) -> Option<()> {
     let mut complete = true;
-    for item in items {
+    for item in reader.list(&entry.value, "phases", example)? {
         complete &= phase(reader, item, draft).is_some();
     }
-    draft.unclear.phases = !complete;
+    complete.then_some(())
 }
 
 /// Reads one phase; `None` after a mistake.
@@ -103,8 +110,17 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
     if crate::faults::fault(&kind.key).is_none() {
         alone(reader, &fields, kind)?;
     }
+    repeat::each(reader, fields.get("repeat"), draft, |draft| append(reader, &fields, kind, draft))
+}
+
+/// Appends the phases of one repetition to the draft.
+fn append(reader: &Reader, fields: &Fields, kind: &Entry, draft: &mut Draft) -> Option<()> {
+    if kind.key == "phases" {
+        let read = list(reader, kind, GROUP, draft);
+        return fields.require("repeat").and(read);
+    }
     if kind.key == "random" {
-        let total = fault_length(reader, &fields, kind)?;
+        let total = fault_length(reader, fields, kind)?;
         for phase in random::read(reader, kind, total, draft)? {
             draft.put(Subject::Phase(draft.workload.phases.len()), &kind.key_bytes);
             draft.workload.phases.push(phase);
@@ -113,9 +129,9 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
     }
     let number = draft.workload.phases.len();
     let (phase, read) = match kind.key.as_str() {
-        "healthy" => (Phase::Healthy { length: own_length(reader, &fields, kind)? }, Vec::new()),
-        "settle" => (Phase::Settle { limit: own_length(reader, &fields, kind)? }, Vec::new()),
-        _ => self::faults(reader, &fields, kind, draft)?,
+        "healthy" => (Phase::Healthy { length: own_length(reader, fields, kind)? }, Vec::new()),
+        "settle" => (Phase::Settle { limit: own_length(reader, fields, kind)? }, Vec::new()),
+        _ => self::faults(reader, fields, kind, draft)?,
     };
     draft.put(Subject::Phase(number), &kind.key_bytes);
     for (position, fault) in read.into_iter().enumerate() {
@@ -133,17 +149,18 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
 
 /// Rejects the fields that only a single fault can have.
 fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
-    let is_own = |entry: &&Entry| entry.key == "for" || is_kind(&entry.key);
-    let other = fields.all().iter().find(|entry| !is_own(entry));
-    if let Some(other) = other {
-        let message = format!("`{}` does not support `{}`", kind.key, other.key);
-        reader.refuse(
-            &other.key_bytes,
-            message,
-            "move it beside a fault such as `kill`, or remove it",
-        );
-    }
-    other.is_none().then_some(())
+    let advice = |entry: &Entry| match (&*entry.key, &*kind.key) {
+        ("for", "phases") => Some("move it to a phase of the group"),
+        ("for" | "repeat", _) => None,
+        (key, _) if is_kind(key) => None,
+        _ => Some("move it beside a fault such as `kill`, or remove it"),
+    };
+    let Some((other, advice)) = fields.all().iter().find_map(|it| Some((it, advice(it)?))) else {
+        return Some(());
+    };
+    let message = format!("`{}` does not support `{}`", kind.key, other.key);
+    reader.refuse(&other.key_bytes, message, advice);
+    None
 }
 
 /// What says how a partition looks, if it stands where `partition` should.
@@ -171,7 +188,7 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
         }
         [] => {
             // An unknown field has been refused as that.
-            if fields.all().iter().all(|entry| entry.key == "for") {
+            if fields.all().iter().all(|entry| PHASE.names().any(|name| name == entry.key)) {
                 let message = "the phase has no type";
                 reader.refuse(
                     &item.bytes,

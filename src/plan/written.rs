@@ -3,7 +3,8 @@
 use splitbrain_checkers::history::Name;
 
 use super::dealt;
-use super::model::{Check, Partition, Phase, Workload};
+use super::model::{Check, Partition, Phase, Workload, cap_phases};
+use super::partition::BOTH_WAYS;
 use super::workload::AUTO;
 use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::support::duration::format as time;
@@ -79,8 +80,12 @@ pub fn written(workload: &Workload, target: &str, set: &[String], about: &str) -
     }
     text += &format!("timeout: {}\n\nphases:\n", time(workload.timeout));
     workload.phases.iter().for_each(|phase| text += &written_phase(phase));
-    // A minimised schedule may have lost the faults that `durable` requires.
-    let applies = |check: &&Check| **check != Check::Durable || workload.ends_nodes();
+    // A minimised schedule may have lost the faults that a check requires.
+    let applies = |check: &&Check| match check {
+        Check::Durable => workload.ends_nodes(),
+        Check::Available => !cap_phases(&workload.phases).is_empty(),
+        _ => true,
+    };
     let checks = workload.checks.iter().filter(applies).map(|check| match check {
         Check::Isolation(isolation) => format!("{{ isolation: {} }}", isolation.name()),
         _ => check.as_str().to_string(),
@@ -126,9 +131,15 @@ fn written_cut(cut: &Partition) -> String {
 
 fn written_fault(fault: &FaultSpec) -> String {
     // JSON values are valid YAML.
-    let options = fault.options.iter().map(|(name, value)| format!("{name}: {value}"));
+    let options = fault.options.iter().filter(|(name, _)| *name != BOTH_WAYS);
+    let options = options.map(|(name, value)| format!("{name}: {value}"));
     let options: Vec<String> = options.collect();
     let (value, beside) = match &fault.target {
+        FaultTarget::Links(Partition::OneWay { from, to })
+            if fault.options.value(BOTH_WAYS).is_some() =>
+        {
+            (format!("{{ between: [{}, {}] }}", list(from), list(to)), options)
+        }
         FaultTarget::Links(shape) => (written_cut(shape), options),
         FaultTarget::Nodes(nodes) if options.is_empty() => (written_nodes(nodes), options),
         FaultTarget::Nodes(nodes) => {

@@ -34,6 +34,14 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
     if !judged.is_empty() && !plan.workload.is_of_promise() {
         let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
+        if judged.len() < partitions.len() {
+            lines.push(format!(
+                "note: the CAP verdict covers {} of {} phases with partitions: those with only \
+                 plain partitions, before any other kind of fault",
+                judged.len(),
+                partitions.len()
+            ));
+        }
     }
     lines
 }

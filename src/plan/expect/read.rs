@@ -7,8 +7,10 @@ use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Expectation, Needs, NotExpected, Quantity, Takes};
+use crate::plan::cap_phases;
 use crate::plan::document::Entry;
 use crate::plan::fields::Reader;
+use crate::plan::fit::CAP_PHASE;
 use crate::plan::fit::{Cluster, Subject, Unclear};
 use crate::plan::mistakes::Mistakes;
 use crate::plan::model::{Check, Phase, Plan, Workload};
@@ -163,17 +165,21 @@ pub fn unfit(
     problems
 }
 
-/// Why no such verdict can come of a workload that does something to nodes.
+/// Why the workload cannot get a CAP verdict.
 fn without_cuts(kind: Kind, workload: &Workload) -> Vec<(String, String)> {
-    let of_nodes =
-        workload.faults().next().is_some() && crate::plan::cap_phases(&workload.phases).is_empty();
-    if !of_nodes && !workload.is_of_promise() || kind == Kind::Inconclusive {
-        return Vec::new();
-    }
-    let why = match of_nodes {
-        true => "CAP verdicts apply only to runs in which all faults are partitions".to_string(),
-        false => "this workload checks an invariant and gets no CAP verdict".to_string(),
+    const LIMIT: &str = "a limit such as `writes-back<2s` or `lost=0`";
+    let is_unjudged = workload.faults().next().is_some() && cap_phases(&workload.phases).is_empty();
+    let (why, accepted) = match (is_unjudged, workload.is_of_promise()) {
+        _ if kind == Kind::Inconclusive => return Vec::new(),
+        (false, false) => return Vec::new(),
+        (_, true) => (
+            "this workload checks an invariant and gets no CAP verdict",
+            format!("remove it, or use {LIMIT}"),
+        ),
+        (true, false) => (
+            "no partition of this workload gets a CAP result",
+            format!("add {CAP_PHASE}, or use {LIMIT}"),
+        ),
     };
-    let message = format!("cannot expect `{kind}`: {why}");
-    vec![(message, "remove it, or use a limit such as `writes-back<2s` or `lost=0`".into())]
+    vec![(format!("cannot expect `{kind}`: {why}"), accepted)]
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problems, Subject, count, instead_of};
+use crate::faults::partition::cut_links;
 use crate::plan::model::Partition;
+use crate::sandbox::hosts::is_clients;
 
 /// Whether a partition makes sense for the nodes of the cluster.
 pub(super) fn check(
@@ -43,15 +45,14 @@ pub(super) fn check(
         Partition::IsolateNode(_) => &["one", "primary", "replica"],
         _ => &[],
     };
-    let mut known = true;
+    let before = problems.0.len();
     for (position, name) in partition.names().into_iter().enumerate() {
-        if !nodes.contains(name) {
+        if !nodes.contains(name) && !is_clients(name, nodes) {
             problems.add(
                 Subject::Node(phase, number, position),
                 format!("unknown node `{name}` in a cluster of {}", count(nodes)),
                 instead_of(name, words.iter().copied().chain(nodes.iter().map(|node| &**node))),
             );
-            known = false;
         }
     }
     match partition {
@@ -60,11 +61,17 @@ pub(super) fn check(
             format!("cannot partition {} with `groups: {count}`", self::count(nodes)),
             format!("2 to {} groups", nodes.len()),
         ),
-        Partition::Groups(groups) if known => {
+        Partition::Groups(groups) if problems.0.len() == before => {
             groups_cover(phase, number, groups, nodes, problems);
         }
         Partition::OneWay { from, to } => one_way(phase, number, from, to, problems),
         _ => {}
+    }
+    if problems.0.len() == before
+        && !partition.names().is_empty()
+        && let Err(error) = cut_links(partition, &[], nodes, None)
+    {
+        problems.add(subject, error.to_string(), "see `splitbrain list faults` for examples");
     }
 }
 
@@ -126,8 +133,8 @@ fn one_way(phase: usize, number: usize, from: &[Name], to: &[Name], problems: &m
         if !seen.insert(name) {
             problems.add(
                 Subject::Node(phase, number, position),
-                format!("{name} appears twice in `one-way`"),
-                "each node on at most one side, such as `{ from: [n1], to: [n2] }`",
+                format!("{name} appears twice in the partition"),
+                "each node on at most one side",
             );
         }
     }

@@ -8,6 +8,7 @@ use splitbrain_checkers::history::Name;
 use super::{Cluster, Problems, Subject, count, cuts};
 use crate::faults::{self, Capabilities, Choice, FaultSpec, FaultTarget, InvalidOption, NodeState};
 use crate::plan::names::instead_of;
+use crate::sandbox::hosts::is_clients;
 use crate::support::duration;
 
 /// Checks the fault at `place` (the number of its phase, and its own there) in a phase of that length.
@@ -75,7 +76,7 @@ pub fn check(
             &Choice::All
         }
         FaultTarget::Nodes(choice) => {
-            selection(&subject, name, choice, nodes, problems);
+            selection(&subject, fault, choice, nodes, problems);
             choice
         }
     };
@@ -98,17 +99,19 @@ fn invalid_options(place: (usize, usize), invalid: Vec<InvalidOption>, problems:
     }
 }
 
-/// Validates the nodes that the fault `name` selects.
+/// Validates the nodes that a fault selects.
 fn selection(
     subject: &Subject,
-    name: &str,
+    fault: &FaultSpec,
     choice: &Choice,
     nodes: &[Name],
     problems: &mut Problems,
 ) {
+    let name = &fault.fault;
     if let Choice::Nodes(names) = choice {
+        let are_clients = |node: &Name| is_clients(node, nodes) && fault.names_clients(nodes);
         let words = || Choice::WORDS.iter().map(|(word, _)| *word);
-        for node in names.iter().filter(|name| !nodes.contains(name)) {
+        for node in names.iter().filter(|node| !nodes.contains(node) && !are_clients(node)) {
             problems.add(
                 subject.clone(),
                 format!("unknown node `{node}` in a cluster of {}", count(nodes)),

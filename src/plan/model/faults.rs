@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Partition, Phase};
-use crate::faults::FaultSpec;
+use crate::faults::{FaultSpec, Timing};
 
 impl Phase {
     /// A fault phase that is not extended.
@@ -40,11 +40,20 @@ impl Phase {
     }
 }
 
-/// The positions of the phases that can get a CAP result.
+/// The positions of the phases that can get a CAP result: those with only plain partitions, before any
+/// fault that could itself cause a violation or an outage.
 pub(crate) fn cap_phases(phases: &[Phase]) -> Vec<usize> {
-    let faults = (0..phases.len()).filter(|&number| phases[number].is_fault());
-    match faults.clone().all(|number| phases[number].has_only_plain_partitions()) {
-        true => faults.collect(),
-        false => Vec::new(),
-    }
+    let unaffected = phases.iter().take_while(|phase| phase.faults().iter().all(separates_nodes));
+    let judged = unaffected.enumerate().filter(|(_, phase)| phase.has_only_plain_partitions());
+    judged.map(|(number, _)| number).collect()
+}
+
+/// Whether it is a partition of whole nodes, not of ports or clients.
+fn separates_nodes(fault: &FaultSpec) -> bool {
+    fault.shape().is_some() && fault.options.value("port").is_none() && !fault.names_clients(&[])
+}
+
+/// Whether a fault starts and ends with its phase.
+pub(crate) fn spans_phase(fault: &FaultSpec) -> bool {
+    fault.timing == Timing::default()
 }

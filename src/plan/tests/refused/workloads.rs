@@ -39,7 +39,7 @@ pub const WORKLOADS: &[Case] = &[
         "pause: one\n    for: 3s\n",
         14,
         35,
-        "combined with `pause`",
+        "requires a partition that gets a CAP result",
         "remove the check",
     ),
     // Type and operations
@@ -150,7 +150,7 @@ pub const WORKLOADS: &[Case] = &[
         "{ one-way: { from: [n1], to: [n1] } }",
         10,
         46,
-        "n1 appears twice in `one-way`",
+        "n1 appears twice in the partition",
         "at most one side",
     ),
     (
