@@ -73,7 +73,7 @@ fn without_leader(phase: &mut Phase, shared: &Name) {
 }
 
 fn faults_needing_leader(phase: &Phase) -> usize {
-    phase.faults().iter().filter(|fault| fault.needs_primary()).count()
+    phase.faults().iter().filter(|fault| fault.has_roles(&[])).count()
 }
 
 impl Plan {

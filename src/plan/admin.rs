@@ -7,12 +7,12 @@ use splitbrain_checkers::history::Name;
 use super::document::{Entry, Kind};
 use super::fields::{Field, Reader, Schema};
 use super::fit::{Cluster, Problem, Subject};
-use super::model::{NodeFault, Phase, Target, Workload};
+use super::model::{Target, Workload};
 use super::names::instead_of;
 use super::shape::Shape;
 use super::template::{Scope, Template};
-use crate::faults::Choice;
 use crate::faults::admin::{ADMIN, OPERATION, TO, TRANSFER_LEADER};
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 
 /// The shell command of each operation on each node.
 pub(crate) type Commands = BTreeMap<String, BTreeMap<Name, String>>;
@@ -107,27 +107,27 @@ fn operation(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Operati
 }
 
 /// The operation of a fault, if it is an `admin` fault.
-fn operation_of(fault: &NodeFault) -> Option<String> {
+fn operation_of(fault: &FaultSpec) -> Option<String> {
     fault.options.text(OPERATION).filter(|_| fault.fault == ADMIN.name)
 }
 
 /// The operations that a workload uses.
 pub fn used(workload: &Workload) -> Vec<String> {
-    workload.phases.iter().flat_map(Phase::node_faults).filter_map(operation_of).collect()
+    workload.faults().filter_map(|fault| operation_of(&fault)).collect()
 }
 
 /// Gives each `admin` fault without `node` the recipe's default, or else the leader if there is one.
 pub fn fill_in_nodes(workload: &mut Workload, cluster: &Cluster) {
-    let has_no_nodes = |fault: &&mut NodeFault| {
-        fault.fault == ADMIN.name && fault.nodes == Choice::Nodes(Vec::new())
-    };
+    let no_nodes = FaultTarget::Nodes(Choice::Nodes(Vec::new()));
     for phase in &mut workload.phases {
-        let Phase::Faults { nodes: faults, .. } = phase else { continue };
-        for fault in faults.iter_mut().filter(has_no_nodes) {
-            let declared = operation_of(fault).and_then(|name| cluster.admin.get(&name));
-            let usual = if cluster.no_primary { Choice::One } else { Choice::Primary };
-            fault.nodes = declared.and_then(|it| it.node.clone()).unwrap_or(usual);
-        }
+        phase.change_faults(|fault| {
+            if fault.fault == ADMIN.name && fault.target == no_nodes {
+                let declared = operation_of(fault).and_then(|name| cluster.admin.get(&name));
+                let usual = if cluster.no_primary { Choice::One } else { Choice::Primary };
+                let nodes = declared.and_then(|it| it.node.clone()).unwrap_or(usual);
+                fault.target = FaultTarget::Nodes(nodes);
+            }
+        });
     }
 }
 
@@ -139,9 +139,9 @@ pub fn problems(workload: &Workload, cluster: &Cluster) -> Vec<Problem> {
     };
     let mut problems = Vec::new();
     for (number, phase) in workload.phases.iter().enumerate() {
-        for (position, fault) in phase.node_faults().iter().enumerate() {
+        for (position, fault) in phase.faults().iter().enumerate() {
             if let Some((option, message, accepted)) = problem(fault, cluster, nodes) {
-                let subject = Subject::Told(number, position, option.into());
+                let subject = Subject::Option(number, position, option.into());
                 problems.push(Problem { subject, message, accepted });
             }
         }
@@ -151,7 +151,7 @@ pub fn problems(workload: &Workload, cluster: &Cluster) -> Vec<Problem> {
 
 /// The offending option, the message and the hint.
 fn problem(
-    fault: &NodeFault,
+    fault: &FaultSpec,
     cluster: &Cluster,
     nodes: &[Name],
 ) -> Option<(&'static str, String, String)> {

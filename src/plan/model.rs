@@ -18,7 +18,7 @@ use super::expect::Expectation;
 use super::needs::Need;
 use super::site::{Clients, Site, is_false};
 pub use crate::faults::partition::shape::Partition;
-use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState};
+use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, REGISTER, Transaction};
 pub(crate) use faults::{cap_phases, spans_phase};
@@ -112,7 +112,7 @@ impl Workload {
     }
 
     /// The `when` and `until` of all faults.
-    pub(crate) fn triggers(&self) -> impl Iterator<Item = faults::Trigger> {
+    pub(crate) fn triggers(&self) -> impl Iterator<Item = Trigger> {
         self.faults().flat_map(|fault| fault.timing.when.into_iter().chain(fault.timing.until))
     }
 

@@ -56,7 +56,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
     let partitions = per_phase(plan, |fault| {
         fault.shape()?;
-        let is_known = !fault.needs_primary() && fault.timing == Timing::default();
+        let is_known = !fault.has_roles(&target.node_names()) && fault.timing == Timing::default();
         let cut = outlook::likely_cut(target, fault).ok().filter(|_| is_known);
         Some(cut.map_or_else(|| fault.to_string(), |cut| cut.name))
     });

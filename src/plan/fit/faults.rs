@@ -58,7 +58,7 @@ pub fn check(
         );
         problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
     }
-    if cluster.no_primary && fault.needs_primary() {
+    if cluster.no_primary && fault.has_roles(cluster.nodes.as_deref().unwrap_or_default()) {
         let key = if fault.shape().is_some() { "isolate" } else { name };
         problems.add(
             subject.clone(),

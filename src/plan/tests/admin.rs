@@ -27,7 +27,11 @@ fn the_node_is_the_workloads_or_the_recipes_or_the_leader() {
         ("{ operation: rebalance, node: replica }", SECTION, Choice::Replica),
     ] {
         let plan = load_with(fault, section).unwrap();
-        assert_eq!(plan.workload.phases[1].node_faults()[0].nodes, nodes, "{fault}");
+        assert_eq!(
+            plan.workload.phases[1].faults()[0].target,
+            crate::faults::FaultTarget::Nodes(nodes),
+            "{fault}"
+        );
     }
 }
 
