@@ -13,7 +13,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::limits::LimitView;
-use super::{Cost, Isolation, Outcome, outcome};
+use super::{Cost, Isolation, Outcome, TriggerNote, outcome, window};
 use crate::analysis::check::Promises;
 use crate::faults::FaultRecord;
 use crate::plan::Plan;
@@ -43,10 +43,11 @@ pub struct RunData {
     pub history: History,
     /// When each phase of the plan ran.
     pub phases: Vec<PhaseSpan>,
-    /// What was cut, or for how long something was done to nodes: in the order in which it was injected.
+    /// The fault windows, in time order.
     pub partitions: Vec<Partition>,
-    /// What was done to nodes. With any of it CAP says nothing: cuts would not be the only cause.
+    /// All faults except partitions of whole links. The CAP verdict ends where the first one begins.
     pub faults: Vec<FaultRecord>,
+    pub triggers: Vec<TriggerNote>,
     /// What the probers saw, in time order. A link is unknown before its first event.
     pub links: Vec<LinkEvent>,
     pub findings: Vec<Finding>,
@@ -77,6 +78,11 @@ impl RunData {
     /// The word for a fault window in this run.
     pub fn stretch(&self) -> &'static str {
         if self.faults.is_empty() { "partition" } else { "fault" }
+    }
+
+    /// Whether the run can have a CAP verdict: it has no other fault, or a partition healed before it.
+    pub fn is_classified(&self) -> bool {
+        self.faults.is_empty() || !window::classified(&self.partitions, &self.faults).is_empty()
     }
 
     /// Whether any link was cut.

@@ -8,30 +8,23 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
+use super::faults_of;
 use crate::faults::{self, FaultRecord};
 use crate::support::text;
-
-/// The node faults in a fault window.
-pub fn of<'a>(
-    faults: &'a [FaultRecord],
-    stretch: &'a Partition,
-) -> impl Iterator<Item = &'a FaultRecord> {
-    faults.iter().filter(|fault| (stretch.began..=stretch.heal_commanded).contains(&fault.began))
-}
 
 /// Clauses on each fault window and on data loss. The windows are the periods of `availability`.
 ///
 /// They give no downtime: that is in the fault table.
 pub fn told(
     faults: &[FaultRecord],
-    stretches: &[Partition],
+    windows: &[Partition],
     availability: &Availability,
     convergence: Option<(&Convergence, &Finding)>,
 ) -> Vec<String> {
-    let clause = |(number, stretch): (usize, &Partition)| {
-        let hit: Vec<&FaultRecord> = of(faults, stretch).collect();
-        let partition = (!stretch.cut.is_empty() || hit.is_empty()).then(|| {
-            let length = text::duration(stretch.heal_commanded.since(stretch.began));
+    let clause = |(number, window): (usize, &Partition)| {
+        let hit: Vec<&FaultRecord> = faults_of(faults, window).collect();
+        let partition = (!window.cut.is_empty() || hit.is_empty()).then(|| {
+            let length = text::duration(window.heal_commanded.since(window.began));
             format!("the network was partitioned for {length}")
         });
         let what: Vec<String> =
@@ -40,7 +33,7 @@ pub fn told(
         effects.push(afterwards(number, availability));
         format!("{}: {}", what.join(" and "), effects.join(", "))
     };
-    let clauses = stretches.iter().enumerate().map(clause);
+    let clauses = windows.iter().enumerate().map(clause);
     let busy = faults.iter().any(|fault| fault.pulse.is_busy());
     let busy = busy.then(|| "the host was short of CPU, which may have added downtime".into());
     clauses
@@ -179,10 +172,10 @@ mod tests {
             leader: None,
             pulse: Pulse { wanted: 100, kept: 100, idle_percent: Some(50) },
         };
-        let stretches = [fault.stretch(&nodes)];
+        let windows = [fault.stretch(&nodes)];
         let (availability, _) =
-            availability::check(&history, &stretches, &nodes, &Settings::default());
-        told(&[fault], &stretches, &availability, None)
+            availability::check(&history, &windows, &nodes, &Settings::default());
+        told(&[fault], &windows, &availability, None)
     }
 
     #[test]

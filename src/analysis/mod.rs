@@ -5,6 +5,7 @@
 //! far as it reaches.
 
 pub mod baseline;
+mod cap;
 pub mod check;
 pub mod cost;
 mod course;
@@ -27,9 +28,11 @@ mod summary;
 #[cfg(test)]
 pub mod synthetic;
 mod telling;
+mod triggers;
 mod unverified;
 mod view;
 mod wall_clock;
+mod window;
 
 use std::fs;
 use std::path::Path;
@@ -42,11 +45,11 @@ use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::limits::Limits;
-use splitbrain_checkers::partition::{Partition, Proof};
+use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::verdict::{self, Inputs, Verdict};
 
-use crate::faults::FaultRecord;
+use crate::faults::{FaultRecord, TriggerRecord};
 use crate::plan::{Check, Plan};
 use crate::sandbox::LinkEvent;
 use crate::store::node_logs::Logs;
@@ -63,7 +66,6 @@ pub use data::*;
 use diagnosis::Quoted;
 pub use diagnosis::{Diagnosis, LeaderSpan, RowKind, SevereLines};
 pub use downtime::{Downtime, downtime};
-pub use faults::of as faults_of;
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
 pub use outcome::{Outcome, Reason, Source, Status};
@@ -71,6 +73,8 @@ pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};
 pub use summary::{Side, Summary};
+pub use triggers::TriggerNote;
+pub use window::faults_of;
 
 /// How many steps the check of a key may take. Our workloads write unique values, which takes no
 /// search.
@@ -83,50 +87,16 @@ pub(crate) struct Recorded {
     pub reading: Reading,
     pub partitions: Vec<Partition>,
     pub faults: Vec<FaultRecord>,
+    pub triggers: Vec<TriggerRecord>,
     pub links: Vec<LinkEvent>,
     pub purpose: Purpose,
-}
-
-impl Recorded {
-    /// The stretches in which something was wrong by our hand. What overlaps is one.
-    fn stretches(&self) -> Vec<Partition> {
-        let nodes = self.plan.target.node_names();
-        let faults = self.faults.iter().map(|fault| fault.stretch(&nodes));
-        let mut all: Vec<Partition> = self.partitions.iter().cloned().chain(faults).collect();
-        all.sort_by_key(|stretch| stretch.began);
-        let mut stretches: Vec<Partition> = Vec::new();
-        for next in all {
-            match stretches.last_mut() {
-                Some(last) if !self.faults.is_empty() && next.began < last.heal_commanded => {
-                    join(last, next);
-                }
-                _ => stretches.push(next),
-            }
-        }
-        stretches
-    }
-}
-
-/// Makes one stretch of two that overlap.
-fn join(stretch: &mut Partition, other: Partition) {
-    stretch.name = format!("{} and {}", stretch.name, other.name);
-    stretch.heal_commanded = stretch.heal_commanded.max(other.heal_commanded);
-    // What was not seen to heal did not.
-    stretch.healed = stretch.healed.zip(other.healed).map(|(one, other)| one.max(other));
-    // A bridge or a one-way partition blocks links but leaves one component.
-    if !other.cut.is_empty() {
-        (stretch.cut, stretch.components) = (other.cut, other.components);
-        stretch.dropped_packets = other.dropped_packets;
-    }
-    if other.proof != Proof::Confirmed {
-        stretch.proof = other.proof;
-    }
 }
 
 /// What the checkers say of it.
 pub(crate) struct Judged {
     /// Why the recording is not the whole run, if it is not.
     pub incomplete: Option<String>,
+    pub windows: Vec<Partition>,
     pub findings: Vec<Finding>,
     pub availability: Availability,
     pub convergence: Option<Convergence>,
@@ -174,6 +144,7 @@ fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
         reading,
         partitions: folder.partitions().context("partitions.jsonl")?,
         faults: folder.faults().context("faults.jsonl")?,
+        triggers: folder.triggers().context("triggers.jsonl")?,
         links: links(&folder.links()).context("links.jsonl")?,
         purpose: match folder.path().join(PURPOSE).exists() {
             true => folder.read_json(PURPOSE).context(PURPOSE)?,
@@ -231,16 +202,17 @@ fn judge(recorded: &Recorded) -> Judged {
         .then(|| durable::convergence(plan, history))
         .flatten()
         .map(|(convergence, finding)| (convergence, whole_run(finding)));
-    let stretches = recorded.stretches();
+    let windows = window::windows(partitions, &recorded.faults, &nodes);
     let settings = availability::Settings {
-        latency_bound: Some(bound::of_run(history, &stretches, plan.workload.timeout)),
+        latency_bound: Some(bound::of_run(history, &windows, plan.workload.timeout)),
         failover_allowance: plan.target.failover_allowance,
     };
-    let (mut availability, available) = availability::check(history, &stretches, &nodes, &settings);
+    let (mut availability, mut available) =
+        availability::check(history, &windows, &nodes, &settings);
     // What a node did not answer while it was down by our hand counts for nobody.
     availability.rows.retain(|row| match row.period {
         Period::Cut { partition } => {
-            let mut faults = faults::of(&recorded.faults, &stretches[partition]);
+            let mut faults = faults_of(&recorded.faults, &windows[partition]);
             !faults.any(|fault| fault.silences(&row.node))
         }
         _ => true,
@@ -255,9 +227,10 @@ fn judge(recorded: &Recorded) -> Judged {
     let mut verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
     let unverified = unverified::unverified(recorded, &verdict);
     if !recorded.faults.is_empty() && !partitions.is_empty() {
-        // A node fault is a second possible cause of whatever a partition shows.
-        let inputs = Inputs { partitions: &[], ..inputs };
-        verdict = verdict::verdict_of_part(&inputs, incomplete.as_deref());
+        let ending = incomplete.as_deref();
+        let part = cap::before_other_faults(recorded, &windows, inputs, &options, ending);
+        verdict = part.0;
+        available = part.1.unwrap_or(available);
     }
     let promises = linearizable.as_ref().filter(|_| is_register);
     let promises = promises.and_then(|_| check::promises(reading));
@@ -276,7 +249,7 @@ fn judge(recorded: &Recorded) -> Judged {
         let run = durable::Run {
             plan,
             history,
-            windows: &stretches,
+            windows: &windows,
             faults: &recorded.faults,
             is_complete: incomplete.is_none(),
         };
@@ -294,6 +267,7 @@ fn judge(recorded: &Recorded) -> Judged {
     let isolation = isolation::isolation(history, data_type.model, &options, unfinished.as_deref());
     Judged {
         incomplete,
+        windows,
         findings,
         availability,
         convergence,

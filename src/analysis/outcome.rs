@@ -113,7 +113,7 @@ impl Outcome {
     /// Decides from everything in `data` except `data.outcome`.
     pub fn of(data: &RunData) -> Outcome {
         let kind = data.verdict.kind;
-        let cap = (data.faults.is_empty() && kind != Kind::Inconclusive).then_some(kind);
+        let cap = (data.is_classified() && kind != Kind::Inconclusive).then_some(kind);
         let mut reasons = missing_evidence(data);
         let mut excused = Vec::new();
         for finding in by_severity(data).into_iter().filter(|it| !it.validity.is_valid()) {
@@ -129,7 +129,7 @@ impl Outcome {
             Some(reason) => (reason.status, headline::of_reason(data, reason)),
             None => (Status::Pass, headline::of_pass(data, cap, &excused)),
         };
-        let headline = headline::with_verdict(headline, cap);
+        let headline = headline::with_verdict(data, headline, cap);
         Outcome { status, label, headline, cap, reasons, excused }
     }
 
@@ -207,6 +207,10 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
     if data.purpose == Purpose::Measure && is_violated {
         return Some("informational".into());
     }
+    // An expected verdict speaks of partitions, and says nothing of what a crash may lose.
+    if finding.check == "durable" && is_violated && !data.faults.is_empty() {
+        return None;
+    }
     let kind = data.verdict.kind;
     let mut expected: Vec<Kind> = expect::verdicts(&data.plan.workload.expect).collect();
     if expected.contains(&kind) {
@@ -272,7 +276,7 @@ fn of_verdict(data: &RunData, cap: Option<Kind>) -> Option<Reason> {
 fn asks_for_cap(data: &RunData) -> bool {
     let workload = &data.plan.workload;
     let holds = |it: &Finding| it.check == "available" && it.validity.is_valid();
-    data.faults.is_empty()
+    data.is_classified()
         && !workload.is_of_promise()
         && workload.checks.contains(&Check::Available)
         && (workload.checks.contains(&Check::Linearizable) || !data.findings.iter().any(holds))

@@ -3,8 +3,8 @@
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::verdict::{Exercise, Verdict};
 
-use super::Recorded;
-use crate::plan::Phase;
+use super::{Recorded, triggers};
+use crate::faults::partition::PARTITION;
 use crate::store::Ending;
 
 /// One sentence for each. `verdict` has examined all partitions of the run.
@@ -23,22 +23,36 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
         let reason = fault.unverified()?;
         Some(format!("fault \"{}\" could not be verified: {reason}", fault.label(&nodes)))
     });
-    partitions.chain(faults).chain(unrecorded(recorded)).collect()
+    partitions
+        .chain(faults)
+        .chain(triggers::never_fired(recorded))
+        .chain(unrecorded(recorded))
+        .collect()
 }
 
-/// Every fault phase of a complete run leaves at least one record.
+/// In a complete run every injection leaves a record. The partitions of one phase may share theirs.
 fn unrecorded(recorded: &Recorded) -> Vec<String> {
     if recorded.record.ending != Some(Ending::Complete) {
         return Vec::new();
     }
-    let planned = |has: fn(&Phase) -> bool| {
-        recorded.plan.workload.phases.iter().filter(|phase| has(phase)).count()
-    };
-    let partitions = planned(|phase| !phase.partitions().is_empty());
-    let faults = planned(|phase| !phase.node_faults().is_empty());
+    let (mut partitions, mut others) = (0, 0);
+    for (number, phase) in recorded.plan.workload.phases.iter().enumerate() {
+        let mut has_partition = false;
+        for (index, fault) in phase.faults().iter().enumerate() {
+            match fault.shape() {
+                _ if fault.timing.when.is_some()
+                    && !triggers::has_fired(recorded, number, index) => {}
+                Some(_) => has_partition = true,
+                None => others += fault.turns(phase.length()).len(),
+            }
+        }
+        partitions += usize::from(has_partition);
+    }
+    // Partitions of one port or of clients are in `faults.jsonl`.
+    let partial = recorded.faults.iter().filter(|fault| fault.fault == PARTITION.name).count();
     let counts = [
-        ("partitions", partitions, recorded.partitions.len()),
-        ("faults", faults, recorded.faults.len()),
+        ("partitions", partitions, recorded.partitions.len() + partial),
+        ("faults", others, recorded.faults.len() - partial),
     ];
     let missing = counts.into_iter().filter(|(_, planned, recorded)| recorded < planned);
     let describe = |(kind, planned, recorded)| {

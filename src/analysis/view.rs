@@ -7,9 +7,10 @@ use splitbrain_checkers::verdict::{Exercise, Kind};
 
 use super::{
     Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, RunData, Scope, VerdictView, cost, faults,
-    limits, longest_use, stale, wall_clock,
+    limits, longest_use, stale, triggers, wall_clock, window,
 };
 use crate::analysis::check::Promises;
+use crate::faults::partition::PARTITION;
 use crate::plan::{Clients, Phase, Plan, expect};
 use crate::store::RunFolder;
 use crate::support::text;
@@ -19,7 +20,6 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
     let scope = scope(&recorded, folder);
     let cost = cost(&recorded, &judged);
     let verdict = verdict(&recorded, &judged, &scope, cost.as_ref());
-    let partitions = recorded.stretches();
     let history = recorded.reading.history;
     let mut data = RunData {
         verdict,
@@ -27,7 +27,8 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         plan: recorded.plan,
         phases: phases(&history),
         history,
-        partitions,
+        partitions: judged.windows,
+        triggers: triggers::notes(&recorded.triggers),
         faults: recorded.faults,
         links: recorded.links,
         findings: judged.findings,
@@ -164,10 +165,16 @@ fn verdict(
     let stale = how_stale(recorded, judged);
     let subject = subject(scope, &recorded.plan);
     let workload = &recorded.plan.workload;
-    let reason = match (&recorded.faults[..], &recorded.partitions[..]) {
-        ([], _) => verdict.sentence.split_once(": ").map_or(&*verdict.sentence, |(_, why)| why),
-        (_, []) => "the run had no partition",
-        _ => "the run had other faults besides partitions",
+    let is_classified = !window::classified(&judged.windows, &recorded.faults).is_empty();
+    let reason = match recorded.partitions.is_empty() {
+        _ if is_classified || recorded.faults.is_empty() => {
+            verdict.sentence.split_once(": ").map_or(&*verdict.sentence, |(_, why)| why)
+        }
+        true => match recorded.faults.iter().any(|fault| fault.fault == PARTITION.name) {
+            true => "partitions of one port or of clients give no verdict",
+            false => "the run had no partition",
+        },
+        false => "no partition healed before the run's other faults",
     };
     let (sentence, details) = match (cost, &recorded.faults[..]) {
         (Some(cost), _) => {
@@ -179,8 +186,10 @@ fn verdict(
         (None, faults) => {
             let convergent = judged.findings.iter().find(|finding| finding.check == "convergent");
             let convergence = judged.convergence.as_ref().zip(convergent);
-            let stretches = recorded.stretches();
-            (String::new(), faults::told(faults, &stretches, &judged.availability, convergence))
+            (
+                String::new(),
+                faults::told(faults, &judged.windows, &judged.availability, convergence),
+            )
         }
     };
     let mut details: Vec<String> = match recorded.faults.is_empty() {

@@ -9,7 +9,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::downtime;
 use super::labels::{self, State};
-use crate::analysis::{Level, RunData, Source, Status, baseline, faults_of};
+use crate::analysis::{Level, RunData, Source, Status, TriggerNote, baseline, faults_of};
 use crate::faults::FaultRecord;
 use crate::support::text;
 
@@ -47,6 +47,8 @@ pub struct FaultRow {
     pub down: [String; 2],
     /// Such as the files that lost data.
     pub notes: Vec<String>,
+    /// What became of the triggers of its faults, a line each.
+    pub triggers: Vec<String>,
 }
 
 pub struct Counterexample {
@@ -162,7 +164,14 @@ fn isolation(data: &RunData) -> Option<String> {
 }
 
 fn faults(data: &RunData) -> Vec<FaultRow> {
+    // A `when` fires just before its window, and an `until` is armed in it.
+    let window_at = |time| data.partitions.iter().find(|window| time <= window.heal_commanded);
+    let triggers = |window: &Partition| {
+        let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
+        data.triggers.iter().filter(is_its).map(|note| note.text.clone()).collect()
+    };
     let row = |(window, down): (&Partition, [String; 2])| FaultRow {
+        triggers: triggers(window),
         name: fault_name(data, window),
         from: format!("{:.1} s", window.began.as_secs_f64()),
         length: text::duration(window.heal_commanded.since(window.began)),

@@ -123,7 +123,7 @@ fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
     let mut noted: Vec<&String> = Vec::new();
     for (row, cells) in rows.iter().zip(aligned) {
         lines.extend(cells);
-        for note in &row.notes {
+        for note in row.triggers.iter().chain(&row.notes) {
             if !noted.contains(&note) {
                 noted.push(note);
                 lines.extend(paragraph("  ", note, 3, screen));

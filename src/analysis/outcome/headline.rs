@@ -53,11 +53,12 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
 }
 
 /// Adds a CP or AP verdict to a headline that does not name it.
-pub fn with_verdict(headline: String, cap: Option<Kind>) -> String {
+pub fn with_verdict(data: &RunData, headline: String, cap: Option<Kind>) -> String {
     let is_named = |cap: Kind| headline.split([' ', ',']).any(|word| word == cap.as_str());
     match cap {
         Some(cap @ (Kind::CP | Kind::AP)) if !is_named(cap) => {
-            format!("{headline} (behaved {cap})")
+            let scope = if data.faults.is_empty() { "" } else { " under partitions alone" };
+            format!("{headline} (behaved {cap}{scope})")
         }
         _ => headline,
     }

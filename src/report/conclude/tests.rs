@@ -23,6 +23,10 @@ struct Recording {
     apart: &'static [&'static str],
     unverified: bool,
     fault: Option<&'static str>,
+    /// The fault comes after the partition has healed, from 5.5 s to 5.6 s.
+    is_later: bool,
+    /// The fault has a `when`, which fired or not.
+    fired: Option<bool>,
     /// The fault's `effect`, as JSON.
     effect: Option<&'static str>,
     promise: Option<&'static str>,
@@ -40,8 +44,12 @@ impl Recording {
     fn plan(self) -> Plan {
         let partitions =
             if self.apart.is_empty() { json!([]) } else { json!([{"isolate-node": "n3"}]) };
-        let faults: Vec<Value> =
-            self.fault.iter().map(|it| json!({"fault": it, "nodes": {"nodes": ["n3"]}})).collect();
+        let options = self.fired.map_or(json!({}), |_| json!({"when": {"event": "new-leader"}}));
+        let faults: Vec<Value> = self
+            .fault
+            .iter()
+            .map(|it| json!({"fault": it, "nodes": {"nodes": ["n3"]}, "options": options}))
+            .collect();
         let server =
             json!({"start": "false", "environment": {}, "files": {}, "errors": ["panic:"]});
         let node = |(at, name)| json!({"name": name, "ip": format!("10.77.0.{at}"), "site": {"sandbox": server}});
@@ -80,7 +88,7 @@ impl Recording {
             if is_write && error.is_none() {
                 stored = input.clone();
             }
-            let is_lost = self.forgets && !is_write && time > 5 * SECOND;
+            let is_lost = self.forgets && !is_write && time > 5 * SECOND + SECOND / 2;
             let output = if error.is_some() || is_lost { &input } else { &stored };
             let end = if error.is_some() { "fail" } else { "ok" };
             for (time, kind, value) in [(time, "invoke", &input), (time + 400_000, end, output)] {
@@ -135,7 +143,18 @@ impl Recording {
         if let (Some(fault), Some(effect)) = (&mut fault, self.effect) {
             fault["effect"] = serde_json::from_str(effect).unwrap();
         }
-        save("faults.jsonl", fault.as_slice());
+        if let Some(fault) = fault.as_mut().filter(|_| self.is_later) {
+            let times = [("commanded", 55), ("began", 55), ("heal_commanded", 56), ("healed", 56)];
+            times.iter().for_each(|(name, at)| fault[name] = json!(at * SECOND / 10));
+        }
+        save("faults.jsonl", fault.filter(|_| self.fired != Some(false)).as_slice());
+        let trigger = |fired: bool| {
+            json!({
+                "phase": 1, "fault": 0, "edge": "when", "trigger": {"event": "new-leader"}, "armed": 0,
+                "fired": fired.then(|| json!({"time": SECOND, "node": "n2"})),
+            })
+        };
+        save("triggers.jsonl", self.fired.map(trigger).as_slice());
         for node in NODES {
             fs::create_dir_all(folder.nodes().join(node)).unwrap();
             fs::write(folder.nodes().join(node).join("log"), self.log).unwrap();
@@ -251,4 +270,24 @@ fn mostly_errors_before_any_fault_prevent_a_pass() {
     let (said, _) = Recording { error: Some("too many clients"), ..with("pause") }.is(Unknown);
     assert!(said.contains("most common error: too many clients"), "{said}");
     Recording { error: Some("mismatch"), ..with("pause") }.is(Pass);
+}
+
+#[test]
+fn a_partition_keeps_its_verdict_when_another_fault_follows() {
+    let later = Recording { fault: Some("kill"), is_later: true, ..partitioned() };
+    let (said, _) = Recording { expect: Some("CP"), ..later }.is(Pass);
+    assert!(said.contains("CAP CP (as expected)"), "{said}");
+    let (said, _) = Recording { forgets: true, expect: Some("CP"), ..later }.is(Fail);
+    assert!(said.contains("(behaved CP under partitions alone)"), "{said}");
+    let (said, _) = Recording { is_later: false, expect: Some("CP"), ..later }.is(Unknown);
+    assert!(said.contains("no partition healed before"), "{said}");
+}
+
+#[test]
+fn a_when_that_never_fired_prevents_a_pass() {
+    let (said, _) = Recording { fired: Some(true), ..with("pause") }.is(Pass);
+    assert!(said.contains("when a new leader is elected: n2 after 1.00 s"), "{said}");
+    let (said, _) = Recording { fired: Some(false), ..with("pause") }.is(Unknown);
+    assert!(said.contains("never fired in phase 2") && !said.contains("records only"), "{said}");
+    Recording { fired: Some(true), without: Some("triggers.jsonl"), ..with("pause") }.is(Unknown);
 }

@@ -1,0 +1,66 @@
+//! The CAP verdict of a run. With other faults, it is that of the part before the first of them.
+
+use std::time::Duration;
+
+use splitbrain_checkers::availability::{self, Settings};
+use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::format::Reading;
+use splitbrain_checkers::history::{History, Outcome, Time, Value};
+use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::verdict::{self, Inputs, Verdict};
+
+use super::{Recorded, check, window};
+
+/// The verdict of a run that has other faults, and the finding `available` of its partitions if any
+/// healed before those. `whole` has the results for the whole run.
+pub fn before_other_faults(
+    recorded: &Recorded,
+    windows: &[Partition],
+    whole: Inputs,
+    options: &Options,
+    incomplete: Option<&str>,
+) -> (Verdict, Option<Finding>) {
+    let partitions = window::classified(windows, &recorded.faults);
+    let end = window::first_other_fault(&recorded.faults).filter(|_| !partitions.is_empty());
+    let Some(end) = end else {
+        return (verdict::verdict_of_part(&Inputs { partitions: &[], ..whole }, incomplete), None);
+    };
+    let Reading { history, problems, format, clock } = &recorded.reading;
+    let history = until(history, end);
+    let part = Reading { history, problems: problems.clone(), format: *format, clock: *clock };
+    // Linearizability is prefix-closed, so only a violation has to be looked for again.
+    let checker = recorded.plan.workload.data_type.checker();
+    let linearizable = whole.linearizable.map(|finding| match finding.validity.is_invalid() {
+        true => check::run(checker, &part, options, Duration::MAX),
+        false => finding.clone(),
+    });
+    let settings = Settings {
+        latency_bound: Some(whole.availability.latency_bound),
+        failover_allowance: whole.availability.failover_allowance,
+    };
+    let nodes = &whole.availability.nodes;
+    let (availability, available) =
+        availability::check(&part.history, partitions, nodes, &settings);
+    let inputs = Inputs {
+        history: &part.history,
+        partitions,
+        availability: &availability,
+        linearizable: linearizable.as_ref(),
+        // The final reads come after the other faults, which may be what lost a write.
+        convergence: whole.convergence.filter(|(_, finding)| !finding.validity.is_invalid()),
+    };
+    (verdict::verdict_of_part(&inputs, incomplete), Some(available))
+}
+
+/// The history as it was at `end`: operations in flight then are indeterminate.
+fn until(history: &History, end: Time) -> History {
+    let begun = history.operations.iter().filter(|operation| operation.invoke < end);
+    let mut operations: Vec<_> = begun.cloned().collect();
+    for operation in operations.iter_mut().filter(|it| it.complete.is_some_and(|at| at > end)) {
+        (operation.complete, operation.outcome) = (None, Outcome::Info);
+        (operation.output, operation.error) = (Value::Nil, None);
+    }
+    let nemesis = history.nemesis.iter().filter(|event| event.time < end).cloned().collect();
+    History { operations, nemesis, end }
+}

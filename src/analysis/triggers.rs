@@ -1,0 +1,59 @@
+//! What became of each `when` and `until`.
+
+use splitbrain_checkers::history::Time;
+
+use super::Recorded;
+use crate::faults::{Edge, Firing, TriggerRecord};
+use crate::store::Ending;
+use crate::support::text;
+
+/// A line for the fault window that contains `time`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TriggerNote {
+    pub time: Time,
+    pub text: String,
+}
+
+/// The notes on the triggers that started or were to end a fault.
+pub fn notes(triggers: &[TriggerRecord]) -> Vec<TriggerNote> {
+    let note = |record: &TriggerRecord| {
+        let TriggerRecord { edge, trigger, armed, .. } = record;
+        let word = match edge {
+            Edge::When => "when",
+            Edge::Until => "until",
+        };
+        let (time, result) = match (&record.fired, edge) {
+            (None, Edge::When) => return None,
+            (None, Edge::Until) => (*armed, "not within the limit".into()),
+            (Some(Firing { time, node }), _) => {
+                let result = format!("{node} after {}", text::duration(time.since(*armed)));
+                (if *edge == Edge::When { *time + trigger.plus } else { *armed }, result)
+            }
+        };
+        Some(TriggerNote { time, text: format!("{word} {trigger}: {result}") })
+    };
+    triggers.iter().filter_map(note).collect()
+}
+
+/// One sentence for each fault of a complete run that was not injected because its `when` never fired.
+pub fn never_fired(recorded: &Recorded) -> Vec<String> {
+    let is_complete = recorded.record.ending == Some(Ending::Complete);
+    let mut sentences = Vec::new();
+    for (phase, planned) in recorded.plan.workload.phases.iter().enumerate() {
+        for (index, fault) in planned.faults().iter().enumerate() {
+            if is_complete && fault.timing.when.is_some() && !has_fired(recorded, phase, index) {
+                let number = phase + 1;
+                sentences.push(format!(
+                    "the trigger of \"{fault}\" never fired in phase {number}, so it was not tested"
+                ));
+            }
+        }
+    }
+    sentences
+}
+
+/// Whether the `when` of a planned fault fired.
+pub fn has_fired(recorded: &Recorded, phase: usize, fault: usize) -> bool {
+    let is_its = |it: &&TriggerRecord| (it.phase, it.fault, it.edge) == (phase, fault, Edge::When);
+    recorded.triggers.iter().filter(is_its).any(|record| record.fired.is_some())
+}
