@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
@@ -174,6 +174,24 @@ pub enum Reply {
     Broken(String),
 }
 
+/// The wall clock of a node's clients: the host's, plus the node's current clock skew.
+#[derive(Clone, Default)]
+pub struct ClientClock(Option<Arc<dyn Fn() -> i64 + Send + Sync>>);
+
+impl ClientClock {
+    /// `skew` returns the current offset in nanoseconds. Negative means behind.
+    pub fn skewed(skew: impl Fn() -> i64 + Send + Sync + 'static) -> ClientClock {
+        ClientClock(Some(Arc::new(skew)))
+    }
+
+    /// The skewed time.
+    pub fn now(&self) -> SystemTime {
+        let skew = self.0.as_ref().map_or(0, |skew| skew());
+        let (now, offset) = (SystemTime::now(), Duration::from_nanos(skew.unsigned_abs()));
+        if skew < 0 { now - offset } else { now + offset }
+    }
+}
+
 /// The state of one of a driver's [tables](Driver::tables).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TableState {
@@ -200,6 +218,10 @@ pub trait Driver: Send + Sync {
     fn knows_primary(&self) -> bool {
         true
     }
+
+    /// Sets the clock from which the clients of `node` take the timestamps that they assign. Called before
+    /// any of them connects, if the workload has a `clock` fault.
+    fn set_clock(&self, _node: &Name, _clock: ClientClock) {}
 
     /// The version that a node reports, if any. Called from outside the nodes.
     async fn version(&self, _cluster: &Cluster, _node: &Node) -> Option<String> {

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::ClientClock;
 
 use crate::faults::partition::Nemesis;
 use crate::faults::{Capabilities, Servers};
@@ -29,6 +30,11 @@ pub(crate) trait Backend {
 
     /// How the client thread of a node enters its network.
     fn client_entry(&self, node: &NodePlan) -> Enter;
+
+    /// The wall clock of a node, for its clients. `None` if it is never skewed.
+    fn client_clock(&self, _node: &Name) -> Option<ClientClock> {
+        None
+    }
 
     /// Stops or releases the cluster. `is_judged` is false after a harness error.
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault>;

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use splitbrain_checkers::history::Name;
 use splitbrain_injectors::links::LinksError;
+use splitbrain_targets::driver::ClientClock;
 
 use super::cluster::monitor::Monitor;
 use super::cluster::{Reporting, RunningCluster};
@@ -94,6 +96,10 @@ impl Backend for Sandboxed<'_> {
     fn client_entry(&self, node: &NodePlan) -> Enter {
         let (network, name) = (Arc::clone(&self.network), node.name.clone());
         Box::new(move || network.enter_as_client(&name).map_err(|error| error.to_string()))
+    }
+
+    fn client_clock(&self, node: &Name) -> Option<ClientClock> {
+        self.network.skew(node).map(ClientClock::skewed)
     }
 
     async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {

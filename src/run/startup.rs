@@ -44,6 +44,11 @@ impl Run<'_> {
         if plan.workload.data_type.is_held() {
             cluster.hold_locks_for(plan.workload.hold);
         }
+        for node in &cluster.nodes {
+            if let Some(clock) = backend.client_clock(&node.name) {
+                self.driver.set_clock(&node.name, clock);
+            }
+        }
         let objects = self.objects(&cluster, &format!("{unique}k")).await?;
         let warm_up_objects =
             self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();

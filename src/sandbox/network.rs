@@ -260,6 +260,12 @@ impl Network {
         clock.map(|clock| NodeClock::read(Arc::clone(clock), self.entry(node))).transpose()
     }
 
+    /// Reads the node's current clock skew in nanoseconds. `None` if no planned fault skews clocks.
+    pub(crate) fn skew(&self, node: &str) -> Option<impl Fn() -> i64 + Send + Sync + use<>> {
+        let clock = Arc::clone(self.node(node).clock.as_ref()?);
+        Some(move || clock.ahead())
+    }
+
     /// Runs `work` for every node at once, each in a thread in that node's network namespace.
     /// The results are in the order of the nodes.
     ///

@@ -7,6 +7,7 @@
 mod collections;
 mod outcome;
 mod session;
+mod timestamps;
 mod twins;
 
 use std::collections::{BTreeMap, HashMap};
@@ -21,9 +22,10 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::sync::OnceCell;
 
 use self::collections::{Collections, TABLES, TYPES};
-use self::session::{Levels, Open, Session, Times};
+use self::session::{Levels, Open, Session};
+use self::timestamps::{Times, Timestamps};
 use self::twins::Twins;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
+use crate::driver::{Client, ClientClock, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -43,6 +45,8 @@ pub struct CassandraDriver {
     login: Login,
     levels: Levels,
     times: Times,
+    /// The clocks of the nodes that may be skewed.
+    clocks: Mutex<HashMap<Name, ClientClock>>,
     /// Registers are rows of two columns.
     in_twins: bool,
     /// Whether those of data types are there.
@@ -76,6 +80,7 @@ impl CassandraDriver {
             login,
             levels: Levels { read, write },
             times: if times == Some(1) { Times::Milliseconds } else { Times::Microseconds },
+            clocks: Mutex::default(),
             in_twins: columns == Some(1),
             tables: OnceCell::new(),
             sessions: Mutex::default(),
@@ -91,7 +96,10 @@ impl CassandraDriver {
         let session = all.entry(place).or_insert_with(|| {
             let limit = cluster.surroundings.connect_limit();
             let (login, address) = (self.login.clone(), node.address(PORT));
-            Arc::new(Session::new(login, address, self.levels, self.times, limit))
+            let clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
+            let clock = clocks.get(&node.name).cloned().unwrap_or_default();
+            let times = Arc::new(Timestamps::new(self.times, clock));
+            Arc::new(Session::new(login, address, self.levels, times, limit))
         });
         session.clone()
     }
@@ -119,6 +127,10 @@ impl Driver for CassandraDriver {
             return Ok(Box::new(Twins { session, levels }));
         }
         Ok(Box::new(CassandraClient { session, levels }))
+    }
+
+    fn set_clock(&self, node: &Name, clock: ClientClock) {
+        self.clocks.lock().unwrap_or_else(PoisonError::into_inner).insert(node.clone(), clock);
     }
 
     fn types(&self) -> Vec<&str> {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::net::{SocketAddr, SocketAddrV4};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use scylla::client::execution_profile::ExecutionProfile;
 use scylla::client::session_builder::SessionBuilder;
@@ -11,13 +11,13 @@ use scylla::errors::ExecutionError;
 use scylla::policies::host_filter::AllowListHostFilter;
 use scylla::policies::load_balancing::{NodeIdentifier, SingleTargetLoadBalancingPolicy};
 use scylla::policies::retry::FallthroughRetryPolicy;
-use scylla::policies::timestamp_generator::{MonotonicTimestampGenerator, TimestampGenerator};
 use scylla::response::query_result::QueryResult;
 use scylla::serialize::row::SerializeRow;
 use scylla::statement::prepared::PreparedStatement;
 use scylla::statement::unprepared::Statement;
 use scylla::statement::{Consistency, SerialConsistency};
 
+use super::timestamps::Timestamps;
 use crate::connecting::{Shared, TimeToConnect};
 use crate::driver::TableState;
 use crate::login::{Login, Way};
@@ -38,30 +38,13 @@ pub struct Levels {
     pub write: Consistency,
 }
 
-/// The times that clients give their writes. The latest wins.
-#[derive(Debug, Clone, Copy)]
-pub enum Times {
-    Microseconds,
-    /// As those that count no finer: two writes may have the same.
-    Milliseconds,
-}
-
-struct WholeMilliseconds;
-
-impl TimestampGenerator for WholeMilliseconds {
-    fn next_timestamp(&self) -> i64 {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        now.as_millis() as i64 * 1000
-    }
-}
-
 /// A session that is opened when it is first needed.
 pub struct Session {
     login: Login,
     /// The one node that it talks to.
     address: SocketAddrV4,
     levels: Levels,
-    times: Times,
+    times: Arc<Timestamps>,
     /// How long the node may take to accept a connection.
     connect_limit: Duration,
     open: Shared<Arc<Open>>,
@@ -82,7 +65,7 @@ impl Session {
         login: Login,
         address: SocketAddrV4,
         levels: Levels,
-        times: Times,
+        times: Arc<Timestamps>,
         connect_limit: Duration,
     ) -> Session {
         Session { login, address, levels, times, connect_limit, open: Shared::default() }
@@ -93,8 +76,8 @@ impl Session {
     /// # Errors
     /// Why there is none in time; no operation was sent then.
     pub async fn open(&self) -> Result<Arc<Open>, String> {
-        let Session { address, levels, times, connect_limit, .. } = *self;
-        let login = self.login.clone();
+        let Session { address, levels, connect_limit, .. } = *self;
+        let (login, times) = (self.login.clone(), Arc::clone(&self.times));
         let connecting = async move {
             Open::new(&login, address, levels, times, connect_limit).await.map(Arc::new)
         };
@@ -123,7 +106,7 @@ impl Open {
         login: &Login,
         address: SocketAddrV4,
         levels: Levels,
-        times: Times,
+        times: Arc<Timestamps>,
         limit: Duration,
     ) -> Result<Open, String> {
         let (session, way) = connect(login, address, times, limit).await?;
@@ -208,7 +191,7 @@ async fn prepare(
 
 /// What the node says of its version.
 pub async fn version(login: &Login, address: SocketAddrV4, limit: Duration) -> Option<String> {
-    let (session, _way) = connect(login, address, Times::Microseconds, limit).await.ok()?;
+    let (session, _way) = connect(login, address, Arc::default(), limit).await.ok()?;
     let asked = session.query_unpaged("SELECT release_version FROM system.local", ());
     let rows = asked.await.ok()?.into_rows_result().ok()?;
     rows.first_row::<(String,)>().ok().map(|(version,)| version)
@@ -219,7 +202,7 @@ pub async fn version(login: &Login, address: SocketAddrV4, limit: Duration) -> O
 async fn connect(
     login: &Login,
     address: SocketAddrV4,
-    times: Times,
+    times: Arc<Timestamps>,
     limit: Duration,
 ) -> Result<(scylla::client::session::Session, Way), String> {
     let way = login.way(address).await.map_err(|error| error.to_string())?;
@@ -233,10 +216,6 @@ async fn connect(
         .request_timeout(None)
         .build();
     let filter = AllowListHostFilter::new([told]).map_err(|error| error.to_string())?;
-    let times: Arc<dyn TimestampGenerator> = match times {
-        Times::Microseconds => Arc::new(MonotonicTimestampGenerator::new()),
-        Times::Milliseconds => Arc::new(WholeMilliseconds),
-    };
     let mut builder = SessionBuilder::new();
     if let (Some(user), Some(password)) = (&login.user, &login.password) {
         builder = builder.user(user, password.reveal());
