@@ -10,6 +10,9 @@ use splitbrain::support::exit::Exit;
 use splitbrain::support::screen::{Screen, say};
 
 fn main() -> ExitCode {
+    if let Some(exit) = commands::reference_node::admin() {
+        return exit.into();
+    }
     let cli = match Cli::read(env::args_os()) {
         Ok(cli) => cli,
         Err(error) => return usage(&error).into(),

@@ -71,6 +71,14 @@ when:
       remove: "{self} reference-member remove {node} --at {at}:8000"
       add: "{self} reference-member add {node} --at {at}:8000"
       start: rm {data}/journal.jsonl; {start} --joins
+    admin:
+      transfer-leader: "{self} reference-admin --at {ip}:8000 transfer-leader {to}"
+      snapshot: "{self} reference-admin --at {ip}:8000 snapshot"
+      compact: "{self} reference-admin --at {ip}:8000 compact"
+      defragment: "{self} reference-admin --at {ip}:8000 defragment"
+  - setting: { mode: failover-async }
+    admin:
+      transfer-leader: "{self} reference-admin --at {ip}:8000 transfer-leader"
   # The modes that support each bug. The node also rejects other combinations.
   - { setting: { bug: acknowledge-before-commit }, requires: { mode: [primary-sync, majority] } }
   - { setting: { bug: acknowledge-before-fsync }, requires: { mode: [majority] } }

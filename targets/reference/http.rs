@@ -138,6 +138,10 @@ impl Front {
                 let changed = replica.set_member(&node, method == Method::PUT).await;
                 changed.map_or_else(Answer::Unavailable, |()| Answer::Done)
             }
+            (&Method::POST, "admin", None, None) => {
+                let done = replica.admin(parse(&body)?).await;
+                done.map_or_else(Answer::Unavailable, |()| Answer::Done)
+            }
             (&Method::POST, "objects", Some(data_type), None) => {
                 return Ok(objects::answer(self, &data_type, parse(&body)?).await);
             }

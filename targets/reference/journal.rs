@@ -6,7 +6,7 @@
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::marker::PhantomData;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -20,6 +20,7 @@ const ENOUGH: usize = 1 << 16;
 #[derive(Debug)]
 pub struct Journal<T> {
     file: File,
+    path: PathBuf,
     /// Some bugs are in what it does.
     bug: Bug,
     /// For acknowledge-before-write: what has yet to be written.
@@ -54,8 +55,9 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         file.set_len(whole as u64)?;
         file.sync_all()?;
         // The name has to outlive a power cut too.
-        File::open(path.parent().unwrap_or(path))?.sync_all()?;
-        let journal = Journal { file, bug, gathered: Vec::new(), record: PhantomData };
+        sync_directory_of(path)?;
+        let journal =
+            Journal { file, path: path.into(), bug, gathered: Vec::new(), record: PhantomData };
         Ok((journal, records))
     }
 
@@ -75,12 +77,32 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         self.keep(records, self.bug != Bug::AcknowledgeBeforeFsync);
     }
 
+    /// Atomically replaces all records.
+    ///
+    /// # Errors
+    /// If the new file cannot be written. The journal is unchanged then.
+    pub fn rewrite(&mut self, records: &[T]) -> io::Result<()> {
+        let temporary = self.path.with_extension("new");
+        let mut file = OpenOptions::new().create(true).append(true).open(&temporary)?;
+        file.set_len(0)?;
+        let mut line = serde_json::to_vec(records)?;
+        line.push(b'\n');
+        file.write_all(&line)?;
+        file.sync_all()?;
+        std::fs::rename(&temporary, &self.path)?;
+        self.file = file;
+        // A power cut could undo the rename, and with it every later record.
+        if let Err(error) = sync_directory_of(&self.path) {
+            exit(&error);
+        }
+        Ok(())
+    }
+
     fn keep(&mut self, records: &[T], waits: bool) {
         if let Err(error) = self.try_keep(records, waits)
             && self.bug != Bug::IgnoreDiskErrors
         {
-            eprintln!("cannot write the journal: {error}. The node exits.");
-            std::process::exit(1);
+            exit(&error);
         }
     }
 
@@ -102,6 +124,15 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         self.file.write_all(&line)?;
         if waits { self.file.sync_data() } else { Ok(()) }
     }
+}
+
+fn sync_directory_of(path: &Path) -> io::Result<()> {
+    File::open(path.parent().unwrap_or(path))?.sync_all()
+}
+
+fn exit(error: &io::Error) -> ! {
+    eprintln!("cannot write the journal: {error}. The node exits.");
+    std::process::exit(1)
 }
 
 /// With apply-torn-entry operations are written without their value, which is to follow and never does. They

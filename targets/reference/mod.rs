@@ -4,6 +4,7 @@
 //! It runs from the splitbrain binary itself ([`Arguments`], [`serve`]). `README.md` in this directory
 //! describes the modes and the bugs.
 
+mod admin;
 mod bug;
 mod gather;
 mod http;
@@ -29,6 +30,7 @@ use std::sync::Arc;
 
 use tokio::net::TcpListener;
 
+pub use self::admin::{AdminArguments, administer};
 use self::bug::Bug;
 pub use self::members::{Change, MemberArguments, change_member};
 use self::mode::Mode;

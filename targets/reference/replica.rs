@@ -11,6 +11,7 @@ use splitbrain_checkers::history::Function;
 use tokio::task::JoinSet;
 
 use super::StartError;
+use super::admin::Admin;
 use super::bug::Bug;
 use super::journal::Journal;
 use super::objects::Seen;
@@ -54,6 +55,11 @@ pub trait Replica: Send + Sync {
     /// Takes a node into the cluster, or lets it go; returns when the others have agreed.
     async fn set_member(&self, _node: &str, _is_member: bool) -> Result<(), String> {
         Err("this mode does not support membership changes".to_owned())
+    }
+
+    /// Runs an administrative operation, and returns when it is done.
+    async fn admin(&self, _operation: Admin) -> Result<(), String> {
+        Err("this mode has no admin operations".to_owned())
     }
 
     /// Where every node does what the others do, nobody has to be found first.

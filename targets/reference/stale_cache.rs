@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::time::Instant;
 
+use super::admin::Admin;
 use super::operation::{Answer, Operation, Value};
 use super::replica::{MessageError, Replica, Status};
 
@@ -55,6 +56,10 @@ impl Replica for StaleCache {
 
     async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
         self.inner.peer_message(message).await
+    }
+
+    async fn admin(&self, operation: Admin) -> Result<(), String> {
+        self.inner.admin(operation).await
     }
 
     fn status(&self) -> Status {

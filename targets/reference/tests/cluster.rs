@@ -27,7 +27,7 @@ struct TestNode {
     peers: Arc<crate::reference::peers::Peers>,
     server: Arc<Server>,
     http: JoinHandle<()>,
-    _data: TempDir,
+    data: TempDir,
 }
 
 impl Drop for Cluster {
@@ -79,7 +79,7 @@ impl Cluster {
             let server = Arc::new(Server::start(mode, node, Log::Quiet).await.unwrap());
             let running = server.clone();
             let http = tokio::spawn(async move { running.run(listener).await.unwrap() });
-            nodes.push(TestNode { name, address, peers, server, http, _data: data });
+            nodes.push(TestNode { name, address, peers, server, http, data });
         }
         let cluster = Cluster { nodes, client: crate::http::client_builder(None).build().unwrap() };
         for i in 1..=count {
@@ -146,6 +146,15 @@ impl Cluster {
 
     fn url(&self, i: usize, path: &str) -> String {
         format!("http://{}/{path}", self.nodes[i - 1].address)
+    }
+
+    /// Requests an admin operation and returns the status.
+    pub async fn admin(&self, i: usize, operation: &Value) -> u16 {
+        self.send(self.client.post(self.url(i, "admin")).json(operation)).await.0
+    }
+
+    pub fn journal(&self, i: usize) -> String {
+        std::fs::read_to_string(self.nodes[i - 1].data.path().join("journal.jsonl")).unwrap()
     }
 
     /// Writes at a node and returns the status.

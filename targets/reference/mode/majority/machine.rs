@@ -1,7 +1,6 @@
 //! Raft's state machine: the registers that come of applying the committed log.
 //!
-//! The log is never purged and snapshots are never taken on a schedule; they are here because
-//! Raft may ask for one.
+//! Snapshots are taken and the log is purged only on request.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::io::Cursor;
@@ -14,6 +13,7 @@ use openraft::{
 };
 
 use super::Types;
+use super::storage::{LogStore, StoredSnapshot};
 use crate::reference::bug::Bug;
 use crate::reference::operation::{Answer, Operation, Registers, Value};
 
@@ -24,6 +24,8 @@ const LOST: usize = 20;
 #[derive(Clone)]
 pub struct Machine {
     state: Arc<Mutex<State>>,
+    /// Stores the snapshots.
+    log: LogStore,
     bug: Bug,
     /// For join-without-history: up to where a new member applies nothing.
     pub history: Arc<OnceLock<u64>>,
@@ -34,15 +36,15 @@ struct State {
     registers: Registers,
     applied: Option<LogId<u64>>,
     membership: StoredMembership<u64, EmptyNode>,
-    /// The last snapshot that was taken or received.
-    snapshot: Option<(SnapshotMeta<u64, EmptyNode>, Vec<u8>)>,
     /// For lose-write-on-failover: what the last changed registers held before.
     before: VecDeque<(String, Option<Value>)>,
 }
 
 impl Machine {
-    pub fn new(bug: Bug) -> Machine {
-        Machine { state: Arc::default(), bug, history: Arc::default() }
+    /// Starts from the log's snapshot, if it has one.
+    pub fn new(log: LogStore, bug: Bug) -> Machine {
+        let state = log.snapshot().map(State::from).unwrap_or_default();
+        Machine { state: Arc::new(Mutex::new(state)), log, bug, history: Arc::default() }
     }
 
     pub fn get(&self, key: &str) -> Option<Value> {
@@ -129,37 +131,42 @@ impl RaftStateMachine<Types> for Machine {
         meta: &SnapshotMeta<u64, EmptyNode>,
         snapshot: Box<Cursor<Vec<u8>>>,
     ) -> Result<(), StorageError<u64>> {
-        let bytes = snapshot.into_inner();
-        let registers = serde_json::from_slice(&bytes)
+        let registers: Registers = serde_json::from_slice(snapshot.get_ref())
             .map_err(|error| StorageIOError::read_snapshot(Some(meta.signature()), &error))?;
-        let mut state = self.state();
-        state.registers = registers;
-        state.applied = meta.last_log_id;
-        state.membership = meta.last_membership.clone();
-        state.snapshot = Some((meta.clone(), bytes));
+        let stored = StoredSnapshot { meta: meta.clone(), registers };
+        self.log.save_snapshot(stored.clone());
+        *self.state() = stored.into();
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>, StorageError<u64>> {
-        Ok(self
-            .state()
-            .snapshot
-            .clone()
-            .map(|(meta, bytes)| Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) }))
+        Ok(self.log.snapshot().as_ref().map(encode))
     }
 }
 
 impl RaftSnapshotBuilder<Types> for Machine {
     async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError<u64>> {
-        let mut state = self.state();
-        let bytes = serde_json::to_vec(&state.registers)
-            .map_err(|error| StorageIOError::read_state_machine(&error))?;
+        let state = self.state();
         let meta = SnapshotMeta {
             last_log_id: state.applied,
             last_membership: state.membership.clone(),
             snapshot_id: state.applied.map(|id| id.to_string()).unwrap_or_default(),
         };
-        state.snapshot = Some((meta.clone(), bytes.clone()));
-        Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) })
+        let stored = StoredSnapshot { meta, registers: state.registers.clone() };
+        let snapshot = encode(&stored);
+        self.log.save_snapshot(stored);
+        Ok(snapshot)
     }
+}
+
+impl From<StoredSnapshot> for State {
+    fn from(StoredSnapshot { meta, registers }: StoredSnapshot) -> State {
+        let (applied, membership) = (meta.last_log_id, meta.last_membership);
+        State { registers, applied, membership, before: VecDeque::new() }
+    }
+}
+
+fn encode(stored: &StoredSnapshot) -> Snapshot<Types> {
+    let bytes = serde_json::to_vec(&stored.registers).expect("all keys are text");
+    Snapshot { meta: stored.meta.clone(), snapshot: Box::new(Cursor::new(bytes)) }
 }

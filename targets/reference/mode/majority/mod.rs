@@ -8,6 +8,7 @@
 //! A follower that was cut off has stood for election in vain and comes back with a higher term,
 //! which costs an election after the heal: openraft 0.9 has no pre-vote.
 
+mod admin;
 mod lease;
 mod machine;
 mod network;
@@ -30,6 +31,7 @@ use self::read_index::ReadIndex;
 use self::storage::LogStore;
 use super::{Mode, Starting};
 use crate::reference::StartError;
+use crate::reference::admin::Admin;
 use crate::reference::bug::Bug;
 use crate::reference::operation::{Answer, Operation, Value};
 use crate::reference::peers::{MESSAGE_LIMIT, OPERATION_LIMIT, Peers};
@@ -86,6 +88,8 @@ enum Message {
     Append(AppendEntriesRequest<Types>),
     Vote(VoteRequest<u64>),
     InstallSnapshot(InstallSnapshotRequest<Types>),
+    /// The leader asks its successor to start an election.
+    TimeoutNow,
 }
 
 struct Majority {
@@ -95,17 +99,21 @@ struct Majority {
     read_index: ReadIndex,
     lease: Arc<Lease>,
     machine: Machine,
+    log: LogStore,
+    /// Locked during a leader transfer.
+    transfer: tokio::sync::Mutex<()>,
 }
 
 pub fn start(node: Node, reads: Reads) -> Starting {
     Box::pin(async move {
         let (journal, records) = node.open_journal()?;
-        let machine = Machine::new(node.bug);
+        let log = LogStore::new(journal, records);
+        let machine = Machine::new(log.clone(), node.bug);
         let raft = Raft::new(
             node.index,
             Arc::new(config()?),
             Network(node.peers.clone()),
-            LogStore::new(journal, records),
+            log.clone(),
             machine.clone(),
         )
         .await
@@ -122,7 +130,9 @@ pub fn start(node: Node, reads: Reads) -> Starting {
         if node.bug == Bug::TimerLease {
             node.tasks.spawn(count_ticks(lease.clone()));
         }
-        Ok(Arc::new(Majority { node, reads, raft, read_index, lease, machine }) as Arc<dyn Replica>)
+        let transfer = tokio::sync::Mutex::default();
+        let replica = Majority { node, reads, raft, read_index, lease, machine, log, transfer };
+        Ok(Arc::new(replica) as Arc<dyn Replica>)
     })
 }
 
@@ -136,6 +146,10 @@ fn config() -> Result<openraft::Config, StartError> {
         // Few enough for that limit on a busy machine, or a follower could never catch up.
         max_payload_entries: 50,
         snapshot_policy: SnapshotPolicy::Never,
+        // Only `compact` purges the log.
+        max_in_snapshot_log_to_keep: u64::MAX,
+        snapshot_max_chunk_size: 64 << 10,
+        install_snapshot_timeout: 5_000,
         replication_lag_threshold: u64::MAX,
         ..openraft::Config::default()
     };
@@ -186,6 +200,11 @@ impl Majority {
         leader.map(|id| name_of(&self.node.peers, id))
     }
 
+    fn id_of(&self, node: &str) -> Result<u64, String> {
+        let position = self.node.peers.all().iter().position(|name| name == node);
+        Ok(position.ok_or_else(|| format!("unknown node {node}"))? as u64 + 1)
+    }
+
     /// Carries an operation out as the leader.
     async fn lead(&self, operation: Operation) -> Answer {
         if self.leader().as_deref() != Some(&*self.node.name) {
@@ -193,6 +212,9 @@ impl Majority {
         }
         if self.lost_majority() && !self.ignores_majority(&operation) {
             return operation.not_done("the leader has not heard from a majority for 1 s");
+        }
+        if !operation.is_read() && self.transfer.try_lock().is_err() {
+            return operation.not_done("a leader transfer is in progress");
         }
         match &operation {
             Operation::Read { key } => self.read(key).await,
@@ -251,8 +273,7 @@ impl Majority {
 
     /// Changes the members as the leader.
     async fn change(&self, node: &str, is_member: bool) -> Result<(), String> {
-        let position = self.node.peers.all().iter().position(|name| name == node);
-        let id = position.ok_or_else(|| format!("unknown node {node}"))? as u64 + 1;
+        let id = self.id_of(node)?;
         let change = match is_member {
             true => ChangeMembers::AddVoters([(id, EmptyNode {})].into()),
             false => ChangeMembers::RemoveVoters([id].into()),
@@ -339,6 +360,9 @@ impl Replica for Majority {
             }
             Message::Vote(request) => encode(&self.raft.vote(request).await),
             Message::InstallSnapshot(request) => encode(&self.raft.install_snapshot(request).await),
+            Message::TimeoutNow => {
+                encode(&self.raft.trigger().elect().await.map_err(|error| error.to_string()))
+            }
         }
     }
 
@@ -352,6 +376,10 @@ impl Replica for Majority {
                 answer.map_err(|error| error.to_string())?
             }
         }
+    }
+
+    async fn admin(&self, operation: Admin) -> Result<(), String> {
+        self.run_admin(operation).await
     }
 
     fn status(&self) -> Status {

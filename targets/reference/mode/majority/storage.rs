@@ -1,4 +1,4 @@
-//! Raft's log, vote and commit index: in memory, and in the journal for a restart.
+//! Raft's log, vote, commit index and snapshot: in memory, and in the journal for a restart.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -6,11 +6,14 @@ use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
-use openraft::{Entry, LogId, OptionalSend, RaftLogReader, StorageError, Vote};
+use openraft::{
+    EmptyNode, Entry, LogId, OptionalSend, RaftLogReader, SnapshotMeta, StorageError, Vote,
+};
 use serde::{Deserialize, Serialize};
 
 use super::Types;
 use crate::reference::journal::Journal;
+use crate::reference::operation::Registers;
 
 /// What is on disk.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,6 +25,13 @@ pub enum Record {
     Truncated(u64),
     /// Everything up to this entry is gone.
     Purged(LogId<u64>),
+    Snapshot(StoredSnapshot),
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct StoredSnapshot {
+    pub meta: SnapshotMeta<u64, EmptyNode>,
+    pub registers: Registers,
 }
 
 /// A handle on the log; clones share it.
@@ -34,16 +44,55 @@ struct Log {
     committed: Option<LogId<u64>>,
     purged: Option<LogId<u64>>,
     entries: BTreeMap<u64, Entry<Types>>,
+    snapshot: Option<StoredSnapshot>,
 }
 
 impl LogStore {
     pub fn new(journal: Journal<Record>, records: Vec<Record>) -> LogStore {
-        let mut log =
-            Log { journal, vote: None, committed: None, purged: None, entries: BTreeMap::new() };
+        let mut log = Log {
+            journal,
+            vote: None,
+            committed: None,
+            purged: None,
+            entries: BTreeMap::new(),
+            snapshot: None,
+        };
         for record in records {
             log.take(record);
         }
         LogStore(Arc::new(Mutex::new(log)))
+    }
+
+    /// The last snapshot that was taken or received.
+    pub fn snapshot(&self) -> Option<StoredSnapshot> {
+        self.log().snapshot.clone()
+    }
+
+    /// Stores a snapshot unless there is a newer one.
+    pub fn save_snapshot(&self, snapshot: StoredSnapshot) {
+        let mut log = self.log();
+        if snapshot.meta.last_log_id < log.covered() {
+            return;
+        }
+        let purged = log.purged.filter(|purged| Some(*purged) <= snapshot.meta.last_log_id);
+        let records = [Record::Snapshot(snapshot)].into_iter().chain(purged.map(Record::Purged));
+        log.record_all(records.collect());
+    }
+
+    /// Rewrites the journal with only the records that a restart needs.
+    pub fn defragment(&self) -> Result<(), String> {
+        let mut log = self.log();
+        if log.purged > log.covered() {
+            return Err("a snapshot is being installed".to_owned());
+        }
+        let mut records = vec![Record::Committed(log.committed)];
+        records.extend(log.vote.map(Record::Vote));
+        records.extend(log.snapshot.clone().map(Record::Snapshot));
+        records.extend(log.purged.map(Record::Purged));
+        records.extend(log.entries.values().cloned().map(Record::Entry));
+        log.journal
+            .rewrite(&records)
+            .map_err(|error| format!("cannot rewrite the journal: {error}"))
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
@@ -66,7 +115,18 @@ impl Log {
                 self.entries = self.entries.split_off(&(last.index + 1));
                 self.purged = Some(last);
             }
+            Record::Snapshot(snapshot) => self.snapshot = Some(snapshot),
         }
+    }
+
+    /// The last entry in the snapshot.
+    fn covered(&self) -> Option<LogId<u64>> {
+        self.snapshot.as_ref()?.meta.last_log_id
+    }
+
+    fn record_all(&mut self, records: Vec<Record>) {
+        self.journal.append_all(&records);
+        records.into_iter().for_each(|record| self.take(record));
     }
 
     fn record(&mut self, record: Record) {
@@ -127,11 +187,7 @@ impl RaftLogStorage<Types> for LogStore {
         I: IntoIterator<Item = Entry<Types>> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let records: Vec<_> = entries.into_iter().map(Record::Entry).collect();
-        let mut log = self.log();
-        log.journal.append_all(&records);
-        records.into_iter().for_each(|record| log.take(record));
-        drop(log);
+        self.log().record_all(entries.into_iter().map(Record::Entry).collect());
         callback.log_io_completed(Ok(()));
         Ok(())
     }
@@ -142,7 +198,13 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn purge(&mut self, log_id: LogId<u64>) -> Result<(), StorageError<u64>> {
-        self.log().record(Record::Purged(log_id));
+        let mut log = self.log();
+        // Raft purges while a received snapshot is still being installed. A crash in between must not
+        // lose the entries, so `save_snapshot` makes such a purge durable.
+        match Some(log_id) <= log.covered() {
+            true => log.record(Record::Purged(log_id)),
+            false => log.take(Record::Purged(log_id)),
+        }
         Ok(())
     }
 }

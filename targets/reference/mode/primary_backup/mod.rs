@@ -21,6 +21,7 @@ use self::log::{Adopt, Log};
 use self::shipping::Append;
 use self::state::State;
 use super::Starting;
+use crate::reference::admin::Admin;
 use crate::reference::bug::Bug;
 use crate::reference::operation::{Answer, Operation, Value};
 use crate::reference::peers::OPERATION_LIMIT;
@@ -182,6 +183,14 @@ impl Replica for PrimaryBackup {
             Message::Append(append) => encode(&self.state().append(append, self.node.bug)),
             Message::Adopt(adopt) => encode(&self.state().adopt(adopt, self.node.bug)),
             Message::Vote(ballot) => encode(&self.state().vote(&ballot)),
+        }
+    }
+
+    async fn admin(&self, operation: Admin) -> Result<(), String> {
+        let mut state = self.state();
+        match operation {
+            Admin::TransferLeader { to: None } if self.policy.failover => state.resign(),
+            _ => Err("this mode does not support the operation".to_owned()),
         }
     }
 

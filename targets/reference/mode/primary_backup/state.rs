@@ -171,6 +171,16 @@ impl State {
         self.held.clear();
     }
 
+    /// Steps down, and stays out of the next election so that another node wins it.
+    pub fn resign(&mut self) -> Result<(), String> {
+        if self.role != Role::Primary {
+            return Err("this node is not the primary".to_owned());
+        }
+        self.step_down(self.term);
+        self.heard = Some(Instant::now() + 4 * FAILURE_LIMIT);
+        Ok(())
+    }
+
     /// Gives its vote or not: one per term, only if it misses its primary too, and only to a
     /// candidate that has at least as much.
     pub fn vote(&mut self, ballot: &Ballot) -> Vote {
