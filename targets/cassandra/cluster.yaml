@@ -130,7 +130,12 @@ files:
     -Dcassandra.storagedir={data}
     -Dcassandra.logdir={data}
     -Dlogback.configurationFile=file://{data}/logback.xml
+    -Dcassandra.jmx.local.port=7199
     -Dcassandra-foreground=yes
+  nodetool: |
+    exec java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '{tools}/lib/cassandra-5.0.6/*' \
+      -Duser.home={data} -Dlogback.configurationFile=file://{data}/logback.xml \
+      org.apache.cassandra.tools.NodeTool "$@"
 start: >
   exec java @{data}/jvm.options -cp '{data}:{tools}/lib/cassandra-5.0.6/*'
   org.apache.cassandra.service.CassandraDaemon
@@ -154,5 +159,11 @@ prepare: >
   'QUERY CREATE TABLE IF NOT EXISTS splitbrain.registers
   (key text PRIMARY KEY, value text, nothing boolean)'
   'QUERY SELECT key FROM splitbrain.registers' | grep ROWS && exit; done; exit 1
+admin:
+  flush: sh {data}/nodetool flush splitbrain
+  snapshot: sh {data}/nodetool snapshot splitbrain
+  # A major compaction only merges what has been flushed.
+  compact: sh {data}/nodetool flush splitbrain && sh {data}/nodetool compact splitbrain
+  repair: sh {data}/nodetool repair --full splitbrain
 version: >
   ls {tools}/lib/cassandra-5.0.6 | sed -n 's/^cassandra-all-\(.*\)\.jar$/\1/p'

@@ -95,6 +95,11 @@ ready:
     WHERE variable_name IN ('wsrep_cluster_size', 'wsrep_local_state_comment')"
   contains: 3,Synced
   within: 90s
+admin:
+  # The client exits with code 0 even if the table reports an error.
+  defragment: >
+    mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e 'OPTIMIZE TABLE splitbrain.registers' |
+    awk '{{ print }} /status\tOK/ {{ ok = 1 }} END {{ exit !ok }}'
 version: /usr/sbin/mariadbd --version | sed 's/.*Ver \([^ -]*\).*/\1/'
 
 mysql: { user: splitbrain, password: splitbrain, database: splitbrain }

@@ -80,6 +80,11 @@ ready:
     -e "SELECT 'replicated' FROM (SELECT COUNT(*) FROM registers) AS there"
   contains: replicated
   within: 60s
+admin:
+  # The client exits with code 0 even if the table reports an error.
+  defragment: >
+    mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e 'OPTIMIZE TABLE splitbrain.registers' |
+    awk '{{ print }} /status\tOK/ {{ ok = 1 }} END {{ exit !ok }}'
 version: /usr/sbin/mariadbd --version | sed 's/.*Ver \([^ -]*\).*/\1/'
 
 mysql: { user: splitbrain, password: splitbrain, database: splitbrain }

@@ -53,4 +53,11 @@ listens: 27017
 prepare: >
   set -- {addresses}; HOME=$TMPDIR mongosh --quiet --host $1
   --eval "rs.initiate({{ _id: 'splitbrain', members: [{members}] }})"
+admin:
+  # The old primary cannot be elected for 5 s, and waits at most 4 s for a secondary to catch up.
+  transfer-leader: mongosh --quiet --host {ip} --eval 'rs.stepDown(5, 4)'
+  snapshot: >
+    mongosh --quiet --host {ip} --eval 'db.adminCommand({{ fsync: 1 }})'
+  compact: >
+    mongosh --quiet --host {ip} splitbrain --eval 'db.runCommand({{ compact: "registers", force: true }})'
 version: mongod --version | sed -n 's/^db version v//p'

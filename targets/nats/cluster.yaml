@@ -51,4 +51,29 @@ prepare: >
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.logs" "${{#logs}}" "$logs" >&3;
   [ "$(grep -m 2 -c "\"created\":" <&3)" = 2 ]' streams $ip && exit 0;
   done; sleep 0.5; done; echo "no stream was made"; exit 1
+admin:
+  transfer-leader: |
+    exec timeout 20 bash -c '
+    exec 3<>/dev/tcp/{ip}/4222
+    printf "CONNECT {{\"verbose\":false}}\r\nSUB response 1\r\n" >&3
+    for stream in logs KV_registers; do
+      printf "PUB %s response 0\r\n\r\n" "\$JS.API.STREAM.LEADER.STEPDOWN.$stream" >&3
+      grep -m 1 stream_leader_stepdown_response <&3 | tee /dev/stderr | grep -q "\"success\":true" || exit 1
+    done'
+  # Downloads a backup of the bucket. Each chunk is acknowledged, and an empty one ends it.
+  snapshot: |
+    exec timeout 50 bash -c '
+    exec 3<>/dev/tcp/{ip}/4222
+    request="{{\"deliver_subject\":\"chunks\"}}"
+    printf "CONNECT {{\"verbose\":false}}\r\nSUB response 1\r\nSUB chunks 2\r\n" >&3
+    printf "PUB %s response %s\r\n%s\r\n" "\$JS.API.STREAM.SNAPSHOT.KV_registers" ${{#request}} "$request" >&3
+    while IFS=$(printf " \r") read -r kind subject _ reply size <&3; do
+      case $kind/$subject/$size in
+        PING/*) printf "PONG\r\n" >&3;;
+        MSG/response/*) read -r body <&3; case $body in *\"error\"*) echo "$body"; exit 1;; esac;;
+        MSG/chunks/) exit 0;;
+        MSG/chunks/*) head -c $((size + 2)) <&3 > /dev/null; printf "PUB %s 0\r\n\r\n" "$reply" >&3;;
+      esac
+    done
+    exit 1'
 version: nats-server --version | sed 's/.*v//'

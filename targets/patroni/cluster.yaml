@@ -16,6 +16,7 @@ needs:
   - { program: /usr/lib/postgresql/*/bin/postgres, or: postgres, debian: postgresql }
   - { program: patroni, debian: patroni }
   - { program: etcd, debian: etcd-server }
+  - { program: curl, debian: curl, for: admin }
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:
@@ -89,4 +90,10 @@ ready:
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
   within: 90s
+admin:
+  transfer-leader: >
+    curl -sS --fail-with-body http://{ip}:8008/switchover -d '{{"leader": "{node}", "candidate": "{to}"}}'
+  snapshot: psql --host {ip} --username postgres --command CHECKPOINT
+  compact: psql --host {ip} --username postgres --command VACUUM
+  defragment: psql --host {ip} --username postgres --command 'VACUUM FULL'
 version: patroni --version | sed 's/[^0-9]*//'

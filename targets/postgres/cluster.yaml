@@ -97,6 +97,10 @@ ready:
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
   within: 60s
+admin:
+  snapshot: psql --host {ip} --username postgres --command CHECKPOINT
+  compact: psql --host {ip} --username postgres --command VACUUM
+  defragment: psql --host {ip} --username postgres --command 'VACUUM FULL'
 version: |
   PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
   postgres --version | sed 's/[^0-9]*\([0-9.]*\).*/\1/'

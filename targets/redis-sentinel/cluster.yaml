@@ -70,4 +70,15 @@ ready:
   command: redis-cli -h {ip} -p 26379 info sentinel
   contains: "slaves=2,sentinels=3"
   within: 60s
+admin:
+  transfer-leader: redis-cli -e -h {ip} -p 26379 sentinel failover main
+  snapshot: >
+    redis-cli -e -h {ip} bgsave &&
+    while redis-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
+  compact: >
+    redis-cli -e -h {ip} bgrewriteaof &&
+    while redis-cli -h {ip} info persistence | grep -Eq 'aof_rewrite_(in_progress|scheduled):1';
+    do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep aof_last_bgrewrite_status:ok
 version: redis-server --version | sed 's/.*v=\([^ ]*\).*/\1/'

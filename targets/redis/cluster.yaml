@@ -75,4 +75,20 @@ ready:
     echo replicated
   contains: replicated
   within: 60s
+admin:
+  # Promotes the node's replica.
+  transfer-leader: >
+    id=$(redis-cli -e -h {ip} cluster myid) &&
+    replica=$(redis-cli -h {ip} cluster replicas $id | sed -n '1s/^[^ ]* \([^:]*\):[0-9].*/\1/p') &&
+    if [ "$replica" ]; then redis-cli -e -h $replica cluster failover;
+    else echo "{node} has no replica"; exit 1; fi
+  snapshot: >
+    redis-cli -e -h {ip} bgsave &&
+    while redis-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
+  compact: >
+    redis-cli -e -h {ip} bgrewriteaof &&
+    while redis-cli -h {ip} info persistence | grep -Eq 'aof_rewrite_(in_progress|scheduled):1';
+    do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep aof_last_bgrewrite_status:ok
 version: redis-server --version | sed 's/.*v=\([^ ]*\).*/\1/'

@@ -17,12 +17,19 @@ needs:
       module: go.etcd.io/etcd/server/v3
       version: v3.5.5
       checksum: "h1:jNjYm/9s+f9A9r6+SC4RvNaz6AqixpOvhrFdT0PvIj0="
+  - { program: etcdctl, debian: etcd-client, for: admin }
 start: >
   exec etcd-{version} --name {node} --data-dir {data}/etcd
   --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
   --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
   --initial-cluster {node}=http://{ip}:2380 --log-outputs stderr
 errors: ["panic: ", "fatal error: "]
+admin:
+  snapshot: etcdctl --endpoints {ip}:2379 snapshot save {data}/backup.db && rm {data}/backup.db
+  compact: >
+    revision=$(etcdctl --endpoints {ip}:2379 endpoint status -w fields | sed -n 's/^"Revision" : //p') &&
+    etcdctl --endpoints {ip}:2379 compaction --physical "$revision"
+  defragment: etcdctl --endpoints {ip}:2379 --command-timeout 50s defrag
 ready: { http: "http://{ip}:2379/health", contains: '"health":"true"', within: 30s }
 
 http:

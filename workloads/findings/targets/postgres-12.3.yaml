@@ -13,6 +13,7 @@ needs:
       checksum: "sha256:06f69e83ea1f38c72e3e20f843541adc67bfbcaba049d5a637a2d3e591f91eb9"
   - { program: unzip, debian: unzip }
   - { program: xz, debian: xz-utils }
+  - { program: psql, debian: postgresql-client, for: admin }
 files:
   pg_hba.conf: |
     host all all all trust
@@ -30,4 +31,8 @@ start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh sta
 errors: ["PANIC: ", "TRAP: ", "was terminated by signal 11:", "was terminated by signal 6:"]
 # The package has no client, so readiness is read from the server's PID file.
 ready: { command: "sed -n 8p {data}/database/postmaster.pid", contains: ready, within: 60s }
+admin:
+  snapshot: psql --host {ip} --username postgres --command CHECKPOINT
+  compact: psql --host {ip} --username postgres --command VACUUM
+  defragment: psql --host {ip} --username postgres --command 'VACUUM FULL'
 version: echo 12.3
