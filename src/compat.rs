@@ -78,8 +78,10 @@ pub mod plan {
     use std::fmt;
     use std::time::Duration;
 
+    use splitbrain_checkers::history::Name;
+
     use crate::faults::FaultSpec;
-    use crate::plan::{NodeFault, Phase};
+    use crate::plan::{NodeFault, Partition, Phase};
 
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     pub enum Turn {
@@ -112,6 +114,32 @@ pub mod plan {
         }
         moments.sort_by_key(|(at, rank, _)| (*at, *rank));
         moments.into_iter().map(|(at, _, moment)| (at, moment)).collect()
+    }
+
+    #[doc(hidden)]
+    impl Phase {
+        pub fn cuts(&self) -> impl Iterator<Item = (&Partition, &[Name])> {
+            let drawn: &[Vec<Name>] = match self {
+                Phase::Faults { drawn, .. } => drawn,
+                _ => &[],
+            };
+            let of = |position: usize| drawn.get(position).map_or(&[][..], Vec::as_slice);
+            self.partitions().iter().enumerate().map(move |(at, partition)| (partition, of(at)))
+        }
+
+        pub fn node_faults(&self) -> &[NodeFault] {
+            match self {
+                Phase::Faults { nodes, .. } => nodes,
+                _ => &[],
+            }
+        }
+
+        pub fn partitions(&self) -> &[Partition] {
+            match self {
+                Phase::Faults { partitions, .. } => partitions,
+                _ => &[],
+            }
+        }
     }
 
     #[doc(hidden)]

@@ -79,8 +79,8 @@ impl FaultSpec {
         }
     }
 
-    /// Replaces every name in its target and its options with any number of names.
-    fn map_names(&self, mut map: impl FnMut(&str) -> Vec<Name>) -> FaultSpec {
+    /// Replaces every name in its target, its options and its triggers with any number of names.
+    pub(crate) fn map_names(&self, mut map: impl FnMut(&str) -> Vec<Name>) -> FaultSpec {
         let mut spec = self.clone();
         let mut list = |names: &mut Vec<Name>| {
             *names = names.iter().flat_map(|name| map(name)).collect();
@@ -98,6 +98,13 @@ impl FaultSpec {
                 }
             }
             _ => {}
+        }
+        for trigger in spec.timing.when.iter_mut().chain(&mut spec.timing.until) {
+            if let TriggerEvent::Log { node: Some(node), .. } = &mut trigger.event
+                && let [one] = &map(node)[..]
+            {
+                *node = one.clone();
+            }
         }
         for option in self.kind().map_or(&[][..], |kind| kind.injector.node_options()) {
             if let Some(value) = self.options.value(option) {

@@ -93,6 +93,15 @@ impl FaultSpec {
         self.kind().is_some_and(|kind| kind.is_brief(&self.options))
     }
 
+    /// Whether it ends by itself, so that `until: others-end` waits for it.
+    pub(crate) fn has_own_end(&self) -> bool {
+        let timing = &self.timing;
+        match &timing.until {
+            Some(until) => until.event != super::TriggerEvent::OthersEnd,
+            None => !timing.lasts.is_zero() || !timing.rolling.is_zero() || self.is_brief(),
+        }
+    }
+
     /// Its injections in a phase of this length. Requires [`drawn`](Self::drawn).
     pub fn turns(&self, phase: Duration) -> Vec<Turn> {
         let Timing { from, lasts, rolling, .. } = self.timing;

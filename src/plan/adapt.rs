@@ -9,7 +9,7 @@ use super::model::{Check, Partition, Phase, Plan, Workload};
 use super::source::Source;
 use super::workload::Draft;
 use super::{built_in, other_faults};
-use crate::faults::{Choice, FaultTarget};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 
 const REMOVE: &str = "remove";
 
@@ -40,7 +40,7 @@ pub fn to_target(draft: &mut Draft, cluster: &Cluster, is_built_in: bool) {
         && cluster.no_primary
     {
         let node = &nodes[(draft.seed % nodes.len() as u64) as usize];
-        workload.phases.iter_mut().for_each(|phase| without_leader(phase, node));
+        workload.phases.iter_mut().for_each(|phase| without_leader(phase, node, nodes));
     }
 }
 
@@ -58,17 +58,31 @@ pub fn durability(draft: &mut Draft, is_built_in: bool, replaced: bool) {
     }
 }
 
-/// Aims the faults that need a leader at a random node. Simultaneous ones were meant for the same
-/// node, so they all get `shared`.
-fn without_leader(phase: &mut Phase, shared: &Name) {
-    let (isolate, choice) = match faults_needing_leader(phase) {
-        0 | 1 => (Partition::IsolateOne, Choice::One),
-        _ => (Partition::IsolateNode(shared.clone()), Choice::Nodes(vec![shared.clone()])),
-    };
-    phase.change_faults(|fault| match &mut fault.target {
-        FaultTarget::Links(shape) if shape.needs_primary() => *shape = isolate.clone(),
-        FaultTarget::Nodes(nodes) if nodes.needs_primary() => *nodes = choice.clone(),
-        _ => {}
+/// Replaces roles with nodes. A single fault gets a random node. Otherwise `leader` plays the leader, so
+/// that each role is the same node throughout the phase.
+fn without_leader(phase: &mut Phase, leader: &Name, nodes: &[Name]) {
+    let roles = Roles { primary: Some(leader.clone()), ..Roles::default() };
+    let is_single = faults_needing_leader(phase) == 1;
+    phase.change_faults(|fault| {
+        let named = fault.with_roles(nodes, &roles);
+        let is_random = is_single && named == *fault;
+        let replica = fault.replica(nodes, &roles).unwrap_or_else(|| leader.clone());
+        let select = |node: &Name| match is_random {
+            true => Choice::One,
+            false => Choice::Nodes(vec![node.clone()]),
+        };
+        let isolate = |node: &Name| match is_random {
+            true => Partition::IsolateOne,
+            false => Partition::IsolateNode(node.clone()),
+        };
+        let target = match &named.target {
+            FaultTarget::Nodes(Choice::Primary) => FaultTarget::Nodes(select(leader)),
+            FaultTarget::Nodes(Choice::Replica) => FaultTarget::Nodes(select(&replica)),
+            FaultTarget::Links(Partition::IsolatePrimary) => FaultTarget::Links(isolate(leader)),
+            FaultTarget::Links(Partition::IsolateReplica) => FaultTarget::Links(isolate(&replica)),
+            other => other.clone(),
+        };
+        *fault = FaultSpec { target, ..named };
     });
 }
 

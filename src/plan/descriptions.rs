@@ -34,10 +34,19 @@ pub const WORKLOAD: Descriptions = &[
 const PARTITION: (&str, &str) = ("partition", "A network partition. See `splitbrain list faults`.");
 const NODE: (&str, &str) = (
     "node",
-    "The nodes that a fault hits: names, or one, primary, replica, minority, majority or all.",
+    "The nodes that a fault hits: names, or one, primary, replica, replicas, minority, majority or all.",
 );
 const FROM: (&str, &str) = ("from", "Delay from the start of the phase until the fault starts.");
 const ROLLING: (&str, &str) = ("rolling", "Hit the nodes one at a time, at this interval.");
+const WHEN: (&str, &str) = (
+    "when",
+    "Start the fault at an event: new-leader, write-elsewhere or `{ log: TEXT }`. The run cannot pass \
+     if it never occurs.",
+);
+const UNTIL: (&str, &str) = (
+    "until",
+    "End the fault at an event: new-leader, write-elsewhere, others-end or `{ log: TEXT }`.",
+);
 
 pub const PHASE: Descriptions = &[
     ("healthy", "Run the clients without faults for this long."),
@@ -47,11 +56,14 @@ pub const PHASE: Descriptions = &[
     ("after", "Heal the fault after this long, instead of at the end of the phase."),
     ("settle", "Stop writing and do the final reads, for at most this long."),
     ("random", "A schedule of faults chosen by the seed."),
+    ("roles", "`fixed`: primary and replica mean the same nodes for the whole phase."),
     ("repeat", "Run this phase, or the group in `phases`, this many times."),
     ("phases", "A group of phases to `repeat`."),
     NODE,
     FROM,
     ROLLING,
+    WHEN,
+    UNTIL,
 ];
 
 pub const FAULT: Descriptions = &[
@@ -60,6 +72,8 @@ pub const FAULT: Descriptions = &[
     NODE,
     FROM,
     ROLLING,
+    WHEN,
+    UNTIL,
 ];
 
 /// Fields of both kinds of target file.

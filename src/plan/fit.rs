@@ -5,6 +5,8 @@
 
 pub mod cuts;
 mod faults;
+mod nodes;
+mod timing;
 
 use std::time::Duration;
 
@@ -132,7 +134,8 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
     }
     for (number, phase) in workload.phases.iter().enumerate() {
         for (position, fault) in phase.faults().iter().enumerate() {
-            faults::check((number, position), fault, phase.length(), cluster, &mut problems);
+            faults::check((number, position), fault, cluster, &mut problems);
+            timing::check((number, position), fault, workload, cluster, &mut problems);
         }
     }
     problems.0.extend(super::admin::problems(workload, cluster));

@@ -62,6 +62,8 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
     let mut has_fault = false;
     let phases = draft.workload.phases.iter_mut().enumerate();
     for (number, phase) in phases.filter(|(_, phase)| phase.is_fault()) {
+        let fixed_roles = phase.has_fixed_roles();
+        read.iter_mut().for_each(|read| read.spec.timing.fixed_roles = fixed_roles);
         let (replaced, read) = fault::phase_of(read.clone(), phase.length());
         *phase = replaced;
         places.0.extend(read.into_iter().enumerate().map(|(at, read)| ((number, at), read.bytes)));

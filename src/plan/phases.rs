@@ -29,7 +29,7 @@ pub static PARTS: [(&str, &LazyLock<Schema<'static>>, Descriptions); 2] =
 
 /// What a phase may hold.
 static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
-    let own: [Field; 9] = [
+    let own: [Field; 10] = [
         ("healthy", "3s", Shape::Text),
         fault::field(&PARTITION),
         ("faults", TWO_FAULTS, Shape::List(&Shape::Part("fault"))),
@@ -37,6 +37,7 @@ static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
         ("after", "3s", Shape::Text),
         ("settle", "10s", Shape::Text),
         ("random", "{ faults: [partition, kill, pause] }", Shape::Fields(&RANDOM)),
+        ("roles", "fixed", Shape::Word(|| vec!["fixed"])),
         ("repeat", "4", Shape::Count),
         ("phases", GROUP, Shape::List(&Shape::Part("phase"))),
     ];
@@ -151,7 +152,8 @@ fn append(reader: &Reader, fields: &Fields, kind: &Entry, draft: &mut Draft) -> 
 fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
     let advice = |entry: &Entry| match (&*entry.key, &*kind.key) {
         ("for", "phases") => Some("move it to a phase of the group"),
-        ("for" | "repeat", _) => None,
+        ("for" | "repeat", _) | ("roles", "faults") => None,
+        ("roles", _) => Some("move it to a phase with `faults`"),
         (key, _) if is_kind(key) => None,
         _ => Some("move it beside a fault such as `kill`, or remove it"),
     };
@@ -250,7 +252,12 @@ fn faults(
         }
         _ => vec![fault::read(reader, fields, kind, "after", draft)],
     };
-    let read: Vec<Read> = read.into_iter().collect::<Option<_>>()?;
+    let roles = fields
+        .get("roles")
+        .map(|it| reader.word(&it.value, "value of `roles`", &[("fixed", true)]));
+    let mut read: Vec<Read> = read.into_iter().collect::<Option<_>>()?;
+    let fixed_roles = roles.unwrap_or(Some(false))?;
+    read.iter_mut().for_each(|read| read.spec.timing.fixed_roles = fixed_roles);
     Some(fault::phase_of(read, length?))
 }
 

@@ -7,6 +7,7 @@ use super::expect::Expectation;
 use super::model::{NodePlan, Phase, Plan, ReadyProbe, Target, Workload};
 use super::site::{Clients, Server, Site, SshHost};
 use super::workload::running_time;
+use crate::faults::FaultSpec;
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
@@ -73,9 +74,10 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
     for phase in &workload.phases {
         let length = match phase {
             Phase::Settle { limit } => format!("<= {}", time(*limit)),
+            _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
             _ => time(phase.length()),
         };
-        let what = match phase {
+        let mut what = match phase {
             Phase::Healthy { .. } => "healthy".to_string(),
             Phase::Settle { .. } => {
                 "settle: final reads of every key until all nodes agree".to_string()
@@ -94,6 +96,9 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
                 format!("partition: {}{longer}", phase.faults_in_words())
             }
         };
+        if phase.has_fixed_roles() {
+            what += ", with the roles fixed at the start of the phase";
+        }
         let head = format!("{:>8}  {length:>9}  ", time(start));
         page.wrapped(&head, PHASE_INDENT, &what);
         if phase.has_partition() {
@@ -114,6 +119,13 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
         total += &format!(", plus at most {} to settle", time(start - running));
     }
     page.put(&format!("{:>8}  {total}", "total"));
+}
+
+/// A phase with an `until` ends as soon as all its faults have ended.
+fn may_end_early(phase: &Phase) -> bool {
+    let faults = phase.faults();
+    let has_until = |fault: &FaultSpec| fault.timing.until.is_some();
+    faults.iter().any(has_until) && faults.iter().all(|it| has_until(it) || it.has_own_end())
 }
 
 /// Clients, rates, operations, keys and checks.

@@ -5,8 +5,9 @@ use splitbrain_checkers::history::Name;
 use super::dealt;
 use super::model::{Check, Partition, Phase, Workload, cap_phases};
 use super::partition::BOTH_WAYS;
+use super::timing::EVENTS;
 use super::workload::AUTO;
-use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
@@ -101,11 +102,12 @@ fn written_phase(phase: &Phase) -> String {
     };
     let length = time(phase.length());
     let has_own_times = phase.faults().iter().any(|fault| !fault.timing.lasts.is_zero());
-    if let ([fault], false) = (&faults[..], has_own_times) {
+    let roles = if phase.has_fixed_roles() { "    roles: fixed\n" } else { "" };
+    if let ([fault], false, "") = (&faults[..], has_own_times, roles) {
         return format!("  - {{ {fault}, for: {length} }}\n");
     }
     let faults = faults.iter().map(|fault| format!("{{ {fault} }}"));
-    format!("  - faults: [{}]\n    for: {length}\n", joined(faults))
+    format!("  - faults: [{}]\n    for: {length}\n{roles}", joined(faults))
 }
 
 fn written_cut(cut: &Partition) -> String {
@@ -150,7 +152,33 @@ fn written_fault(fault: &FaultSpec) -> String {
     let times = [("from", timing.from), ("for", timing.lasts), ("rolling", timing.rolling)];
     let times = times.into_iter().filter(|(_, length)| !length.is_zero());
     let times = times.map(|(name, length)| format!("{name}: {}", time(length)));
-    joined([format!("{}: {value}", fault.fault)].into_iter().chain(beside).chain(times))
+    let triggers = [("when", &timing.when), ("until", &timing.until)].into_iter();
+    let triggers =
+        triggers.filter_map(|(name, it)| Some(format!("{name}: {}", trigger(it.as_ref()?))));
+    joined(
+        [format!("{}: {value}", fault.fault)]
+            .into_iter()
+            .chain(beside)
+            .chain(times)
+            .chain(triggers),
+    )
+}
+
+fn trigger(Trigger { event, plus }: &Trigger) -> String {
+    let mut fields = Vec::new();
+    if let TriggerEvent::Log { pattern, node } = event {
+        fields.push(format!("log: {}", in_yaml(pattern)));
+        fields.extend(node.iter().map(|node| format!("node: {}", in_yaml(node))));
+    } else if let Some((word, _)) = EVENTS.into_iter().find(|(_, known)| *known == event) {
+        if plus.is_zero() {
+            return word.into();
+        }
+        fields.push(format!("event: {word}"));
+    }
+    if !plus.is_zero() {
+        fields.push(format!("plus: {}", time(*plus)));
+    }
+    format!("{{ {} }}", fields.join(", "))
 }
 
 fn written_nodes(choice: &Choice) -> String {
@@ -224,9 +252,15 @@ mod tests {
   - { faults: [{ partition: ring }, { kill: primary, from: 2s, for: 3s }], for: 9s }
   - { run: { command: 'echo {data} # : x', undo: 'true', node: [n1, '7'] }, for: 1s }
   - { restart: all, rolling: 2s, for: 9s }
+  - { partition: { between: [[clients], [primary]] }, from: 1s, after: 2s, for: 9s }
+  - { partition: { bridge: primary }, until: { event: new-leader, plus: 1s }, roles: fixed, for: 9s }
+  - faults:
+      - { kill: replicas, when: { log: 'a \"b\": c', node: n2, plus: 1s }, until: write-elsewhere }
+      - { pause: n1, until: others-end }
+    for: 9s
   - settle: 10s",
         );
-        assert_eq!(workload.phases.len(), 10);
+        assert_eq!(workload.phases.len(), 13);
         assert_eq!(read_back(&written(&workload, "etcd", &[], "two\nlines")), workload);
     }
 

@@ -48,7 +48,7 @@ impl<'a> Schedule<'a> {
         let faults = phase.faults();
         let state = watch::Sender::new(State {
             opening: faults.iter().filter(|fault| opens(fault)).count(),
-            bounded: faults.iter().filter(|fault| is_bounded(fault)).count(),
+            bounded: faults.iter().filter(|fault| fault.has_own_end()).count(),
             unfinished: faults.len(),
             is_closed: false,
         });
@@ -113,7 +113,7 @@ impl<'a> Schedule<'a> {
             self.live(index, fault, roles).await?;
             self.state.send_modify(|state| {
                 state.unfinished -= 1;
-                state.bounded -= usize::from(is_bounded(fault));
+                state.bounded -= usize::from(fault.has_own_end());
             });
             Ok::<(), HarnessFault>(())
         });
@@ -151,19 +151,21 @@ impl<'a> Schedule<'a> {
         fault: &FaultSpec,
         mut roles: Roles,
     ) -> Result<(), HarnessFault> {
-        if let Some(when) = &fault.timing.when {
+        let timing = |roles: &Roles| fault.with_roles(&self.session.nodes, roles).timing;
+        let when = timing(&roles).when;
+        if let Some(when) = &when {
             let Some(current) = self.wait_to_start(index, when, roles).await? else {
                 return Ok(());
             };
             roles = current;
         }
-        let start = Instant::now();
+        let (start, until) = (Instant::now(), timing(&roles).until);
         let at = |offset: Duration| start + (offset - fault.timing.from);
         for (number, turn) in fault.turns(self.length).into_iter().enumerate() {
             if number > 0 && !self.sleep_until(at(turn.from)).await {
                 break;
             }
-            let until = fault.timing.until.as_ref().map(|until| (until, self.session.events()));
+            let until = until.as_ref().map(|until| (until, self.session.events()));
             let id = self.session.inject(fault, &roles, number).await?;
             if number == 0 && opens(fault) {
                 self.state.send_modify(|state| state.opening -= 1);
@@ -281,13 +283,4 @@ impl<'a> Schedule<'a> {
 fn opens(fault: &FaultSpec) -> bool {
     let is_command = fault.kind().is_some_and(Fault::is_command);
     fault.timing.from.is_zero() && fault.timing.when.is_none() && !is_command
-}
-
-/// Whether `until: others-end` waits for this fault.
-fn is_bounded(fault: &FaultSpec) -> bool {
-    let timing = &fault.timing;
-    match &timing.until {
-        Some(until) => until.event != TriggerEvent::OthersEnd,
-        None => !timing.lasts.is_zero() || !timing.rolling.is_zero() || fault.is_brief(),
-    }
 }

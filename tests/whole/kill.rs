@@ -52,7 +52,8 @@ fn a_killed_controller_leaves_nothing_and_loses_no_recorded_operation() {
 fn whatever_is_wrong_when_the_controller_is_killed_nothing_is_left() {
     let listed = splitbrain().args(["list", "faults", "--json"]).output().unwrap();
     let listed: Value = serde_json::from_slice(&listed.stdout).unwrap();
-    let names = listed.as_array().unwrap().iter().map(|fault| fault["name"].as_str().unwrap());
+    let faults = listed.as_array().unwrap().iter().filter(|fault| fault["kind"] != "timing");
+    let names = faults.map(|fault| fault["name"].as_str().unwrap());
     let (cuts, others): (Vec<&str>, Vec<&str>) =
         names.partition(|name| name.starts_with("partition: "));
     assert!(others.len() >= 12, "{others:?}");

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
-use super::shrink::{Case, without};
-use crate::faults::{Choice, FaultSpec, FaultTarget};
+use super::shrink::{Case, set_remaining, without};
+use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
 use crate::plan::{Partition, Phase};
 
 /// From the nodes that stay to their names in the smaller cluster.
@@ -26,7 +27,7 @@ pub fn with_nodes(case: &Case, count: usize) -> Case {
     let names = kept.into_iter().map(|at| case.nodes[at].clone()).zip(nodes.clone()).collect();
 
     let mut workload = case.workload.clone();
-    workload.phases.iter_mut().for_each(|phase| rename(phase, &names));
+    workload.phases.iter_mut().for_each(|phase| rename(phase, &names, &case.nodes));
     let phases = workload.phases.iter().enumerate();
     let empty = phases.filter(|(_, phase)| phase.is_fault() && phase.faults().is_empty());
     let empty: Vec<usize> = empty.map(|(number, _)| number).collect();
@@ -52,31 +53,40 @@ fn cut_off(cut: &Partition) -> Vec<&Name> {
     others.flat_map(|(_, group)| group).collect()
 }
 
-fn rename(phase: &mut Phase, names: &Names) {
-    let renamed = |nodes: &[Name]| -> Vec<Name> {
-        nodes.iter().filter_map(|node| names.get(node).cloned()).collect()
-    };
-    let mut faults = phase.faults();
-    faults.retain_mut(|fault| match &mut fault.target {
-        FaultTarget::Links(Partition::IsolateNode(node) | Partition::Bridge(node)) => {
-            names.get(node).map(|name| *node = name.clone()).is_some()
-        }
+fn rename(phase: &mut Phase, names: &Names, cluster: &[Name]) {
+    let faults = phase.faults().iter().filter_map(|fault| renamed(fault, names, cluster)).collect();
+    set_remaining(phase, faults);
+}
+
+/// `None` if the fault makes no sense without the nodes that are gone. Roles and `clients` stay.
+fn renamed(fault: &FaultSpec, names: &Names, cluster: &[Name]) -> Option<FaultSpec> {
+    let is_gone =
+        |word: &str| cluster.iter().any(|it| it.as_str() == word) && !names.contains_key(word);
+    let mut triggers = fault.timing.when.iter().chain(&fault.timing.until).map(|it| &it.event);
+    if triggers.any(|it| matches!(it, TriggerEvent::Log { node: Some(node), .. } if is_gone(node)))
+        || matches!(fault.shape(), Some(Partition::IsolateNode(node) | Partition::Bridge(node)) if is_gone(node))
+    {
+        return None;
+    }
+    let mut fault = fault.map_names(|word| match is_gone(word) {
+        true => Vec::new(),
+        false => vec![names.get(word).cloned().unwrap_or_else(|| word.into())],
+    });
+    let has_target = match &mut fault.target {
         FaultTarget::Links(Partition::Groups(groups)) => {
-            groups.iter_mut().for_each(|group| *group = renamed(group));
             groups.retain(|group| !group.is_empty());
             groups.len() > 1
         }
-        FaultTarget::Links(Partition::OneWay { from, to }) => {
-            (*from, *to) = (renamed(from), renamed(to));
-            !from.is_empty() && !to.is_empty()
-        }
-        FaultTarget::Nodes(Choice::Nodes(nodes)) => {
-            *nodes = renamed(nodes);
-            !nodes.is_empty()
-        }
+        FaultTarget::Links(Partition::OneWay { from, to }) => !from.is_empty() && !to.is_empty(),
+        FaultTarget::Nodes(Choice::Nodes(nodes)) => !nodes.is_empty(),
         _ => true,
-    });
-    phase.set_faults(faults);
+    };
+    let has_options = !fault.options.iter().any(|(_, value)| has_empty_list(value));
+    (has_target && has_options).then_some(fault)
+}
+
+fn has_empty_list(value: &Value) -> bool {
+    value.as_array().is_some_and(|items| items.is_empty() || items.iter().any(has_empty_list))
 }
 
 #[cfg(test)]
@@ -112,5 +122,23 @@ mod tests {
             [groups(&[&["n1"], &["n2"]]), isolate("n2"), isolate("n1"), isolate("n1")]
         );
         assert_eq!(smaller.workload.phases.len(), 4);
+    }
+
+    #[test]
+    fn roles_stay_and_triggers_follow_their_node() {
+        let cluster: Vec<Name> = ["n1", "n2", "n3"].map(Name::from).into();
+        let names = Names::from([("n1".into(), "n1".into()), ("n3".into(), "n2".into())]);
+        let kill = |nodes: &[&str], logs: &str| {
+            let nodes = nodes.iter().map(|node| Name::from(*node)).collect();
+            let mut fault = FaultSpec::on_nodes("kill", Choice::Nodes(nodes));
+            let event = TriggerEvent::Log { pattern: "x".into(), node: Some(logs.into()) };
+            fault.timing.when = Some(crate::faults::Trigger { event, plus: Duration::ZERO });
+            fault
+        };
+        let rename = |fault| renamed(&fault, &names, &cluster);
+        let expected = kill(&["primary", "n2"], "n2");
+        assert_eq!(rename(kill(&["primary", "n2", "n3"], "n3")), Some(expected));
+        assert_eq!(rename(kill(&["n1"], "n2")), None);
+        assert_eq!(rename(kill(&["n2"], "n1")), None);
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::nodes::with_nodes;
-use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
 use crate::plan::{Partition, Phase, Workload};
 
 /// No phase becomes shorter.
@@ -86,6 +86,10 @@ pub fn around(case: &Case, violation: &Range<Duration>) -> Vec<Case> {
 /// Does to the node that leads then what was to be done to a single one.
 fn aim_at_the_primary(phase: &mut Phase) {
     phase.change_faults(|fault| {
+        // A role or `clients` was not drawn.
+        if fault.has_roles(&[]) || fault.names_clients(&[]) {
+            return;
+        }
         fault.target = match &fault.target {
             FaultTarget::Links(Partition::IsolateNode(_)) => {
                 FaultTarget::Links(Partition::IsolatePrimary)
@@ -150,6 +154,16 @@ pub fn without(workload: &mut Workload, faults: &[usize]) {
 fn without_one(phase: &mut Phase, fault: usize) {
     let mut faults = phase.faults();
     faults.remove(fault);
+    set_remaining(phase, faults);
+}
+
+/// Gives a phase the faults that are left. `until: others-end` goes with the last fault that it waits for.
+pub fn set_remaining(phase: &mut Phase, mut faults: Vec<FaultSpec>) {
+    if !faults.iter().any(FaultSpec::has_own_end) {
+        for fault in &mut faults {
+            fault.timing.until.take_if(|until| until.event == TriggerEvent::OthersEnd);
+        }
+    }
     phase.set_faults(faults);
 }
 
@@ -161,8 +175,9 @@ fn halve(phase: &mut Phase) {
         Phase::Healthy { length } => *length = half(*length),
         Phase::Faults { .. } => {
             // A later start would no longer fit into the phase.
-            let starts_at_once =
-                |it: &FaultSpec| it.timing.from.is_zero() && it.timing.rolling.is_zero();
+            let starts_at_once = |it: &FaultSpec| {
+                it.timing.from.is_zero() && it.timing.rolling.is_zero() && it.timing.when.is_none()
+            };
             if phase.faults().iter().all(starts_at_once) {
                 phase.set_lengths(half(phase.length()), half(phase.length()));
             }
@@ -247,5 +262,19 @@ mod tests {
         let case = Case { workload, nodes: vec!["n1".into(), "n2".into()] };
         let found = shrink(case, &[], &mut |_| Some(true));
         assert_eq!((found.steps(), found.workload.phases.len()), (0, 2));
+    }
+
+    #[test]
+    fn a_fault_stops_waiting_for_others_that_were_removed() {
+        let plain = FaultSpec::on_nodes("pause", Choice::One);
+        let (mut waiting, mut short) = (plain.clone(), plain.clone());
+        let event = TriggerEvent::OthersEnd;
+        waiting.timing.until = Some(crate::faults::Trigger { event, plus: Duration::ZERO });
+        short.timing.lasts = SHORTEST;
+        let mut phase = Phase::of_faults([waiting.clone(), short.clone(), short], SHORTEST * 8);
+        without_one(&mut phase, 2);
+        assert_eq!(phase.faults()[0], waiting);
+        without_one(&mut phase, 1);
+        assert_eq!(phase.faults(), [plain]);
     }
 }

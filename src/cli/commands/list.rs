@@ -81,6 +81,34 @@ const OF_A_PART: Kind = Kind {
 };
 const OF_ALL: Kind = Kind { value: "of the whole run", heading: "metrics of the whole run" };
 
+const PARTITION_VARIANTS: [(&str, &str); 4] = [
+    ("partition: { between: [[n1], [n2]] }", "blocks only the links between two lists of nodes"),
+    (
+        "partition: { between: [[clients], [n1]] }",
+        "separates a node from all clients (no CP or AP verdict)",
+    ),
+    ("partition: { isolate: one, mode: reject }", "rejects packets instead of dropping them"),
+    ("partition: { isolate: one, port: 2380 }", "blocks only this port (no CP or AP verdict)"),
+];
+
+const TIMED: Kind =
+    Kind { value: "timing", heading: "timing of any fault in `faults:` or `--fault`" };
+const TIMING: [(&str, &str); 7] = [
+    ("{ pause: one, from: 2s, for: 3s }", "starts 2s into the phase and lasts 3s"),
+    ("{ restart: all, rolling: 2s }", "affects one node after the other"),
+    ("{ kill: replica, when: { log: TEXT } }", "starts when a node logs a line with this text"),
+    ("{ pause: primary, until: new-leader }", "ends when another node has become the leader"),
+    (
+        "{ pause: primary, until: write-elsewhere }",
+        "ends when an unaffected node has acknowledged a write",
+    ),
+    ("{ pause: one, until: others-end }", "ends when the other faults of the phase have ended"),
+    (
+        "{ kill: one, when: { log: TEXT, plus: 1s } }",
+        "starts 1s after the event (for other events: `{ event: new-leader, plus: 1s }`)",
+    ),
+];
+
 pub fn list(arguments: &ListArguments) -> Exit {
     let entries = match arguments.what {
         Listing::Targets => targets(),
@@ -89,11 +117,15 @@ pub fn list(arguments: &ListArguments) -> Exit {
         }
         Listing::Types => TYPES.iter().map(|kind| entry(kind.name, kind.about)).collect(),
         Listing::Faults => {
-            let cuts = CUTS.iter().map(|(name, about)| entry(name, about));
+            let cuts =
+                CUTS.iter().chain(&PARTITION_VARIANTS).map(|(name, about)| entry(name, about));
             let written = |fault: &Fault| format!("{}: {}", fault.name, fault.example);
             let others = KINDS.iter().filter(|fault| fault.name != PARTITION.name);
             let others = others.map(|fault| entry(&written(fault), fault.about));
-            cuts.chain(others).collect()
+            let timed = TIMING
+                .iter()
+                .map(|(name, about)| Entry { kind: Some(TIMED), ..entry(name, about) });
+            cuts.chain(others).chain(timed).collect()
         }
         Listing::Checkers => checkers(),
         Listing::Figures => FIGURES.iter().map(figure).collect(),
@@ -119,7 +151,9 @@ fn lines(entries: &[Entry], columns: usize) -> Vec<String> {
     for entry in entries {
         let (name, Entry { about, kind, .. }) = (shown(entry), entry);
         if *kind != heading {
-            lines.extend(heading.map(|_| String::new()));
+            if !lines.is_empty() {
+                lines.push(String::new());
+            }
             lines.extend(wrap(&format!("{}:", kind.map_or("", |kind| kind.heading)), columns));
             heading = *kind;
         }

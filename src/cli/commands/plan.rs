@@ -48,11 +48,12 @@ fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
         Err(error) => return format!("{error}\n"),
     };
     let mut text = match (partition.shape(), &partition.drawn[..]) {
-        (Some(Partition::IsolatePrimary), _) => {
-            format!("depends on the leader at that time; if it is {}:\n", plan.target.nodes[0].name)
-        }
         (Some(Partition::IsolateReplica), [first, second]) => {
             format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
+        }
+        _ if partition.has_roles(&plan.target.node_names()) => {
+            let leader = partition.drawn.last().unwrap_or(&plan.target.nodes[0].name);
+            format!("depends on the leader at that time; if it is {leader}:\n")
         }
         _ => format!("{}:\n", cut.name),
     };

@@ -43,7 +43,9 @@ pub(super) fn check(
     let words: &[&str] = match partition {
         Partition::IsolateNode(_) if no_primary => &["one"],
         Partition::IsolateNode(_) => &["one", "primary", "replica"],
-        _ => &[],
+        _ if no_primary => &[],
+        Partition::Bridge(_) => &["primary", "replica"],
+        _ => &["primary", "replica", "replicas"],
     };
     let before = problems.0.len();
     for (position, name) in partition.names().into_iter().enumerate() {

@@ -1,24 +1,11 @@
 //! Validates a fault against a cluster.
 
-use std::collections::BTreeSet;
-use std::time::Duration;
-
-use splitbrain_checkers::history::Name;
-
-use super::{Cluster, Problems, Subject, count, cuts};
-use crate::faults::{self, Capabilities, Choice, FaultSpec, FaultTarget, InvalidOption, NodeState};
+use super::{Cluster, Problems, Subject, nodes};
+use crate::faults::{self, Capabilities, FaultSpec, InvalidOption, NodeState};
 use crate::plan::names::instead_of;
-use crate::sandbox::hosts::is_clients;
-use crate::support::duration;
 
-/// Checks the fault at `place` (the number of its phase, and its own there) in a phase of that length.
-pub fn check(
-    place: (usize, usize),
-    fault: &FaultSpec,
-    phase: Duration,
-    cluster: &Cluster,
-    problems: &mut Problems,
-) {
+/// `place` is the number of the fault's phase and its position there.
+pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, problems: &mut Problems) {
     let subject = Subject::Fault(place.0, place.1);
     let name = &fault.fault;
     let Some(known) = fault.kind() else {
@@ -31,11 +18,6 @@ pub fn check(
         return problems.add(subject, message, accepted);
     }
     invalid_options(place, known.validate(&fault.options), problems);
-    if fault.shape().is_some() && !fault.timing.rolling.is_zero() {
-        let rolling = Subject::Option(place.0, place.1, "rolling".into());
-        let accepted = "use several partitions with `from` and `for`";
-        problems.add(rolling, "`partition` does not support `rolling`", accepted);
-    }
     if cluster.forgets && known.leaves == NodeState::Ended {
         let target = &cluster.description;
         let message =
@@ -69,62 +51,17 @@ pub fn check(
             format!("use `{key}: one` or a node name"),
         );
     }
-    let Some(nodes) = &cluster.nodes else { return };
-    let choice = match &fault.target {
-        FaultTarget::Links(shape) => {
-            cuts::check(place.0, place.1, shape, nodes, cluster.no_primary, problems);
-            &Choice::All
-        }
-        FaultTarget::Nodes(choice) => {
-            selection(&subject, fault, choice, nodes, problems);
-            choice
-        }
-    };
-    invalid_options(place, known.validate_for(choice, &fault.options, nodes), problems);
-    let drawn = FaultSpec { drawn: nodes.clone(), ..fault.clone() };
-    if let Some(last) = drawn.turns(phase).last().map(|turn| turn.from)
-        && last >= phase
-        && !phase.is_zero()
-    {
-        let (last, phase) = (duration::format(last), duration::format(phase));
-        let message =
-            format!("`{name}` would start after {last}, but the phase lasts only {phase}");
-        problems.add(subject, message, format!("use a `for` longer than {last} for the phase"));
+    if let Some(names) = &cluster.nodes {
+        nodes::check(place, fault, names, cluster.no_primary, problems);
     }
 }
 
-fn invalid_options(place: (usize, usize), invalid: Vec<InvalidOption>, problems: &mut Problems) {
-    for InvalidOption { option, message, accepted } in invalid {
-        problems.add(Subject::Option(place.0, place.1, option.into()), message, accepted);
-    }
-}
-
-/// Validates the nodes that a fault selects.
-fn selection(
-    subject: &Subject,
-    fault: &FaultSpec,
-    choice: &Choice,
-    nodes: &[Name],
+pub fn invalid_options(
+    place: (usize, usize),
+    invalid: Vec<InvalidOption>,
     problems: &mut Problems,
 ) {
-    let name = &fault.fault;
-    if let Choice::Nodes(names) = choice {
-        let are_clients = |node: &Name| is_clients(node, nodes) && fault.names_clients(nodes);
-        let words = || Choice::WORDS.iter().map(|(word, _)| *word);
-        for node in names.iter().filter(|node| !nodes.contains(node) && !are_clients(node)) {
-            problems.add(
-                subject.clone(),
-                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
-                instead_of(node, words().chain(nodes.iter().map(|node| &**node))),
-            );
-        }
-        if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
-            let message = format!("`{name}` lists a node twice");
-            problems.add(subject.clone(), message, "remove the duplicate");
-        }
-    } else if choice.pick(nodes, nodes.first()).is_empty() {
-        let word = choice.word();
-        let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
-        problems.add(subject.clone(), message, format!("use `{name}: one`"));
+    for InvalidOption { option, message, accepted } in invalid {
+        problems.add(Subject::Option(place.0, place.1, option.into()), message, accepted);
     }
 }

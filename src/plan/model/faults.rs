@@ -32,6 +32,16 @@ impl Phase {
         !self.shapes().is_empty()
     }
 
+    /// Whether it has only partitions of whole nodes that last for the whole phase. Such a phase may be
+    /// extended until availability can be judged.
+    pub(crate) fn has_only_plain_partitions(&self) -> bool {
+        self.is_fault() && self.faults().iter().all(|it| separates_nodes(it) && spans_phase(it))
+    }
+
+    pub(crate) fn has_fixed_roles(&self) -> bool {
+        self.faults().iter().any(|fault| fault.timing.fixed_roles)
+    }
+
     /// Sets how long a fault phase lasts at least and at most.
     pub(crate) fn set_lengths(&mut self, least: Duration, longest: Duration) {
         if let Phase::Faults { length, most, .. } = self {
@@ -55,5 +65,5 @@ fn separates_nodes(fault: &FaultSpec) -> bool {
 
 /// Whether a fault starts and ends with its phase.
 pub(crate) fn spans_phase(fault: &FaultSpec) -> bool {
-    fault.timing == Timing::default()
+    fault.timing == Timing { fixed_roles: fault.timing.fixed_roles, ..Timing::default() }
 }

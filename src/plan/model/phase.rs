@@ -95,41 +95,9 @@ impl Phase {
         }
     }
 
-    /// Whether it has only partitions without timing or options. Such a phase may be extended until
-    /// availability can be judged.
-    pub(crate) fn has_only_plain_partitions(&self) -> bool {
-        self.is_fault() && self.faults().iter().all(is_plain_partition)
-    }
-
     /// Its faults in words: `isolate n1 and isolate n2`.
     pub fn faults_in_words(&self) -> String {
         self.faults().iter().map(FaultSpec::to_string).collect::<Vec<_>>().join(" and ")
-    }
-
-    /// Every partition of the phase with the nodes that are drawn for it.
-    pub fn cuts(&self) -> impl Iterator<Item = (&Partition, &[Name])> {
-        let drawn: &[Vec<Name>] = match self {
-            Phase::Faults { drawn, .. } => drawn,
-            _ => &[],
-        };
-        let of = |position: usize| drawn.get(position).map_or(&[][..], Vec::as_slice);
-        self.partitions().iter().enumerate().map(move |(at, partition)| (partition, of(at)))
-    }
-
-    /// What the phase does to nodes.
-    pub fn node_faults(&self) -> &[NodeFault] {
-        match self {
-            Phase::Faults { nodes, .. } => nodes,
-            _ => &[],
-        }
-    }
-
-    /// The partitions of the phase; empty when it has none.
-    pub fn partitions(&self) -> &[Partition] {
-        match self {
-            Phase::Faults { partitions, .. } => partitions,
-            _ => &[],
-        }
     }
 }
 
