@@ -5,7 +5,8 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::quality::{Counted, OVERTAKEN, Quality, backlog, time_for};
+use super::impairment::{Impairment, Tally};
+use super::quality::{OVERTAKEN, backlog, time_for};
 
 /// What Ethernet adds to a packet.
 const FRAME: u64 = 14;
@@ -20,36 +21,64 @@ pub(super) struct Passage {
     pub wrong: Option<u64>,
 }
 
-/// One link under one quality.
+/// What a TCP fault does to a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Interruption {
+    Reset,
+    LostResponse,
+}
+
+/// One layer on one link.
 #[derive(Debug)]
 pub(super) struct Line {
-    quality: Quality,
+    impairment: Impairment,
     began: Duration,
     /// When the last bit of the last packet is on its way.
     free_at: Duration,
     wave: Wave,
     random: ChaCha8Rng,
-    pub counted: Counted,
+    pub tally: Tally,
 }
 
 impl Line {
-    pub fn new(quality: Quality, began: Duration, seed: u64) -> Line {
+    pub fn new(impairment: Impairment, began: Duration, seed: u64) -> Line {
         Line {
-            wave: Wave { width: quality.jitter, began, from: 0.0, to: 0.0 },
-            quality,
+            wave: Wave { width: impairment.quality.jitter, began, from: 0.0, to: 0.0 },
+            impairment,
             began,
             free_at: began,
             random: ChaCha8Rng::seed_from_u64(seed),
-            counted: Counted::default(),
+            tally: Tally::default(),
         }
     }
 
-    /// Takes a packet that arrives `now`, later than those before it. `None`: it is lost.
-    pub fn pass(&mut self, now: Duration, bytes: u32) -> Option<Passage> {
-        let Line { quality, random, counted, .. } = self;
+    pub fn holds(&self) -> bool {
+        self.impairment.hold
+    }
+
+    /// Draws the fate of a TCP message.
+    pub fn interruption(&mut self) -> Option<Interruption> {
+        let Line { impairment, random, tally, .. } = self;
+        let mut chance = |share: f64| share > 0.0 && random.random_bool(share.min(1.0));
+        if chance(impairment.reset) {
+            tally.resets += 1;
+            Some(Interruption::Reset)
+        } else if chance(impairment.lost_responses) {
+            tally.lost_responses += 1;
+            Some(Interruption::LostResponse)
+        } else {
+            None
+        }
+    }
+
+    /// Takes a packet that `entered` the link and that earlier layers delay until `now`. `None` if it is
+    /// dropped.
+    pub fn pass(&mut self, entered: Duration, now: Duration, bytes: u32) -> Option<Passage> {
+        let (quality, counted) = (&self.impairment.quality, &mut self.tally.counted);
+        let random = &mut self.random;
         let mut chance = |share: f64| share > 0.0 && random.random_bool(share.min(1.0));
         counted.packets += 1;
-        if quality.flaky.is_some_and(|flaky| flaky.is_down(now.saturating_sub(self.began))) {
+        if quality.flaky.is_some_and(|flaky| flaky.is_down(entered.saturating_sub(self.began))) {
             counted.down += 1;
             return None;
         }
@@ -106,7 +135,8 @@ impl Wave {
             self.from = self.to;
             self.to = random.random_range(-1.0..=1.0);
         }
-        let way = (now - self.began).as_secs_f64() / step.as_secs_f64();
+        // `now` goes back when an earlier layer reorders a packet or is removed.
+        let way = now.saturating_sub(self.began).as_secs_f64() / step.as_secs_f64();
         let height = self.from + (self.to - self.from) * way;
         let moved = self.width.mul_f64(height.abs());
         if height < 0.0 { time.saturating_sub(moved) } else { time + moved }
@@ -115,25 +145,32 @@ impl Wave {
 
 #[cfg(test)]
 mod tests {
-    use super::super::quality::Flaky;
+    use super::super::quality::{Counted, Flaky, Quality};
     use super::*;
 
     const MS: Duration = Duration::from_millis(1);
 
+    impl Line {
+        /// As the first layer.
+        fn take(&mut self, now: Duration, bytes: u32) -> Option<Passage> {
+            self.pass(now, now, bytes)
+        }
+    }
+
     fn line(quality: Quality) -> Line {
-        Line::new(quality, Duration::ZERO, 7)
+        Line::new(quality.into(), Duration::ZERO, 7)
     }
 
     /// How long each of `count` packets of 1,000 bytes is on its way, one every `gap`.
     fn delays(line: &mut Line, count: u32, gap: Duration) -> Vec<Option<Duration>> {
-        (0..count).map(|i| line.pass(gap * i, 986).map(|passage| passage.at - gap * i)).collect()
+        (0..count).map(|i| line.take(gap * i, 986).map(|passage| passage.at - gap * i)).collect()
     }
 
     #[test]
     fn a_delay_is_the_same_for_all() {
         let mut line = line(Quality { delay: 50 * MS, ..Quality::default() });
         assert!(delays(&mut line, 100, MS).iter().all(|delay| *delay == Some(50 * MS)));
-        assert_eq!(line.counted, Counted { packets: 100, ..Counted::default() });
+        assert_eq!(line.tally.counted, Counted { packets: 100, ..Counted::default() });
     }
 
     #[test]
@@ -141,7 +178,7 @@ mod tests {
         for gap in [MS / 100, MS / 3, 7 * MS, 90 * MS] {
             let mut line = line(Quality { delay: 50 * MS, jitter: 5 * MS, ..Quality::default() });
             let at: Vec<Duration> =
-                (0..20_000).map(|i| line.pass(gap * i, 100).unwrap().at).collect();
+                (0..20_000).map(|i| line.take(gap * i, 100).unwrap().at).collect();
             assert!(at.is_sorted(), "{gap:?}");
             let mut delays: Vec<Duration> = (0..).zip(&at).map(|(i, at)| *at - gap * i).collect();
             delays.sort();
@@ -164,17 +201,17 @@ mod tests {
         assert!((200 * MS..=210 * MS).contains(longest), "{longest:?}");
         let passed = all.iter().flatten().count() as u64;
         assert!((125..=152).contains(&passed), "a second and what waits: {passed}");
-        assert_eq!(line.counted.full, 1_000 - passed);
+        assert_eq!(line.tally.counted.full, 1_000 - passed);
         // After a pause the line is free again.
-        assert_eq!(line.pass(5_000 * MS, 986).unwrap().at, 5_009 * MS);
+        assert_eq!(line.take(5_000 * MS, 986).unwrap().at, 5_009 * MS);
     }
 
     #[test]
     fn a_very_slow_link_lets_a_connection_begin() {
         let mut line = line(Quality { rate: Some(56_000), ..Quality::default() });
-        assert!((0..10).all(|_| line.pass(Duration::ZERO, 1_486).is_some()));
-        assert!(line.pass(Duration::ZERO, 1_486).is_some());
-        assert!(line.pass(Duration::ZERO, 1_486).is_none());
+        assert!((0..10).all(|_| line.take(Duration::ZERO, 1_486).is_some()));
+        assert!(line.take(Duration::ZERO, 1_486).is_some());
+        assert!(line.take(Duration::ZERO, 1_486).is_none());
     }
 
     #[test]
@@ -186,8 +223,8 @@ mod tests {
             corrupt: 0.01,
             ..Quality::default()
         });
-        let passages: Vec<_> = (0..100_000).map(|i| (MS * i, line.pass(MS * i, 100))).collect();
-        let Counted { packets, lost, duplicated, reordered, corrupted, .. } = line.counted;
+        let passages: Vec<_> = (0..100_000).map(|i| (MS * i, line.take(MS * i, 100))).collect();
+        let Counted { packets, lost, duplicated, reordered, corrupted, .. } = line.tally.counted;
         assert_eq!(packets, 100_000);
         let near = |count: u64, expected: u64| count.abs_diff(expected) < expected / 10;
         assert!(near(lost, 10_000) && near(duplicated, 4_500), "{lost} {duplicated}");
@@ -206,18 +243,18 @@ mod tests {
     fn a_flaky_link_is_down_first() {
         let flaky = Flaky { up: 20 * MS, down: 10 * MS };
         let mut line =
-            Line::new(Quality { flaky: Some(flaky), ..Quality::default() }, 1_000 * MS, 7);
-        let up: Vec<u32> = (0..65).filter(|i| line.pass((1_000 + i) * MS, 100).is_some()).collect();
+            Line::new(Quality { flaky: Some(flaky), ..Quality::default() }.into(), 1_000 * MS, 7);
+        let up: Vec<u32> = (0..65).filter(|i| line.take((1_000 + i) * MS, 100).is_some()).collect();
         assert_eq!(up, (10..30).chain(40..60).collect::<Vec<u32>>());
-        assert_eq!(line.counted.down, 25);
+        assert_eq!(line.tally.counted.down, 25);
     }
 
     #[test]
     fn the_seed_decides() {
         let run = |seed| {
             let quality = Quality { loss: 0.5, jitter: MS, delay: MS, ..Quality::default() };
-            let mut line = Line::new(quality, Duration::ZERO, seed);
-            (0..100).map(|i| line.pass(MS * i, 100)).collect::<Vec<_>>()
+            let mut line = Line::new(quality.into(), Duration::ZERO, seed);
+            (0..100).map(|i| line.take(MS * i, 100)).collect::<Vec<_>>()
         };
         assert_eq!(run(1), run(1));
         assert_ne!(run(1), run(2));

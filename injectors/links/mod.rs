@@ -17,32 +17,38 @@
 //! # Ok(()) }
 //! ```
 //!
-//! A link can have several layers of faults, and a packet passes through them in order. If the worker
-//! thread or the process exits, these links drop all packets until their iptables rules are removed. Use
-//! network namespaces that are destroyed with the process.
+//! A link can have several layers of faults, and a packet passes through them in order. [`Links::impair`]
+//! can also hold packets, reset TCP connections and lose responses. If the process exits, the packets in
+//! the queues are dropped and later ones pass. The iptables rules stay, so use network namespaces that are
+//! destroyed with the process.
 
+mod blackholes;
+mod impairment;
+mod lane;
 mod line;
 mod packet;
 mod quality;
 mod queue;
 mod rules;
+mod tcp;
 mod worker;
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
 use std::os::fd::{AsFd, OwnedFd};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
 use nix::sched::{CloneFlags, setns};
 
+pub use impairment::{HOLD_LIMIT, Healed, Impairment, Tally};
 use line::Line;
 pub use quality::{BACKLOG, Counted, Flaky, OVERTAKEN, Quality};
+use rules::Source;
 pub use rules::{CHAIN, RulesError};
-use worker::{Gate, Lines, Shared, Worker};
+use worker::{Engine, Gate, Shared};
 
 /// A node whose incoming links can be degraded.
 #[derive(Debug, Clone)]
@@ -81,14 +87,6 @@ pub struct Links {
     seed: u64,
     shared: Arc<Shared>,
     thread: Mutex<Option<JoinHandle<io::Result<()>>>>,
-    /// The links of each layer. Whoever changes rules holds it.
-    layers: Mutex<Layers>,
-}
-
-#[derive(Debug, Default)]
-struct Layers {
-    last: u64,
-    links: BTreeMap<u64, Vec<usize>>,
 }
 
 /// Link faults that were added together.
@@ -96,6 +94,7 @@ struct Layers {
 #[derive(Debug)]
 pub struct Layer {
     number: u64,
+    links: Vec<usize>,
     /// When it took effect. That is one instant for all its links.
     pub began: Instant,
     missed: u64,
@@ -111,13 +110,15 @@ pub struct Done {
 }
 
 impl Links {
-    /// Opens a queue in each receiver's namespace. No packet passes through them yet.
+    /// Opens a queue for each link in its receiver's namespace, and installs the iptables rules. Packets
+    /// bypass a queue while its link has no layer.
     ///
     /// # Errors
-    /// If the kernel lacks nfnetlink_queue, or another program uses queue 77.
+    /// If the kernel lacks nfnetlink_queue, another program uses one of the queues (77 plus the link's
+    /// index), or iptables rejected the rules.
     ///
     /// # Panics
-    /// If a link's receiver index is out of range.
+    /// If a link's receiver index is out of range, or there are more than 65,459 links.
     pub fn open(
         receivers: Vec<Receiver>,
         links: Vec<Link>,
@@ -125,13 +126,11 @@ impl Links {
     ) -> Result<Links, LinksError> {
         assert!(links.iter().all(|link| link.to < receivers.len()), "a link without a receiver");
         let open = |(to, receiver): (usize, &Receiver)| {
-            let to_it = links.iter().enumerate().filter(|(_, link)| link.to == to);
-            let sources =
-                to_it.flat_map(|(number, link)| link.sources.iter().map(move |ip| (*ip, number)));
-            let sources = sources.collect();
-            inside(receiver, move || Gate::open(sources)).and_then(|gate| gate).map_err(|error| {
+            let incoming: Vec<usize> =
+                (0..links.len()).filter(|link| links[*link].to == to).collect();
+            inside(receiver, || Gate::open(&incoming)).and_then(|gate| gate).map_err(|error| {
                 let hint = match error.raw_os_error() {
-                    Some(nix::libc::EBUSY) => ". Another program uses queue 77",
+                    Some(nix::libc::EBUSY) => ". Another program uses a queue from 77 up",
                     Some(nix::libc::EINVAL | nix::libc::EPROTONOSUPPORT) => {
                         ". This kernel lacks nfnetlink_queue"
                     }
@@ -141,106 +140,105 @@ impl Links {
             })
         };
         let gates = receivers.iter().enumerate().map(open).collect::<Result<Vec<Gate>, _>>()?;
-        let lines = Lines { links: links.iter().map(|_| Vec::new()).collect(), missed: 0 };
-        let shared = Arc::new(Shared {
-            origin: Instant::now(),
-            stopping: AtomicBool::new(false),
-            lines: Mutex::new(lines),
-        });
-        let worker = Worker::new(Arc::clone(&shared), gates);
-        let thread = thread::Builder::new().name("links".into()).spawn(move || worker.run());
-        let thread = thread.map_err(|error| LinksError::Ended(error.to_string()))?;
-        let (thread, layers) = (Mutex::new(Some(thread)), Mutex::default());
-        Ok(Links { receivers, links, seed, shared, thread, layers })
+        let engine = Engine::new(gates, links.iter().map(|link| link.to));
+        let shared = Arc::new(Shared::new(engine).map_err(ended)?);
+        let worker = Arc::clone(&shared);
+        let thread = thread::Builder::new().name("links".into()).spawn(move || worker.serve());
+        let thread = Mutex::new(Some(thread.map_err(ended)?));
+        let links = Links { receivers, links, seed, shared, thread };
+        links.change_rules(rules::install)?;
+        Ok(links)
     }
 
-    /// Adds a layer: a quality for each of the given link indexes, on top of existing layers.
+    /// Declares UDP packets to this port to be the caller's probes. A holding layer keeps only the first
+    /// few of them, and [`Tally::traffic`] leaves them out.
+    pub fn set_probe_port(&self, port: u16) {
+        self.shared.lock().0.probe_port = Some(port);
+    }
+
+    /// [`Links::impair`] for plain qualities.
     ///
     /// # Errors
-    /// If iptables rejected the rules. Some of them may be in effect.
+    /// If the worker has exited.
     pub fn add(&self, qualities: &[(usize, Quality)]) -> Result<Layer, LinksError> {
-        let mut layers = unpoisoned(&self.layers);
-        let before = self.sources(&layers);
-        let number = layers.last + 1;
-        layers.last = number;
-        layers.links.insert(number, qualities.iter().map(|(link, _)| *link).collect());
-        self.replace_rules(&before, &self.sources(&layers))?;
-        let mut lines = self.shared.lines();
-        let began = self.shared.origin.elapsed();
-        for (link, quality) in qualities {
-            // Each link has chances of its own.
-            let seed = self.seed ^ (number << 32 | *link as u64);
-            lines.links[*link].push((number, Line::new(quality.clone(), began, seed)));
-        }
-        let missed = lines.missed;
-        drop(lines);
-        self.check()?;
-        Ok(Layer { number, began: self.shared.origin + began, missed })
+        let impairments = qualities.iter().map(|(link, quality)| (*link, quality.clone().into()));
+        self.impair(&impairments.collect::<Vec<_>>())
     }
 
-    /// Removes a layer. Packets in flight keep their delay.
+    /// Adds a layer: an impairment for each of the given link indexes, on top of existing layers.
     ///
     /// # Errors
-    /// If the worker has exited or iptables rejected the rules. The links may then drop all packets.
-    pub fn remove(&self, layer: Layer) -> Result<Done, LinksError> {
+    /// If the worker has exited.
+    pub fn impair(&self, impairments: &[(usize, Impairment)]) -> Result<Layer, LinksError> {
         self.check()?;
-        let mut layers = unpoisoned(&self.layers);
-        let mut lines = self.shared.lines();
-        let missed = lines.missed - layer.missed;
-        let of_layer = layers.links.get(&layer.number).cloned().unwrap_or_default();
-        let mut take = |link: usize| {
-            let own = lines.links[link].iter().position(|(number, _)| *number == layer.number)?;
-            Some((link, lines.links[link].remove(own).1.counted))
-        };
-        let links = of_layer.into_iter().filter_map(&mut take).collect();
-        drop(lines);
-        let before = self.sources(&layers);
-        layers.links.remove(&layer.number);
-        self.replace_rules(&before, &self.sources(&layers))?;
+        let (mut engine, began) = self.shared.lock();
+        engine.last_layer += 1;
+        let number = engine.last_layer;
+        for (link, impairment) in impairments {
+            // Each link draws from its own random sequence.
+            let seed = self.seed ^ (number << 32 | *link as u64);
+            engine.add(*link, number, Line::new(impairment.clone(), began, seed)).map_err(ended)?;
+        }
+        let links = impairments.iter().map(|(link, _)| *link).collect();
+        Ok(Layer { number, links, began: self.shared.origin + began, missed: engine.missed() })
+    }
+
+    /// [`Links::heal`] with only the counts of a [`Quality`].
+    ///
+    /// # Errors
+    /// If the worker has exited.
+    pub fn remove(&self, layer: Layer) -> Result<Done, LinksError> {
+        let Healed { links, missed } = self.heal(layer)?;
+        let links = links.into_iter().map(|(link, tally)| (link, tally.counted)).collect();
         Ok(Done { links, missed })
     }
 
-    /// Removes all layers and waits for the packets in flight.
+    /// Removes a layer and delivers the packets that it held. Packets in flight keep their delay.
+    ///
+    /// # Errors
+    /// If the worker has exited. The links may then drop all packets.
+    pub fn heal(&self, layer: Layer) -> Result<Healed, LinksError> {
+        self.check()?;
+        let (mut engine, now) = self.shared.lock();
+        let mut links = Vec::new();
+        for link in layer.links {
+            let tally = engine.remove(link, layer.number, now).map_err(ended)?;
+            links.extend(tally.map(|tally| (link, tally)));
+        }
+        Ok(Healed { links, missed: engine.missed() - layer.missed })
+    }
+
+    /// Removes all layers and the iptables rules, and waits for the packets in flight.
     ///
     /// # Errors
     /// If iptables rejected the rules or the worker failed.
     pub fn close(self) -> Result<(), LinksError> {
-        let mut layers = unpoisoned(&self.layers);
-        let before = self.sources(&layers);
-        layers.links.clear();
-        self.shared.lines().links.iter_mut().for_each(Vec::clear);
-        self.replace_rules(&before, &self.sources(&layers))?;
+        let (mut engine, now) = self.shared.lock();
+        engine.remove_all(now).map_err(ended)?;
+        drop(engine);
+        self.change_rules(rules::remove)?;
         self.shared.stopping.store(true, Ordering::Relaxed);
         self.join()
     }
 
-    /// The addresses whose packets each receiver has to lead into its queue.
-    fn sources(&self, layers: &Layers) -> Vec<Vec<IpAddr>> {
-        let is_used = |link: &usize| layers.links.values().any(|links| links.contains(link));
-        let mut sources = vec![Vec::new(); self.receivers.len()];
-        for link in (0..self.links.len()).filter(is_used).map(|link| &self.links[link]) {
-            sources[link.to].extend(&link.sources);
-        }
-        sources
-    }
-
-    /// On all receivers at about the same time. Packets that go through a queue without need are let
-    /// go on at once, so nothing depends on the instant.
-    fn replace_rules(
+    /// Runs `change` in all receivers concurrently, each with the sources of its links.
+    fn change_rules(
         &self,
-        before: &[Vec<IpAddr>],
-        after: &[Vec<IpAddr>],
+        change: fn(&[Source]) -> Result<(), RulesError>,
     ) -> Result<(), LinksError> {
-        let replace = |(receiver, (before, after)): (&Receiver, (&Vec<IpAddr>, &Vec<IpAddr>))| {
+        let change_one = |(to, receiver): (usize, &Receiver)| {
+            let incoming = self.links.iter().enumerate().filter(|(_, link)| link.to == to);
+            let sources: Vec<Source> = incoming
+                .flat_map(|(index, link)| link.sources.iter().map(move |ip| (*ip, index)))
+                .collect();
             let node = || receiver.name.clone();
-            inside(receiver, || rules::replace(before, after))
+            inside(receiver, || change(&sources))
                 .map_err(|error| LinksError::Queue { node: node(), error, hint: "" })?
                 .map_err(|error| LinksError::Rules { node: node(), error })
         };
-        let all = self.receivers.iter().zip(before.iter().zip(after));
         thread::scope(|scope| {
-            let changed = all.filter(|(_, (before, after))| before != after);
-            let threads: Vec<_> = changed.map(|one| scope.spawn(move || replace(one))).collect();
+            let all = self.receivers.iter().enumerate();
+            let threads: Vec<_> = all.map(|one| scope.spawn(move || change_one(one))).collect();
             threads.into_iter().try_for_each(joined)
         })
     }
@@ -256,10 +254,10 @@ impl Links {
 
     fn join(&self) -> Result<(), LinksError> {
         let thread = unpoisoned(&self.thread).take();
-        let ended = thread.map_or(Ok(()), |thread| {
+        let result = thread.map_or(Ok(()), |thread| {
             thread.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause))
         });
-        ended.map_err(|error| LinksError::Ended(error.to_string()))
+        result.map_err(ended)
     }
 }
 
@@ -268,6 +266,10 @@ impl Drop for Links {
     fn drop(&mut self) {
         self.shared.stopping.store(true, Ordering::Relaxed);
     }
+}
+
+fn ended(error: io::Error) -> LinksError {
+    LinksError::Ended(error.to_string())
 }
 
 /// Runs `work` in a thread of its own, in the receiver's network namespace.

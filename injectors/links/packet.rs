@@ -1,4 +1,4 @@
-//! What has to be known of a packet: from where it comes, and how to send it once more.
+//! IP packets: their headers, corruption, and injection through a raw socket.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -11,9 +11,10 @@ use nix::sys::socket::{
 
 /// Packets that were sent once more carry this mark, by which the rules let them pass.
 pub(super) const MARK: u32 = 0x5b;
+const UDP: u8 = 17;
 
 /// The addresses of a packet. `None` if it is too short to have any.
-fn addresses(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
+pub(super) fn addresses(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
     if packet.first()? >> 4 == 6 {
         let address = |from: usize| <[u8; 16]>::try_from(packet.get(from..from + 16)?).ok();
         return Some((Ipv6Addr::from(address(8)?).into(), Ipv6Addr::from(address(24)?).into()));
@@ -22,9 +23,23 @@ fn addresses(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
     Some((Ipv4Addr::from(address(12)?).into(), Ipv4Addr::from(address(16)?).into()))
 }
 
-/// Who sent it.
-pub(super) fn source(packet: &[u8]) -> Option<IpAddr> {
-    addresses(packet).map(|(source, _)| source)
+/// The protocol number and the payload. `None` for an IPv4 fragment other than the first.
+pub(super) fn transport(packet: &[u8]) -> Option<(u8, &[u8])> {
+    let header: &[u8; 20] = packet.first_chunk()?;
+    if header[0] >> 4 == 6 {
+        return Some((header[6], packet.get(40..)?));
+    }
+    let offset = u16::from_be_bytes([header[6], header[7]]) & 0x1fff;
+    let payload = packet.get(usize::from(header[0] & 15) * 4..)?;
+    (offset == 0).then_some((header[9], payload))
+}
+
+/// The destination port, if it is a UDP packet.
+pub(super) fn udp_port(packet: &[u8]) -> Option<u16> {
+    match transport(packet)? {
+        (UDP, [_, _, high, low, ..]) => Some(u16::from_be_bytes([*high, *low])),
+        _ => None,
+    }
 }
 
 /// Turns one bit of what the IP header leads to, as a bad cable does. Checksums stay as they were.
@@ -103,7 +118,7 @@ mod tests {
         for packet in packets() {
             assert_eq!(addresses(&packet[..10]), None);
         }
-        assert_eq!(source(&[]), None);
+        assert_eq!(addresses(&[]), None);
     }
 
     #[test]

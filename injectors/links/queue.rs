@@ -1,9 +1,13 @@
-//! A netfilter queue of one network namespace (`NFQUEUE`), by its netlink socket: packets come out of
-//! it, and each is kept by the kernel until it is told what becomes of it.
+//! The netfilter queues (`NFQUEUE`) of one network namespace, one per link, on one netlink socket. The
+//! kernel keeps each packet until it gets a verdict.
+//!
+//! An idle link's queue has length 0 and fails open, so its packets stay in the kernel. Changing that takes
+//! microseconds, whereas changing iptables rules takes tens of milliseconds.
 //!
 //! The format is that of linux/netfilter/nfnetlink_queue.h: a netlink message has a header of 16 bytes, one
 //! of 4 bytes with the queue's number, and attributes.
 
+use std::collections::BTreeMap;
 use std::io::{self, IoSliceMut};
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
@@ -14,10 +18,13 @@ use nix::sys::socket::{
     setsockopt, socket, sockopt,
 };
 
-/// The queue's number in its namespace, which the rules name.
-pub(super) const NUMBER: u16 = 77;
-/// Packets that the kernel keeps for us at most.
+/// The queue number of link 0.
+const FIRST: usize = 77;
+/// The most packets that the kernel keeps per queue.
 const LENGTH: u32 = 100_000;
+/// The flags of an idle queue. Without them, packets that are not read in time are dropped, and those that
+/// are read are segmented and checksummed as on a wire.
+const IDLE_FLAGS: u32 = (libc::NFQA_CFG_F_FAIL_OPEN | libc::NFQA_CFG_F_GSO) as u32;
 /// Bytes that may wait in the socket, if we may have so many.
 const BUFFER: usize = 64 << 20;
 /// Messages that are read at once, and the longest.
@@ -32,12 +39,18 @@ const fn of_queue(kind: libc::c_int) -> u16 {
     (libc::NFNL_SUBSYS_QUEUE << 8 | kind) as u16
 }
 
+/// The number of a link's queue.
+pub(super) fn number(link: usize) -> u16 {
+    u16::try_from(FIRST + link).expect("fewer links than queue numbers")
+}
+
 #[derive(Debug)]
-pub(super) struct Queue {
+pub(super) struct Queues {
     socket: OwnedFd,
     /// Messages that were not sent yet.
     verdicts: Vec<u8>,
-    next: u32,
+    /// The next packet ID of each link.
+    next: BTreeMap<usize, u32>,
     /// Packets that the kernel dropped because nobody read them in time.
     pub missed: u64,
 }
@@ -45,6 +58,7 @@ pub(super) struct Queue {
 /// A packet in the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Packet<'a> {
+    pub link: usize,
     pub id: u32,
     pub bytes: &'a [u8],
 }
@@ -64,9 +78,9 @@ impl Buffers {
     }
 }
 
-impl Queue {
-    /// Binds it, in the calling thread's network namespace.
-    pub fn bind() -> io::Result<Queue> {
+impl Queues {
+    /// Binds an idle queue for each link, in the calling thread's network namespace.
+    pub fn bind(links: &[usize]) -> io::Result<Queues> {
         let netfilter = SockProtocol::NetlinkNetFilter;
         let flags = SockFlag::SOCK_CLOEXEC;
         let socket = socket(AddressFamily::Netlink, SockType::Raw, flags, netfilter)?;
@@ -83,37 +97,66 @@ impl Queue {
         if setsockopt(&socket, sockopt::RcvBufForce, &BUFFER).is_err() {
             setsockopt(&socket, sockopt::RcvBuf, &BUFFER)?;
         }
-        let queue = Queue { socket, verdicts: Vec::new(), next: 1, missed: 0 };
+        let next = links.iter().map(|link| (*link, 1)).collect();
+        let queues = Queues { socket, verdicts: Vec::new(), next, missed: 0 };
         let bind = [libc::NFQNL_CFG_CMD_BIND as u8, 0, 0, 0];
-        queue.configure(&[(libc::NFQA_CFG_CMD, &bind)])?;
         let mut whole_packets = (MESSAGE as u32 - 1).to_be_bytes().to_vec();
         whole_packets.push(libc::NFQNL_COPY_PACKET as u8);
-        queue.configure(&[(libc::NFQA_CFG_PARAMS, &whole_packets)])?;
-        queue.configure(&[(libc::NFQA_CFG_QUEUE_MAXLEN, &LENGTH.to_be_bytes())])?;
-        // Neither let through what we do not read in time, nor give us packets that are still to be
-        // split: so what we see is what was on the wire, with its checksum.
-        let mask = (libc::NFQA_CFG_F_FAIL_OPEN | libc::NFQA_CFG_F_GSO) as u32;
-        let (flags, mask) = (0_u32.to_be_bytes(), mask.to_be_bytes());
-        queue.configure(&[(libc::NFQA_CFG_FLAGS, &flags), (libc::NFQA_CFG_MASK, &mask)])?;
-        Ok(queue)
+        for &link in links {
+            queues.configure(link, &[(libc::NFQA_CFG_CMD, &bind)])?;
+            queues.configure(link, &[(libc::NFQA_CFG_PARAMS, &whole_packets)])?;
+            queues.bypass(link)?;
+            queues.check()?;
+        }
+        Ok(queues)
     }
 
-    /// Asks for something and waits for the answer. No packets come yet.
-    fn configure(&self, attributes: &[(libc::c_int, &[u8])]) -> io::Result<()> {
+    /// Sends the link's packets to [`Queues::receive`] from now on.
+    pub fn divert(&self, link: usize) -> io::Result<()> {
+        // A queue of length 0 that does not fail open would drop packets.
+        self.set_flags(link, libc::NFQA_CFG_F_FAIL_OPEN as u32)?;
+        self.set_length(link, LENGTH)?;
+        self.set_flags(link, 0)
+    }
+
+    /// Lets the kernel accept the link's packets from now on.
+    pub fn bypass(&self, link: usize) -> io::Result<()> {
+        self.set_flags(link, IDLE_FLAGS)?;
+        self.set_length(link, 0)
+    }
+
+    fn set_length(&self, link: usize, length: u32) -> io::Result<()> {
+        self.configure(link, &[(libc::NFQA_CFG_QUEUE_MAXLEN, &length.to_be_bytes())])
+    }
+
+    fn set_flags(&self, link: usize, flags: u32) -> io::Result<()> {
+        let (flags, mask) = (flags.to_be_bytes(), IDLE_FLAGS.to_be_bytes());
+        self.configure(link, &[(libc::NFQA_CFG_FLAGS, &flags), (libc::NFQA_CFG_MASK, &mask)])
+    }
+
+    /// The kernel handles the request during the call. It reports an error among the packets.
+    fn configure(&self, link: usize, attributes: &[(libc::c_int, &[u8])]) -> io::Result<()> {
         let mut request = Vec::new();
-        let flags = libc::NLM_F_REQUEST | libc::NLM_F_ACK;
-        message(libc::NFQNL_MSG_CONFIG, flags, attributes, &mut request);
+        message(libc::NFQNL_MSG_CONFIG, link, attributes, &mut request);
         send(self.socket.as_raw_fd(), &request, MsgFlags::empty())?;
-        let mut answer = [0; 4096];
-        let length = recv(self.socket.as_raw_fd(), &mut answer, MsgFlags::empty())?;
-        messages(&answer[..length]).try_for_each(|(kind, content)| refusal(kind, content))
+        Ok(())
+    }
+
+    /// Returns the first error that the kernel has reported. No packets may arrive yet.
+    fn check(&self) -> io::Result<()> {
+        let mut response = [0; 4096];
+        let length = match recv(self.socket.as_raw_fd(), &mut response, MsgFlags::MSG_DONTWAIT) {
+            Err(Errno::EAGAIN) => 0,
+            received => received?,
+        };
+        messages(&response[..length]).try_for_each(|(kind, content)| refusal(kind, content))
     }
 
     /// Takes packets that wait, as many as are read at once.
     pub fn receive(
         &mut self,
         buffers: &mut Buffers,
-        mut take: impl FnMut(&mut Queue, Packet) -> io::Result<()>,
+        mut take: impl FnMut(&mut Queues, Packet) -> io::Result<()>,
     ) -> io::Result<()> {
         let mut slices: Vec<_> =
             buffers.messages.iter_mut().map(|message| [IoSliceMut::new(message)]).collect();
@@ -129,8 +172,8 @@ impl Queue {
             for (kind, content) in messages(&bytes[..length]) {
                 refusal(kind, content)?;
                 if let Some(packet) = packet(kind, content) {
-                    self.missed += u64::from(packet.id.wrapping_sub(self.next));
-                    self.next = packet.id.wrapping_add(1);
+                    let expected = self.next.insert(packet.link, packet.id.wrapping_add(1));
+                    self.missed += expected.map_or(0, |id| u64::from(packet.id.wrapping_sub(id)));
                     take(self, packet)?;
                 }
             }
@@ -138,14 +181,14 @@ impl Queue {
         Ok(())
     }
 
-    /// Lets a packet go on, or drops it: at the next [`Queue::flush`] at the latest.
-    pub fn decide(&mut self, id: u32, passes: bool) -> io::Result<()> {
+    /// Lets a packet go on, or drops it: at the next [`Queues::flush`] at the latest.
+    pub fn decide(&mut self, link: usize, id: u32, passes: bool) -> io::Result<()> {
         let verdict = if passes { libc::NF_ACCEPT } else { libc::NF_DROP };
         let mut content = [0; 8];
         content[..4].copy_from_slice(&(verdict as u32).to_be_bytes());
         content[4..].copy_from_slice(&id.to_be_bytes());
         let attributes: [(_, &[u8]); 1] = [(libc::NFQA_VERDICT_HDR, &content)];
-        message(libc::NFQNL_MSG_VERDICT, libc::NLM_F_REQUEST, &attributes, &mut self.verdicts);
+        message(libc::NFQNL_MSG_VERDICT, link, &attributes, &mut self.verdicts);
         if self.verdicts.len() >= VERDICTS { self.flush() } else { Ok(()) }
     }
 
@@ -159,26 +202,21 @@ impl Queue {
     }
 }
 
-impl AsFd for Queue {
+impl AsFd for Queues {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.socket.as_fd()
     }
 }
 
-/// Adds a message to `out`.
-fn message(
-    kind: libc::c_int,
-    flags: libc::c_int,
-    attributes: &[(libc::c_int, &[u8])],
-    out: &mut Vec<u8>,
-) {
+/// Adds a request for a link's queue to `out`.
+fn message(kind: libc::c_int, link: usize, attributes: &[(libc::c_int, &[u8])], out: &mut Vec<u8>) {
     let begin = out.len();
     out.extend([0; 4]);
     out.extend(of_queue(kind).to_ne_bytes());
-    out.extend((flags as u16).to_ne_bytes());
+    out.extend((libc::NLM_F_REQUEST as u16).to_ne_bytes());
     // Sequence, port, family and version: none.
     out.extend([0; 10]);
-    out.extend(NUMBER.to_be_bytes());
+    out.extend(number(link).to_be_bytes());
     for (kind, value) in attributes {
         out.extend((value.len() as u16 + 4).to_ne_bytes());
         out.extend((*kind as u16).to_ne_bytes());
@@ -213,7 +251,8 @@ fn packet(kind: u16, content: &[u8]) -> Option<Packet<'_>> {
     if kind != of_queue(libc::NFQNL_MSG_PACKET) {
         return None;
     }
-    let mut attributes = content.get(4..)?;
+    let (header, mut attributes) = content.split_first_chunk::<4>()?;
+    let link = usize::from(u16::from_be_bytes([header[2], header[3]])).checked_sub(FIRST)?;
     let (mut id, mut bytes) = (None, [].as_slice());
     while let [a, b, c, d, ..] = *attributes {
         let length = usize::from(u16::from_ne_bytes([a, b]));
@@ -225,7 +264,7 @@ fn packet(kind: u16, content: &[u8]) -> Option<Packet<'_>> {
         }
         attributes = attributes.get(length.next_multiple_of(4)..).unwrap_or_default();
     }
-    Some(Packet { id: id?, bytes })
+    Some(Packet { link, id: id?, bytes })
 }
 
 #[cfg(test)]
@@ -242,10 +281,10 @@ mod tests {
             (libc::NFQA_PAYLOAD, b"abcde"),
         ];
         message(libc::NFQNL_MSG_CONFIG, 0, &[], &mut bytes);
-        message(libc::NFQNL_MSG_PACKET, 0, &attributes, &mut bytes);
+        message(libc::NFQNL_MSG_PACKET, 3, &attributes, &mut bytes);
         message(libc::NFQNL_MSG_PACKET, 0, &attributes[1..], &mut bytes);
         let read: Vec<_> = messages(&bytes).map(|(kind, content)| packet(kind, content)).collect();
-        assert_eq!(read, [None, Some(Packet { id: 0x102, bytes: b"abcde" }), None]);
+        assert_eq!(read, [None, Some(Packet { link: 3, id: 0x102, bytes: b"abcde" }), None]);
         for cut in 0..bytes.len() {
             assert!(messages(&bytes[..cut]).count() < 3);
         }

@@ -1,5 +1,5 @@
-//! The rules that lead packets into the queue, in a chain of our own. They are in `mangle`, which packets
-//! see before `filter`: what waited in the queue can still be dropped there when it goes on.
+//! The iptables rules that send packets to the queues. They are in `mangle`, which comes before `filter`,
+//! so a partition can still drop a packet that was delayed.
 
 use std::fmt::Write as _;
 use std::io::{self, Write};
@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::process::{Command, Stdio};
 
 use super::packet::MARK;
-use super::queue::NUMBER;
+use super::queue::number;
 use crate::system_program;
 
 /// The iptables chain, in the `mangle` table, that sends packets to the queue.
@@ -22,14 +22,27 @@ pub enum RulesError {
     Refused(&'static str, String),
 }
 
-/// Sends packets from these addresses into the queue, and no others; `before` are those of the last call.
-/// Each family's rules change all at once. For the calling thread's network namespace.
-pub(super) fn replace(before: &[IpAddr], sources: &[IpAddr]) -> Result<(), RulesError> {
+/// A sender's address, with the index of its link.
+pub(super) type Source = (IpAddr, usize);
+
+/// Installs the rules for these sources in the calling thread's network namespace.
+pub(super) fn install(sources: &[Source]) -> Result<(), RulesError> {
+    for_each_family(sources, install_text)
+}
+
+/// Removes the rules that [`install`] made for these sources.
+pub(super) fn remove(sources: &[Source]) -> Result<(), RulesError> {
+    for_each_family(sources, |_| {
+        format!("*mangle\n-D INPUT -j {CHAIN}\n-F {CHAIN}\n-X {CHAIN}\nCOMMIT\n")
+    })
+}
+
+fn for_each_family(sources: &[Source], text: fn(&[Source]) -> String) -> Result<(), RulesError> {
     for (program, is_family) in FAMILIES {
-        let of_family = |all: &[IpAddr]| all.iter().copied().filter(is_family).collect::<Vec<_>>();
-        let (before, sources) = (of_family(before), of_family(sources));
-        if before != sources {
-            restore(program, &text(!before.is_empty(), &sources))?;
+        let sources: Vec<Source> =
+            sources.iter().copied().filter(|(ip, _)| is_family(ip)).collect();
+        if !sources.is_empty() {
+            restore(program, &text(&sources))?;
         }
     }
     Ok(())
@@ -39,18 +52,13 @@ type Family = (&'static str, fn(&IpAddr) -> bool);
 const FAMILIES: [Family; 2] =
     [("iptables-restore", IpAddr::is_ipv4), ("ip6tables-restore", IpAddr::is_ipv6)];
 
-fn text(is_there: bool, sources: &[IpAddr]) -> String {
-    if sources.is_empty() {
-        return format!("*mangle\n-D INPUT -j {CHAIN}\n-F {CHAIN}\n-X {CHAIN}\nCOMMIT\n");
-    }
-    // Empties the chain if it is there.
-    let mut text = format!("*mangle\n:{CHAIN} - [0:0]\n");
-    if !is_there {
-        let _ = writeln!(text, "-I INPUT 1 -j {CHAIN}");
-    }
+fn install_text(sources: &[Source]) -> String {
+    let mut text = format!("*mangle\n:{CHAIN} - [0:0]\n-I INPUT 1 -j {CHAIN}\n");
     let _ = writeln!(text, "-A {CHAIN} -m mark --mark {MARK} -j RETURN");
-    for source in sources {
-        let _ = writeln!(text, "-A {CHAIN} -s {source} -j NFQUEUE --queue-num {NUMBER}");
+    for (source, link) in sources {
+        let queue = number(*link);
+        let _ =
+            writeln!(text, "-A {CHAIN} -s {source} -j NFQUEUE --queue-num {queue} --queue-bypass");
     }
     text + "COMMIT\n"
 }
@@ -79,21 +87,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_comes_from_the_sources_waits() {
-        let sources = ["10.77.0.2", "10.77.1.2"].map(|ip| ip.parse().unwrap());
-        let first = text(false, &sources);
+    fn each_link_has_its_own_queue() {
+        let sources =
+            [("10.77.0.2", 0), ("10.77.0.3", 4)].map(|(ip, link)| (ip.parse().unwrap(), link));
         assert_eq!(
-            first,
+            install_text(&sources),
             "*mangle\n\
              :SPLITBRAIN_LINKS - [0:0]\n\
              -I INPUT 1 -j SPLITBRAIN_LINKS\n\
              -A SPLITBRAIN_LINKS -m mark --mark 91 -j RETURN\n\
-             -A SPLITBRAIN_LINKS -s 10.77.0.2 -j NFQUEUE --queue-num 77\n\
-             -A SPLITBRAIN_LINKS -s 10.77.1.2 -j NFQUEUE --queue-num 77\n\
+             -A SPLITBRAIN_LINKS -s 10.77.0.2 -j NFQUEUE --queue-num 77 --queue-bypass\n\
+             -A SPLITBRAIN_LINKS -s 10.77.0.3 -j NFQUEUE --queue-num 81 --queue-bypass\n\
              COMMIT\n"
         );
-        assert_eq!(text(true, &sources), first.replace("-I INPUT 1 -j SPLITBRAIN_LINKS\n", ""));
-        let undo = text(true, &[]);
-        assert!(undo.lines().filter(|line| line.starts_with('-')).all(|line| line.contains(CHAIN)));
     }
 }

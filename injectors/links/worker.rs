@@ -1,148 +1,205 @@
-//! The thread that takes packets out of the queues and lets each go on when its time has come.
+//! The queues with their lanes, and the thread that serves them.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::BTreeSet;
 use std::io;
-use std::net::IpAddr;
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, ppoll};
 
-use super::line::{Line, Passage};
-use super::packet::{Sender, source, spoil};
-use super::queue::{Buffers, Packet, Queue};
+use super::impairment::Tally;
+use super::lane::{Action, Lane};
+use super::line::Line;
+use super::packet::Sender;
+use super::queue::{Buffers, Packet, Queues};
+use super::unpoisoned;
 use crate::ask_for_short_slices;
 
-/// How long it sleeps at most: then it looks whether it is to end.
-const NAP: Duration = Duration::from_millis(50);
-/// Packets of one receiver that wait at most, below what the kernel keeps.
-const WAITING_MOST: usize = 90_000;
+/// How often the worker looks for idle links and for a request to stop.
+const SWEEP: Duration = Duration::from_millis(50);
 
-/// What the thread and those who steer it share.
+/// The queues of one receiver, and a socket to inject packets there.
 #[derive(Debug)]
-pub(super) struct Shared {
-    /// From which instants are counted.
-    pub origin: Instant,
-    /// It ends when nothing waits any more.
-    pub stopping: AtomicBool,
-    pub lines: Mutex<Lines>,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Lines {
-    /// What each link does to packets, one after the other; every one is of the layer that is named.
-    pub links: Vec<Vec<(u64, Line)>>,
-    /// Packets that were lost though nobody had asked for it.
-    pub missed: u64,
-}
-
-impl Shared {
-    /// Plain data that are whole at any time, also after a panic of another holder.
-    pub fn lines(&self) -> MutexGuard<'_, Lines> {
-        self.lines.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Where the packets of one receiver wait.
 pub(super) struct Gate {
-    pub queue: Queue,
-    pub sender: Sender,
-    /// Which link packets come on, by their source.
-    pub sources: Vec<(IpAddr, usize)>,
-    waiting: usize,
+    queues: Queues,
+    sender: Sender,
 }
 
 impl Gate {
-    /// Opens it, in the calling thread's network namespace.
-    pub fn open(sources: Vec<(IpAddr, usize)>) -> io::Result<Gate> {
-        Ok(Gate { queue: Queue::bind()?, sender: Sender::open()?, sources, waiting: 0 })
+    /// Opens a queue for each of these links, in the calling thread's network namespace.
+    pub fn open(links: &[usize]) -> io::Result<Gate> {
+        Ok(Gate { queues: Queues::bind(links)?, sender: Sender::open()? })
+    }
+
+    fn apply(&mut self, link: usize, actions: Vec<Action>) -> io::Result<()> {
+        for action in actions {
+            match action {
+                Action::Accept(id) => self.queues.decide(link, id, true)?,
+                Action::Drop(id) => self.queues.decide(link, id, false)?,
+                Action::Send(packet) => {
+                    // It must not overtake packets that were accepted before it.
+                    self.queues.flush()?;
+                    self.sender.send(&packet);
+                }
+            }
+        }
+        Ok(())
     }
 }
 
-/// Ordered by when it goes on; of two that go on together, the first to come is the first to go.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Waiting {
-    until: Duration,
-    number: u64,
-    gate: usize,
-    what: What,
-}
-
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum What {
-    /// The packet with this number in the queue.
-    Queued(u32),
-    /// One that is sent once more.
-    Copy(Vec<u8>),
-}
-
-pub(super) struct Worker {
-    shared: Arc<Shared>,
+/// The state of all links.
+#[derive(Debug)]
+pub(super) struct Engine {
     gates: Vec<Gate>,
-    waiting: BinaryHeap<Reverse<Waiting>>,
-    number: u64,
+    /// By link index, each with the index of its gate.
+    lanes: Vec<(usize, Lane)>,
+    /// The links whose packets come to the worker. All others bypass their queues.
+    diverted: BTreeSet<usize>,
+    pub probe_port: Option<u16>,
+    pub last_layer: u64,
 }
 
-impl Worker {
-    pub fn new(shared: Arc<Shared>, gates: Vec<Gate>) -> Worker {
-        Worker { shared, gates, waiting: BinaryHeap::new(), number: 0 }
+impl Engine {
+    /// `receivers` has the gate index of each link.
+    pub fn new(gates: Vec<Gate>, receivers: impl Iterator<Item = usize>) -> Engine {
+        let lanes = receivers.map(|gate| (gate, Lane::default())).collect();
+        Engine { gates, lanes, diverted: BTreeSet::new(), probe_port: None, last_layer: 0 }
     }
 
-    /// Serves the queues until it is to stop and nothing waits.
-    pub fn run(mut self) -> io::Result<()> {
+    pub fn add(&mut self, link: usize, layer: u64, line: Line) -> io::Result<()> {
+        let (gate, lane) = &mut self.lanes[link];
+        lane.add(layer, line);
+        if self.diverted.insert(link) {
+            self.gates[*gate].queues.divert(link)?;
+        }
+        Ok(())
+    }
+
+    /// Removes a layer from a link, and delivers the packets that this releases.
+    pub fn remove(&mut self, link: usize, layer: u64, now: Duration) -> io::Result<Option<Tally>> {
+        let (gate, lane) = &mut self.lanes[link];
+        let (gate, mut actions) = (&mut self.gates[*gate], Vec::new());
+        let tally = lane.remove(layer, now, &mut actions);
+        gate.apply(link, actions)?;
+        gate.queues.flush()?;
+        Ok(tally)
+    }
+
+    pub fn remove_all(&mut self, now: Duration) -> io::Result<()> {
+        for link in 0..self.lanes.len() {
+            for layer in self.lanes[link].1.layers() {
+                self.remove(link, layer, now)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The packets that were dropped unintentionally so far.
+    pub fn missed(&self) -> u64 {
+        let unread: u64 = self.gates.iter().map(|gate| gate.queues.missed).sum();
+        unread + self.lanes.iter().map(|(_, lane)| lane.missed).sum::<u64>()
+    }
+
+    /// Reads a batch of packets from a gate.
+    fn take(&mut self, gate: usize, buffers: &mut Buffers, now: Duration) -> io::Result<()> {
+        let Engine { gates, lanes, diverted, probe_port, .. } = self;
+        gates[gate].queues.receive(buffers, |queues, Packet { link, id, bytes }| {
+            // A packet may have been queued just before its link was bypassed.
+            if !diverted.contains(&link) {
+                return queues.decide(link, id, true);
+            }
+            let is_kept = lanes[link].1.take(id, bytes, *probe_port, now);
+            if is_kept { Ok(()) } else { queues.decide(link, id, false) }
+        })
+    }
+
+    /// Delivers the packets that are due. Returns when the next one is.
+    fn release(&mut self, now: Duration) -> io::Result<Option<Duration>> {
+        let mut next = None;
+        for &link in &self.diverted {
+            let (gate, lane) = &mut self.lanes[link];
+            let mut actions = Vec::new();
+            lane.release(now, &mut actions);
+            self.gates[*gate].apply(link, actions)?;
+            if let Some(due) = lane.next_due() {
+                next = Some(due.min(next.unwrap_or(due)));
+            }
+        }
+        self.gates.iter_mut().try_for_each(|gate| gate.queues.flush())?;
+        Ok(next)
+    }
+
+    fn bypass_idle_links(&mut self, now: Duration) -> io::Result<()> {
+        for link in self.diverted.clone() {
+            let (gate, lane) = &mut self.lanes[link];
+            lane.heal_connections(now);
+            if lane.is_idle() {
+                self.diverted.remove(&link);
+                self.gates[*gate].queues.bypass(link)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// What the worker and its controllers share.
+#[derive(Debug)]
+pub(super) struct Shared {
+    /// Instants are counted from it.
+    pub origin: Instant,
+    /// The worker exits once no packet is delayed.
+    pub stopping: AtomicBool,
+    engine: Mutex<Engine>,
+    /// The socket of each gate, to poll without the lock.
+    sockets: Vec<OwnedFd>,
+}
+
+impl Shared {
+    pub fn new(engine: Engine) -> io::Result<Shared> {
+        let sockets = engine.gates.iter().map(|gate| gate.queues.as_fd().try_clone_to_owned());
+        let sockets = sockets.collect::<io::Result<_>>()?;
+        let (stopping, engine) = (AtomicBool::new(false), Mutex::new(engine));
+        Ok(Shared { origin: Instant::now(), stopping, engine, sockets })
+    }
+
+    /// The engine and the time. The time is read under the lock, so no layer begins after it.
+    pub fn lock(&self) -> (MutexGuard<'_, Engine>, Duration) {
+        let engine = unpoisoned(&self.engine);
+        (engine, self.origin.elapsed())
+    }
+
+    /// The worker thread.
+    pub fn serve(&self) -> io::Result<()> {
         ask_for_short_slices();
         let mut buffers = Buffers::new();
+        let (mut ready, mut next_sweep) = (Vec::new(), Duration::ZERO);
         loop {
-            self.release()?;
-            let ready = self.sleep()?;
-            let is_idle = self.waiting.is_empty() && ready.is_empty();
-            if is_idle && self.shared.stopping.load(Ordering::Relaxed) {
+            let (mut engine, now) = self.lock();
+            for &gate in &ready {
+                engine.take(gate, &mut buffers, now)?;
+            }
+            let next_due = engine.release(now)?;
+            if now >= next_sweep {
+                engine.bypass_idle_links(now)?;
+                next_sweep = now + SWEEP;
+            }
+            drop(engine);
+            if next_due.is_none() && ready.is_empty() && self.stopping.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            for gate in ready {
-                self.take(gate, &mut buffers)?;
-            }
+            ready = self.wait(next_due.map_or(next_sweep, |due| due.min(next_sweep)))?;
         }
     }
 
-    fn now(&self) -> Duration {
-        self.shared.origin.elapsed()
-    }
-
-    /// Lets everything go on whose time has come.
-    fn release(&mut self) -> io::Result<()> {
-        let now = self.now();
-        while let Some(Reverse(next)) = self.waiting.peek()
-            && next.until <= now
-        {
-            let Some(Reverse(Waiting { gate, what, .. })) = self.waiting.pop() else { break };
-            let gate = &mut self.gates[gate];
-            match what {
-                What::Queued(id) => {
-                    gate.waiting -= 1;
-                    gate.queue.decide(id, true)?;
-                }
-                What::Copy(bytes) => {
-                    // Not before the packet that it is a copy of.
-                    gate.queue.flush()?;
-                    gate.sender.send(&bytes);
-                }
-            }
-        }
-        self.gates.iter_mut().try_for_each(|gate| gate.queue.flush())
-    }
-
-    /// Sleeps until a packet comes or one may go. Returns the gates where some are.
-    fn sleep(&self) -> io::Result<Vec<usize>> {
-        let next = self.waiting.peek().map(|Reverse(next)| next.until.saturating_sub(self.now()));
-        let limit = next.map_or(NAP, |next| next.min(NAP));
-        let queues = self.gates.iter().map(|gate| gate.queue.as_fd());
+    /// Returns the gates that have packets, or none at the deadline.
+    fn wait(&self, deadline: Duration) -> io::Result<Vec<usize>> {
+        let sockets = self.sockets.iter().map(|socket| socket.as_fd());
         let mut polled: Vec<PollFd> =
-            queues.map(|queue| PollFd::new(queue, PollFlags::POLLIN)).collect();
+            sockets.map(|fd| PollFd::new(fd, PollFlags::POLLIN)).collect();
+        let limit = deadline.saturating_sub(self.origin.elapsed());
         match ppoll(&mut polled, Some(limit.into()), None) {
             Ok(_) | Err(Errno::EINTR) => {}
             Err(error) => return Err(error.into()),
@@ -150,59 +207,4 @@ impl Worker {
         let ready = polled.iter().enumerate().filter(|(_, polled)| polled.any() == Some(true));
         Ok(ready.map(|(gate, _)| gate).collect())
     }
-
-    /// Decides on the packets that wait at a gate.
-    fn take(&mut self, gate: usize, buffers: &mut Buffers) -> io::Result<()> {
-        let Worker { shared, gates, waiting, number, .. } = self;
-        let Gate { queue, sources, waiting: held, .. } = &mut gates[gate];
-        let mut lines = shared.lines();
-        // Read with the lock, so that no line begins later.
-        let now = shared.origin.elapsed();
-        let missed = queue.missed;
-        let mut keep = |until, what| {
-            *number += 1;
-            waiting.push(Reverse(Waiting { until, number: *number, gate, what }));
-        };
-        queue.receive(buffers, |queue, Packet { id, bytes }| {
-            if *held >= WAITING_MOST {
-                queue.missed += 1;
-                return queue.decide(id, false);
-            }
-            let from = source(bytes);
-            let link = sources.iter().find(|(source, _)| Some(*source) == from);
-            let lines = link.map_or(&mut [][..], |(_, link)| &mut lines.links[*link][..]);
-            let Some(Passage { at, twice, wrong }) = pass(lines, now, bytes.len() as u32) else {
-                return queue.decide(id, false);
-            };
-            match wrong {
-                Some(choice) => {
-                    let mut changed = bytes.to_vec();
-                    spoil(&mut changed, choice);
-                    keep(at, What::Copy(changed));
-                    queue.decide(id, false)?;
-                }
-                None if at > now => {
-                    *held += 1;
-                    keep(at, What::Queued(id));
-                }
-                None => queue.decide(id, true)?,
-            }
-            if twice {
-                keep(at, What::Copy(bytes.to_vec()));
-            }
-            Ok(())
-        })?;
-        lines.missed += queue.missed - missed;
-        Ok(())
-    }
-}
-
-/// What becomes of a packet on a link: each line takes it from the one before.
-fn pass(lines: &mut [(u64, Line)], now: Duration, bytes: u32) -> Option<Passage> {
-    let mut all = Passage { at: now, twice: false, wrong: None };
-    for (_, line) in lines {
-        let Passage { at, twice, wrong } = line.pass(all.at, bytes)?;
-        all = Passage { at, twice: all.twice || twice, wrong: wrong.or(all.wrong) };
-    }
-    Some(all)
 }

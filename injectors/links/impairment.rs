@@ -1,0 +1,56 @@
+//! Everything that a layer can do to a link, and what it counted.
+
+use super::quality::{Counted, Quality};
+
+/// The most packets that `hold` keeps per link. Later ones are dropped and counted as [`Counted::full`].
+pub const HOLD_LIMIT: usize = 10_000;
+
+/// A [`Quality`], plus the faults that hold packets or act on TCP connections.
+///
+/// A TCP *message* is a segment with the PSH flag, which Linux sets on the last segment of a write.
+#[derive(Debug, Clone, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Impairment {
+    pub quality: Quality,
+    /// Holds all packets, and releases them in order when the link's last holding layer is removed.
+    pub hold: bool,
+    /// The probability, from 0 to 1, that a message is dropped and both ends receive an RST.
+    pub reset: f64,
+    /// The probability, from 0 to 1, that a message is dropped with all later data of its connection in
+    /// this direction, retransmissions included. The connection is reset when the layer is removed.
+    pub lost_responses: f64,
+}
+
+impl From<Quality> for Impairment {
+    fn from(quality: Quality) -> Impairment {
+        Impairment { quality, ..Impairment::default() }
+    }
+}
+
+/// What one layer counted on one link.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Tally {
+    /// The packets that reached this layer, probes included.
+    pub counted: Counted,
+    /// Packets that an earlier layer dropped.
+    pub masked: u64,
+    /// Packets that reached this layer or were masked, except probes.
+    pub traffic: u64,
+    /// Packets that were held, except probes.
+    pub held: u64,
+    /// Messages that were replaced by a reset.
+    pub resets: u64,
+    /// Connections that stopped delivering data.
+    pub lost_responses: u64,
+}
+
+/// The counts of a removed layer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Healed {
+    /// By link index, in the order in which the links were added.
+    pub links: Vec<(usize, Tally)>,
+    /// Packets that were dropped unintentionally because the machine was overloaded.
+    pub missed: u64,
+}
