@@ -84,6 +84,9 @@ impl Backend for Sandboxed<'_> {
         let prober = Arc::new(prober.map_err(failed)?);
         prober.wait_until_up(LINKS_UP).map_err(failed)?;
         let links = SandboxLinks::new(network.clone(), prober.clone(), clock, self.plan.seed);
+        if self.plan.workload.needs().links {
+            links.injector().map_err(no_links)?;
+        }
         Ok(Handles {
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),

@@ -33,6 +33,7 @@ pub struct Effect {
 pub(super) enum Unverified {
     NoDiskCall { trouble: Trouble },
     NoPacket { option: String },
+    NoLinkEvidence { detail: String },
     NoClockChange,
     NoDiskWrite,
     NoAdminEffect { detail: String },
@@ -129,6 +130,7 @@ impl fmt::Display for Unverified {
                 write!(f, "`{option}` affected no packet (raise it or lengthen the fault)")
             }
             Unverified::NoAdminEffect { detail } => f.write_str(detail),
+            Unverified::NoLinkEvidence { detail } => f.write_str(detail),
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")
             }

@@ -1,29 +1,28 @@
-//! What a workload asks of links: how good they are to be, and which.
+//! The options of a `link` fault.
 
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
-use splitbrain_injectors::links::Quality;
+use splitbrain_injectors::links::{Impairment, Quality};
 
 use super::regions::Regions;
-use super::values::{DELAY_MOST, Refusal, flaky, groups, rate, share, time, yes_or_no};
+use super::selection::{Selection, is_clients};
+use super::values::{DELAY_MOST, Refusal, flaky, groups, names, rate, share, time, yes_or_no};
 use crate::faults::{InvalidOption, Options};
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Asked {
-    pub quality: Quality,
-    /// Links take longer by the distance.
+    pub impairment: Impairment,
+    /// The distance between regions adds to the delay.
     pub regions: Regions,
-    /// Only links from one of these groups to another, if there are any.
-    pub between: Vec<Vec<Name>>,
-    pub one_way: bool,
+    pub selection: Selection,
 }
 
 impl Asked {
     /// Reads the options.
     ///
     /// # Errors
-    /// All that is wrong with them.
+    /// Every invalid option.
     pub fn read(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
         let mut invalid = Vec::new();
         let mut read = Reader { options, invalid: &mut invalid };
@@ -43,14 +42,21 @@ impl Asked {
             rate: read.value("rate", |value| rate(value).map(Some)),
             flaky: read.value("flaky", |value| flaky(value).map(Some)),
         };
-        let between = read.value("between", groups);
-        let one_way = read.value("one-way", yes_or_no);
+        let mut impairment = Impairment::from(quality);
+        impairment.hold = read.value("hold", yes_or_no);
+        impairment.reset = read.value("reset", share);
+        impairment.lost_responses = read.value("lost-responses", share);
+        let selection = Selection {
+            between: read.value("between", groups),
+            to: read.value("to", names),
+            one_way: read.value("one-way", yes_or_no),
+        };
         let regions = Regions::read(options).unwrap_or_else(|wrong| {
             invalid.push(wrong);
             Regions::default()
         });
         let is_delay_known = invalid.iter().all(|invalid| invalid.option != "delay");
-        if quality.jitter > quality.delay && is_delay_known {
+        if impairment.quality.jitter > impairment.quality.delay && is_delay_known {
             let message = "`jitter` is greater than `delay`".to_string();
             invalid.push(InvalidOption {
                 option: "jitter",
@@ -58,48 +64,30 @@ impl Asked {
                 accepted: "at most `delay`".into(),
             });
         }
-        if quality == Quality::default() && regions.is_empty() && invalid.is_empty() {
+        if impairment == Impairment::default() && regions.is_empty() && invalid.is_empty() {
             let message = "`link` requires at least one link fault".into();
             let accepted = "one or more of `delay: 50ms`, `loss: 1%`, `rate: 10Mbit/s`, \
                             `flaky: { up: 2s, down: 1s }` (see `splitbrain list faults`)";
             invalid.push(InvalidOption { option: "delay", message, accepted: accepted.into() });
         }
-        if invalid.is_empty() {
-            Ok(Asked { quality, regions, between, one_way })
-        } else {
-            Err(invalid)
-        }
+        if invalid.is_empty() { Ok(Asked { impairment, regions, selection }) } else { Err(invalid) }
     }
 
-    /// How good each link of this cluster is to be of those that it is about.
-    pub fn qualities(&self, hit: &[Name], cluster: &[Name]) -> Vec<(Link, Quality)> {
+    /// The impairment of each selected link. `nodes` are the affected nodes.
+    pub fn impairments(&self, nodes: &[Name], cluster: &[Name]) -> Vec<(Link, Impairment)> {
         let region =
             |node: &Name| self.regions.of(cluster.iter().position(|other| other == node)?);
         let distance =
             |link: &Link| self.regions.round_trip(region(&link.from)?, region(&link.to)?);
-        let quality = |link: Link| {
-            let delay = self.quality.delay + distance(&link).unwrap_or_default() / 2;
-            (link, Quality { delay, ..self.quality.clone() })
-        };
-        self.links(hit, cluster).into_iter().map(quality).collect()
-    }
-
-    /// The links that it is about, in a cluster of which these nodes are hit: those between the groups,
-    /// else all that begin or end at these nodes. One way: from an earlier group to a later one, else
-    /// from these nodes to the others.
-    pub fn links(&self, hit: &[Name], cluster: &[Name]) -> Vec<Link> {
-        let group = |node: &Name| self.between.iter().position(|group| group.contains(node));
-        let is_meant = |from: &Name, to: &Name| match (group(from), group(to)) {
-            _ if !hit.contains(from) && !hit.contains(to) => false,
-            _ if self.between.is_empty() => {
-                !self.one_way || (hit.contains(from) && !hit.contains(to))
+        let impair = |link: Link| {
+            let mut impairment = self.impairment.clone();
+            impairment.quality.delay += distance(&link).unwrap_or_default() / 2;
+            if !is_clients(&link.to) {
+                impairment.lost_responses = 0.0;
             }
-            (Some(a), Some(b)) => a < b || (a > b && !self.one_way),
-            _ => false,
+            (link, impairment)
         };
-        let pairs = cluster.iter().flat_map(|from| cluster.iter().map(move |to| (from, to)));
-        let meant = pairs.filter(|(from, to)| from != to && is_meant(from, to));
-        meant.map(|(from, to)| Link { from: from.clone(), to: to.clone() }).collect()
+        self.selection.links(nodes, cluster).into_iter().map(impair).collect()
     }
 }
 
@@ -146,7 +134,8 @@ mod tests {
         let all = options(json!({
             "delay": "50ms", "jitter": "5ms", "loss": "1%", "duplicate": "0.5 %", "reorder": "2%",
             "corrupt": "100%", "rate": "10Mbit/s", "flaky": { "up": "2s", "down": "1s" },
-            "between": ["n1", ["n2", "n3"]], "one-way": true
+            "between": ["n1", ["n2", "n3"]], "one-way": true, "to": "n2",
+            "hold": true, "reset": "5%", "lost-responses": "10%"
         }));
         let ms = Duration::from_millis;
         let quality = Quality {
@@ -160,8 +149,11 @@ mod tests {
             flaky: Some(Flaky { up: ms(2_000), down: ms(1_000) }),
         };
         let between = vec![vec!["n1".into()], vec!["n2".into(), "n3".into()]];
+        let selection = Selection { between, to: vec!["n2".into()], one_way: true };
+        let mut impairment = Impairment::from(quality);
+        (impairment.hold, impairment.reset, impairment.lost_responses) = (true, 0.05, 0.1);
         let regions = Regions::default();
-        assert_eq!(Asked::read(&all), Ok(Asked { quality, regions, between, one_way: true }));
+        assert_eq!(Asked::read(&all), Ok(Asked { impairment, regions, selection }));
         for (written, bits) in [("1.5 gbit", 1_500_000_000), ("8000bit/s", 8_000)] {
             assert_eq!(rate(&json!(written)), Ok(bits));
         }
@@ -172,7 +164,7 @@ mod tests {
         let wrong = json!({
             "delay": "50", "jitter": "1m", "loss": "100%", "duplicate": "0%", "reorder": 1,
             "corrupt": "-1%", "rate": "10MB/s", "flaky": { "up": "2s" }, "between": [["n1"]],
-            "one-way": "maybe"
+            "one-way": "maybe", "to": [], "hold": "1s", "reset": true, "lost-responses": "101%"
         });
         let invalid = Asked::read(&options(wrong.clone())).unwrap_err();
         let options_with_mistakes: Vec<&str> =
@@ -185,7 +177,8 @@ mod tests {
             (json!({ "delay": "1ms", "jitter": "5ms" }), "greater than `delay`"),
             (json!({ "delay": "0s" }), "has no effect"),
             (json!({ "flaky": { "up": "2s", "down": "5ms" } }), "too short to verify"),
-            (json!({ "loss": "1%", "between": [["n1"], ["n1", "n2"]] }), "`n1` is listed twice"),
+            (json!({ "hold": false }), "requires at least one"),
+            (json!({ "loss": "1%", "between": ["primary", "replicas"] }), "must be in a list"),
             (json!({ "loss": "1%", "between": "n1" }), "expected a list of node groups"),
             (json!({ "flaky": { "up": "2s", "down": "1s", "on": 1 } }), "unknown field `on`"),
         ] {
@@ -201,9 +194,9 @@ mod tests {
     fn nodes_in_regions_are_as_far_as_these() {
         let cluster: Vec<Name> = ["n1", "n2", "n3"].map(Name::from).to_vec();
         let asked = options(json!({ "regions": ["frankfurt", "virginia"], "delay": "1ms" }));
-        let qualities = Asked::read(&asked).unwrap().qualities(&cluster, &cluster);
+        let links = Asked::read(&asked).unwrap().impairments(&cluster, &cluster);
         let delays: Vec<String> =
-            qualities.iter().map(|(link, quality)| format!("{link} {:?}", quality.delay)).collect();
+            links.iter().map(|(link, it)| format!("{link} {:?}", it.quality.delay)).collect();
         assert_eq!(delays[..2], ["n1 -> n2 48.5ms", "n1 -> n3 1ms"], "{delays:?}");
     }
 
@@ -213,7 +206,7 @@ mod tests {
         let links = |options_: Value, hit: &[Name]| -> Vec<String> {
             let mut all = options(options_);
             all.set("delay", json!("1ms"));
-            let links = Asked::read(&all).unwrap().links(hit, &cluster);
+            let links = Asked::read(&all).unwrap().selection.links(hit, &cluster);
             links.iter().map(ToString::to_string).collect()
         };
         assert_eq!(links(json!({}), &cluster).len(), 6);
@@ -226,5 +219,23 @@ mod tests {
         let way = links(json!({ "between": groups, "one-way": true }), &cluster);
         assert_eq!(way, ["n3 -> n1"]);
         assert_eq!(links(json!({ "between": groups }), &cluster[1..2]), [""; 0]);
+        assert_eq!(links(json!({ "to": "n1" }), &cluster[..1]), ["n2 -> n1", "n3 -> n1"]);
+        assert_eq!(links(json!({ "to": "n1" }), &cluster[1..2]), ["n2 -> n1"]);
+        assert_eq!(links(json!({ "between": groups, "to": "n1" }), &cluster), ["n3 -> n1"]);
+        assert_eq!(links(json!({ "to": "clients" }), &cluster[..1]), ["n1 -> clients"]);
+        let clients = json!({ "between": ["clients", "n1"] });
+        assert_eq!(links(clients, &cluster[..1]), ["n1 -> clients", "clients -> n1"]);
+        let requests = links(json!({ "between": ["clients", "all"], "one-way": true }), &cluster);
+        assert_eq!(requests, ["clients -> n1", "clients -> n2", "clients -> n3"]);
+    }
+
+    #[test]
+    fn only_responses_are_lost() {
+        let cluster = [Name::from("n1")];
+        let asked = options(json!({ "lost-responses": "50%", "between": ["clients", "n1"] }));
+        let links = Asked::read(&asked).unwrap().impairments(&cluster, &cluster);
+        let shares: Vec<String> =
+            links.iter().map(|(link, it)| format!("{link} {}", it.lost_responses)).collect();
+        assert_eq!(shares, ["n1 -> clients 0.5", "clients -> n1 0"]);
     }
 }

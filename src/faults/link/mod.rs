@@ -1,33 +1,34 @@
-//! `link`: network delay, packet loss and other faults on the links between nodes.
+//! `link`: network delay, packet loss and other faults on the links between nodes, and to their clients.
 
 mod asked;
+mod evidence;
 mod regions;
+mod selection;
 mod values;
 
 use std::sync::Arc;
-use std::time::Duration;
 use std::{io, iter};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
-use splitbrain_injectors::links::{Counted, Quality};
+use splitbrain_checkers::partition::Link;
 use tokio::task::spawn_blocking;
 
 use super::choice::ALL_NODES;
-use super::effect::Unverified;
+use super::resolve::is_role;
 use super::{
-    Choice, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState,
-    Ongoing, Options,
+    Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
+    NodeState, Ongoing, Options, Roles,
 };
-use crate::sandbox::{LinkSeen, SandboxLinks, Worse};
-use crate::support::text;
+use crate::sandbox::{SandboxLinks, Worse};
 use asked::Asked;
 pub use regions::Regions;
+use selection::{ALL, is_clients};
 
 pub const LINK: Fault = Fault {
     name: "link",
-    about: "degrades the network between nodes: one-way `delay`, `jitter`, packet `loss`, a `rate` limit \
-            and more",
+    about: "degrades the network between nodes or to `clients`: one-way `delay`, packet `loss`, a `hold`, \
+            a TCP `reset` and more",
     example: "{ delay: 50ms, jitter: 5ms, loss: 1% }",
     done: "on degraded links",
     options: &[
@@ -39,9 +40,13 @@ pub const LINK: Fault = Fault {
         ("corrupt", "1%"),
         ("rate", "10Mbit/s"),
         ("flaky", "{ up: 2s, down: 1s }"),
+        ("hold", "true"),
+        ("reset", "5%"),
+        ("lost-responses", "5%"),
         ("regions", "[frankfurt, virginia, tokyo]"),
         ("distances", "{ office: { shop: 8ms } }"),
         ("between", "[[n1], [n2, n3]]"),
+        ("to", "primary"),
         ("one-way", "true"),
     ],
     subject: None,
@@ -54,14 +59,26 @@ struct BadLinks;
 #[async_trait]
 impl Injector for BadLinks {
     fn default_nodes(&self, options: &Options) -> Choice {
-        match Asked::read(options) {
-            Ok(asked) if !asked.between.is_empty() => Choice::Nodes(asked.between.concat()),
-            _ => Choice::All,
-        }
+        Asked::read(options).map_or(Choice::All, |asked| asked.selection.default_nodes())
+    }
+
+    fn node_options(&self) -> &'static [&'static str] {
+        &["between", "to"]
     }
 
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {
-        Asked::read(options).err().unwrap_or_default()
+        let asked = match Asked::read(options) {
+            Ok(asked) => asked,
+            Err(invalid) => return invalid,
+        };
+        // Not part of `read`: at run time, a role may resolve to a node that is also named.
+        let names: Vec<_> = asked.selection.names().collect();
+        let repeated = (0..names.len()).filter(|at| names[..*at].contains(&names[*at]));
+        let twice = |at: usize| {
+            let (option, name) = names[at];
+            invalid(option, format!("`{option}`: `{name}` is listed twice"), "each node once")
+        };
+        repeated.map(twice).collect()
     }
 
     fn validate_for(
@@ -70,40 +87,47 @@ impl Injector for BadLinks {
         options: &Options,
         cluster: &[Name],
     ) -> Vec<InvalidOption> {
-        let Ok(asked) = Asked::read(options) else { return Vec::new() };
-        // Those that are hit are asked for elsewhere.
-        let is_hit = |name| matches!(nodes, Choice::Nodes(hit) if hit.contains(name));
-        let strangers = asked.between.iter().flatten();
-        let strangers = strangers.filter(|name| !cluster.contains(name) && !is_hit(name));
-        let invalid = |option, message, accepted: &str| InvalidOption {
-            option,
-            message,
-            accepted: accepted.into(),
+        let Ok(Asked { selection, impairment, .. }) = Asked::read(options) else {
+            return Vec::new();
         };
-        let stranger = |name: &Name| {
-            invalid("between", format!("there is no node `{name}`"), &cluster.join(", "))
-        };
-        let strangers: Vec<InvalidOption> = strangers.map(stranger).collect();
-        // Whoever is drawn, or leads: some link has to be meant.
-        let is_meant = |drawn: &Name| {
-            let others = cluster.iter().filter(|node| *node != drawn);
-            let order: Vec<Name> = iter::once(drawn).chain(others).cloned().collect();
-            let primary = if *nodes == Choice::Primary { Some(drawn) } else { order.get(1) };
-            let hit = nodes.pick(&order, primary);
-            // Nodes that are not there have been refused.
-            !asked.links(&hit, cluster).is_empty() || hit.iter().any(|node| !cluster.contains(node))
-        };
-        if !strangers.is_empty() || cluster.iter().all(is_meant) {
-            return strangers;
+        let is_known = |name: &Name| cluster.contains(name) || is_role(name, cluster);
+        // The planner reports the unknown names among the affected nodes.
+        let affected = if let Choice::Nodes(names) = nodes { &names[..] } else { &[] };
+        let accepted = format!("{}, primary, replica, replicas, clients", cluster.join(", "));
+        let unknown: Vec<InvalidOption> = selection
+            .names()
+            .filter(|(option, name)| *option != "between" || name.as_str() != ALL)
+            .filter(|(_, name)| !is_known(name) && !is_clients(name) && !affected.contains(name))
+            .map(|(option, name)| invalid(option, format!("unknown node `{name}`"), &accepted))
+            .collect();
+        if !unknown.is_empty() || !affected.iter().all(is_known) {
+            return unknown;
         }
-        let (option, accepted) = match asked.one_way {
-            true => (
-                "one-way",
-                "a direction: `between: [[n1], [n2, n3]]`, or `node: n1` for all that n1 sends",
-            ),
-            false => ("between", "groups that include the selected nodes, or no `between`"),
-        };
-        vec![invalid(option, "`link` selects no link of this cluster".into(), accepted)]
+        let outcomes = possible_links(nodes, options, cluster);
+        if outcomes.iter().any(Vec::is_empty) {
+            let (option, accepted) = match (selection.to.is_empty(), selection.one_way) {
+                (false, _) => ("to", "a node that the other selected nodes send to"),
+                (true, true) => (
+                    "one-way",
+                    "a direction: `between: [[n1], [n2, n3]]`, or `node: n1` for all that n1 sends",
+                ),
+                (true, false) => {
+                    ("between", "groups that include the selected nodes, or no `between`")
+                }
+            };
+            return vec![invalid(
+                option,
+                "`link` selects no link of this cluster".into(),
+                accepted,
+            )];
+        }
+        let has_responses = |links: &Vec<Link>| links.iter().any(|link| is_clients(&link.to));
+        if impairment.lost_responses > 0.0 && !outcomes.iter().all(has_responses) {
+            let message = "`lost-responses` requires a link to the clients".into();
+            let accepted = "`to: clients`, or `between: [[clients], [n1]]`";
+            return vec![invalid("lost-responses", message, accepted)];
+        }
+        Vec::new()
     }
 
     fn needs(&self, _: &Options) -> Needs {
@@ -111,105 +135,70 @@ impl Injector for BadLinks {
     }
 
     fn label(&self, nodes: &str, options: &Options) -> Option<String> {
-        (nodes == ALL_NODES).then(|| format!("link {options}"))
+        let is_implied = nodes == ALL_NODES || options.text("to").is_some_and(|to| to == nodes);
+        is_implied.then(|| format!("link {options}"))
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let asked = Asked::read(&context.options);
         let asked = asked.map_err(|invalid| io::Error::other(invalid[0].message.clone()))?;
         let cluster: Vec<Name> = context.cluster.iter().map(|(name, _)| name.clone()).collect();
-        let qualities = asked.qualities(&context.nodes, &cluster);
+        let impairments = asked.impairments(&context.nodes, &cluster);
         let links = context.links.ok_or_else(|| {
             io::Error::other("link faults are not supported on an attached cluster")
         })?;
-        let worsen = Arc::clone(&links);
-        let worse = spawn_blocking(move || worsen.worsen(qualities)).await?;
-        Ok(Box::new(Bad { links, worse: worse.map_err(io::Error::other)?, quality: asked.quality }))
+        let fault = links.inject(&impairments).map_err(io::Error::other)?;
+        Ok(Box::new(Impaired { links, fault, asked }))
     }
 }
 
-struct Bad {
+fn invalid(option: &'static str, message: String, accepted: &str) -> InvalidOption {
+    InvalidOption { option, message, accepted: accepted.into() }
+}
+
+/// The links that the fault selects when each node in turn is drawn first, as leader and as follower.
+fn possible_links(nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Vec<Link>> {
+    let mut spec = FaultSpec::on_nodes(LINK.name, nodes.clone());
+    spec.options = options.clone();
+    let mut outcomes = Vec::new();
+    for first in cluster {
+        let others = cluster.iter().filter(|node| *node != first);
+        spec.drawn = iter::once(first).chain(others).cloned().collect();
+        for primary in spec.drawn.iter().take(2) {
+            let roles = Roles { primary: Some(primary.clone()), ..Roles::default() };
+            let links = spec.resolve(cluster, &roles, 0).ok().and_then(|resolved| {
+                Some(Asked::read(&resolved.options).ok()?.selection.links(&resolved.nodes, cluster))
+            });
+            outcomes.push(links.unwrap_or_default());
+        }
+    }
+    outcomes
+}
+
+struct Impaired {
     links: Arc<SandboxLinks>,
-    worse: Worse,
-    quality: Quality,
+    fault: Worse,
+    asked: Asked,
 }
 
 #[async_trait]
-impl Ongoing for Bad {
+impl Ongoing for Impaired {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let Bad { links, worse, quality } = *self;
-        let seen = spawn_blocking(move || links.mend(worse)).await?.map_err(io::Error::other)?;
-        let mut delays: Vec<Duration> = seen.iter().filter_map(|link| link.fastest).collect();
-        delays.sort();
-        let effect = Effect::unverified(unverified(&quality, &seen));
-        let seen = Evidence {
-            words: told(&seen),
-            one_way: delays.get(delays.len() / 2).copied(),
-            one_way_at_most: seen.iter().filter_map(|link| link.slowest).max(),
-            over: None,
-        };
-        Ok((seen, effect))
-    }
-}
-
-fn total(seen: &[LinkSeen], count: fn(&Counted) -> u64) -> u64 {
-    seen.iter().map(|link| count(&link.counted)).sum()
-}
-
-/// The first option that affected no packet on any link. The probes cannot tell a low rate from none.
-fn unverified(asked: &Quality, seen: &[LinkSeen]) -> Option<Unverified> {
-    let options = [
-        ("loss", asked.loss > 0.0, total(seen, |all| all.lost)),
-        ("duplicate", asked.duplicate > 0.0, total(seen, |all| all.duplicated)),
-        ("reorder", asked.reorder > 0.0, total(seen, |all| all.reordered)),
-        ("corrupt", asked.corrupt > 0.0, total(seen, |all| all.corrupted)),
-        ("flaky", asked.flaky.is_some(), total(seen, |all| all.down)),
-    ];
-    let (option, ..) = options.into_iter().find(|(_, is_asked, hits)| *is_asked && *hits == 0)?;
-    Some(Unverified::NoPacket { option: option.into() })
-}
-
-/// `probes took 50.1 to 50.3 ms one way; 12,345 packets: 123 lost`.
-fn told(seen: &[LinkSeen]) -> String {
-    let times = || seen.iter().filter_map(|link| link.one_way);
-    let took = match (times().min(), times().max()) {
-        (Some(least), Some(most)) => format!("probes took {} one way", span(least, most)),
-        _ => "no probe arrived".into(),
-    };
-    let sum = |count: fn(&Counted) -> u64| total(seen, count);
-    let fates = [
-        (sum(|all| all.lost + all.full), "lost"),
-        (sum(|all| all.down), "dropped while the link was down"),
-        (sum(|all| all.corrupted), "corrupted"),
-        (sum(|all| all.duplicated), "duplicated"),
-        (sum(|all| all.reordered), "reordered"),
-    ];
-    let fates = fates.into_iter().filter(|(count, _)| *count > 0);
-    let fates: Vec<String> =
-        fates.map(|(count, fate)| format!("{} {fate}", text::thousands(count))).collect();
-    let packets = text::thousands(sum(|all| all.packets));
-    match fates.is_empty() {
-        true => format!("{took}; all {packets} packets arrived"),
-        false => format!("{took}; {packets} packets: {}", fates.join(", ")),
-    }
-}
-
-/// `50.1 ms`, `50.1 ms to 53.4 ms`.
-fn span(least: Duration, most: Duration) -> String {
-    match (text::duration(least), text::duration(most)) {
-        (least, most) if least == most => least,
-        (least, most) => format!("{least} to {most}"),
+        let Impaired { links, fault, asked } = *self;
+        let seen = spawn_blocking(move || links.heal(fault)).await?.map_err(io::Error::other)?;
+        let has_clients = asked.selection.names_clients();
+        let unverified = evidence::unverified(&asked.impairment, has_clients, &seen);
+        Ok((evidence::evidence(&asked.impairment, &seen.links), Effect::unverified(unverified)))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use splitbrain_checkers::partition::Link;
 
     use super::*;
 
@@ -222,7 +211,8 @@ mod tests {
             for (name, value) in written.as_object().unwrap() {
                 options.set(name, value.clone());
             }
-            let invalid = LINK.validate_for(&nodes, &options, &cluster);
+            let mut invalid = LINK.validate(&options);
+            invalid.extend(LINK.validate_for(&nodes, &options, &cluster));
             invalid.into_iter().map(|invalid| invalid.option).collect()
         };
         let all = || Choice::All;
@@ -238,47 +228,18 @@ mod tests {
             assert_eq!(told(choice.clone(), two.clone()), ["between"], "{choice:?} may be n3");
         }
         assert_eq!(told(Choice::Nodes(vec!["n9".into()]), two), [""; 0]);
-    }
-
-    #[test]
-    fn an_option_that_affected_no_packet_is_unverified() {
-        let link = |counted| LinkSeen {
-            link: Link { from: "n1".into(), to: "n2".into() },
-            one_way: None,
-            fastest: None,
-            slowest: None,
-            probes_lost: 0,
-            counted,
-        };
-        let none = Counted { packets: 1_000, ..Counted::default() };
-        let seen = [link(none), link(Counted { lost: 1, ..none })];
-        let lossy = Quality { loss: 0.001, ..Quality::default() };
-        let missed = |option: &str| Some(Unverified::NoPacket { option: option.into() });
-        assert_eq!(unverified(&lossy, &seen), None);
-        assert_eq!(unverified(&lossy, &seen[..1]), missed("loss"));
-        assert_eq!(unverified(&Quality { duplicate: 0.001, ..lossy }, &seen), missed("duplicate"));
-    }
-
-    #[test]
-    fn what_was_seen_in_words() {
-        let seen = |ms, counted| LinkSeen {
-            link: Link { from: "n1".into(), to: "n2".into() },
-            one_way: Some(Duration::from_micros(ms)),
-            fastest: Some(Duration::from_micros(ms)),
-            slowest: Some(Duration::from_micros(ms)),
-            probes_lost: 0,
-            counted,
-        };
-        let all = Counted { packets: 1_000, ..Counted::default() };
-        let one = seen(50_100, all);
-        assert_eq!(
-            told(std::slice::from_ref(&one)),
-            "probes took 50.1 ms one way; all 1,000 packets arrived"
-        );
-        let lossy = seen(52_300, Counted { lost: 10, duplicated: 7, ..all });
-        assert_eq!(
-            told(&[one, lossy]),
-            "probes took 50.1 ms to 52.3 ms one way; 2,000 packets: 10 lost, 7 duplicated"
-        );
+        for (written, expected) in [
+            (json!({ "to": "primary" }), None),
+            (json!({ "to": ["replicas", "clients"] }), None),
+            (json!({ "between": ["primary", ["replicas"]] }), None),
+            (json!({ "between": ["clients", "all"], "lost-responses": "1%" }), None),
+            (json!({ "to": "n9" }), Some("to")),
+            (json!({ "between": ["n1", "n2"], "to": "n3" }), Some("to")),
+            (json!({ "between": ["primary", "n1"] }), Some("between")),
+            (json!({ "between": ["n1", ["n1", "n2"]] }), Some("between")),
+            (json!({ "lost-responses": "1%" }), Some("lost-responses")),
+        ] {
+            assert_eq!(told(all(), written.clone()), expected.as_slice(), "{written}");
+        }
     }
 }

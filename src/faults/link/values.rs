@@ -85,25 +85,27 @@ pub fn flaky(value: &Value) -> Result<Flaky, Refusal> {
     Ok(Flaky { up: part("up")?, down: part("down")? })
 }
 
-/// `[[n1], [n2, n3]]`; a group of one may be its name.
+/// `[n2, n3]`, or one name.
+pub fn names(value: &Value) -> Result<Vec<Name>, Refusal> {
+    let names = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    let names: Option<Vec<Name>> = names.iter().map(|name| name.as_str().map(Name::from)).collect();
+    names.filter(|names| !names.is_empty()).ok_or_else(|| {
+        (format!("expected a node or a list of nodes, not {value}"), "`primary`, `[n1, n2]`".into())
+    })
+}
+
+/// `[[n1], [n2, n3]]`. A group of one may be its name.
 pub fn groups(value: &Value) -> Result<Vec<Vec<Name>>, Refusal> {
     let accepted = "two or more groups of nodes: `[[n1], [n2, n3]]`";
     let refusal = |message: &str| (message.to_string(), accepted.to_string());
-    let group = |value: &Value| -> Option<Vec<Name>> {
-        let names = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-        names.iter().map(|name| name.as_str().map(Name::from)).collect()
-    };
-    let groups = value.as_array().and_then(|groups| groups.iter().map(group).collect());
-    let groups: Vec<Vec<Name>> = groups.ok_or_else(|| refusal("expected a list of node groups"))?;
-    let names: Vec<&Name> = groups.iter().flatten().collect();
-    let is_twice = |(place, name): (usize, &&Name)| names[..place].contains(name);
-    if let Some((_, name)) = names.iter().enumerate().find(|named| is_twice(*named)) {
-        return Err(refusal(&format!("`{name}` is listed twice")));
+    let groups = value.as_array().ok_or_else(|| refusal("expected a list of node groups"))?;
+    // It would be resolved to one group per follower.
+    if groups.iter().any(|group| group.as_str() == Some("replicas")) {
+        return Err(("`replicas` must be in a list".into(), "`[[primary], [replicas]]`".into()));
     }
-    if groups.len() < 2 || groups.iter().any(Vec::is_empty) {
-        return Err(refusal("at least two non-empty groups are required"));
-    }
-    Ok(groups)
+    let groups: Result<Vec<Vec<Name>>, Refusal> = groups.iter().map(names).collect();
+    let groups = groups.ok().filter(|groups| groups.len() >= 2);
+    groups.ok_or_else(|| refusal("at least two non-empty groups of nodes are required"))
 }
 
 pub fn yes_or_no(value: &Value) -> Result<bool, Refusal> {

@@ -1,6 +1,6 @@
-//! Slow, lossy and flaky links between the sandbox's nodes.
+//! Link faults between the sandbox's hosts: maps them to the injector, and verifies them with the probes.
 
-mod seen;
+mod verify;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,46 +10,59 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
-use splitbrain_injectors::links::{self, Layer, Links, LinksError, Quality, Receiver};
+use splitbrain_injectors::links::{self, Impairment, Layer, Links, LinksError, Quality, Receiver};
 
-use super::{Network, Probe, Prober, Station, second_ip_of};
+use super::probe::PROBE_PORT;
+use super::{Network, Probe, Prober, Station, TICK, second_ip_of};
 use crate::support::clock::Clock;
-pub use seen::LinkSeen;
-use seen::{judge, silence};
+pub use verify::LinkSeen;
+pub(crate) use verify::ObservedLink;
+use verify::{Window, silence};
 
-/// Packets that were lost though nobody asked for it: with more of them than one in so many, the fault
-/// was another one.
+/// A fault is unverified if more than one packet in this many was dropped unintentionally.
 const MISSED_ONE_IN: u64 = 200;
+/// The doubts that are spelled out. The rest are counted.
+const DOUBTS_SHOWN: usize = 3;
 
-/// Makes the sandbox's links worse and mends them. Calls take some tens of milliseconds, and mending as
-/// long as a packet may be on its way.
+/// Injects and heals link faults. Any number of calls may be in progress at once.
 pub struct SandboxLinks {
     network: Arc<Network>,
     prober: Arc<Prober>,
     clock: Clock,
     seed: u64,
+    /// Every link between two hosts, by its index in the injector.
+    pairs: Vec<Link>,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
-    /// From the first fault on. It vanishes with the sandbox.
-    engine: Option<Links>,
+    /// It vanishes with the sandbox.
+    injector: Option<Arc<Links>>,
     faults: u64,
     /// For how long each link may be silent, by fault.
     silences: BTreeMap<u64, BTreeMap<Link, Duration>>,
 }
 
-/// Links that are worse until they are mended.
-#[must_use = "links stay worse until they are mended"]
+/// A link fault that is in effect.
+#[must_use = "the fault lasts until it is healed"]
 pub struct Worse {
     number: u64,
     layer: Layer,
-    qualities: Vec<(Link, Quality)>,
+    /// By link between hosts.
+    impairments: Vec<(Link, Impairment)>,
     began: Time,
 }
 
-/// Why links were not as slow or lossy as was asked.
+/// The measurements of a link fault that has healed.
+#[derive(Debug)]
+pub(crate) struct Observed {
+    pub links: Vec<ObservedLink>,
+    /// Why they do not match the request, if they do not.
+    pub doubt: Option<QualityError>,
+}
+
+/// Why a link fault failed or is unverified.
 #[derive(Debug, thiserror::Error)]
 pub enum QualityError {
     #[error(transparent)]
@@ -62,10 +75,10 @@ pub enum QualityError {
     Unlike(Vec<String>),
 }
 
-/// Holds packets of one node up for no time, and leaves nothing behind.
+/// Adds a link fault without effect to one node, and removes it.
 ///
 /// # Errors
-/// If links cannot be made worse here: the kernel has no queues for packets, or refuses the rules.
+/// If the kernel has no NFQUEUE or rejects the rules.
 pub fn try_links(network: &Network) -> Result<(), LinksError> {
     let stations = network.stations();
     let Some(first) = stations.first() else { return Ok(()) };
@@ -81,89 +94,103 @@ fn receiver(station: &Station) -> Receiver {
 }
 
 impl SandboxLinks {
-    /// For these nodes; `clock` is the prober's, and chances come from `seed`.
+    /// `clock` is the prober's. `seed` determines which packets are affected.
     pub fn new(
         network: Arc<Network>,
         prober: Arc<Prober>,
         clock: Clock,
         seed: u64,
     ) -> SandboxLinks {
-        SandboxLinks { network, prober, clock, seed, state: Mutex::default() }
+        let hosts: Vec<_> = network.stations().into_iter().map(|host| host.node).collect();
+        let pairs = hosts.iter().flat_map(|from| hosts.iter().map(move |to| (from, to)));
+        let pairs = pairs.filter(|(from, to)| from != to);
+        let pairs = pairs.map(|(from, to)| Link { from: from.clone(), to: to.clone() });
+        let pairs = pairs.collect();
+        SandboxLinks { network, prober, clock, seed, pairs, state: Mutex::default() }
     }
 
-    /// Gives links these qualities, all at one instant, on top of those that they have.
-    ///
-    /// # Errors
-    /// If the kernel has no queues for packets, or refuses the rules: the run has to end.
-    pub fn worsen(&self, qualities: Vec<(Link, Quality)>) -> Result<Worse, QualityError> {
+    /// Opens the injector on the first call, which runs iptables. Call it before the timeline starts.
+    pub(crate) fn injector(&self) -> Result<Arc<Links>, LinksError> {
         let mut state = self.state();
-        let pairs = self.pairs();
-        if state.engine.is_none() {
-            state.engine = Some(self.open(&pairs)?);
+        if let Some(injector) = &state.injector {
+            return Ok(Arc::clone(injector));
         }
+        Ok(Arc::clone(state.injector.insert(Arc::new(self.open()?))))
+    }
+
+    /// Impairs these links at one instant, on top of other faults. An end is a node or `clients`.
+    pub(crate) fn inject(&self, impairments: &[(Link, Impairment)]) -> Result<Worse, LinksError> {
+        let (injector, hosts) = (self.injector()?, self.network.hosts());
+        let impairments: Vec<(Link, Impairment)> = impairments
+            .iter()
+            .flat_map(|(link, it)| {
+                hosts.links(link).into_iter().map(move |link| (link, it.clone()))
+            })
+            .collect();
+        let silences = impairments.iter().map(|(link, it)| (link.clone(), silence(&it.quality)));
+        let mut state = self.state();
         state.faults += 1;
         let number = state.faults;
-        let silences = qualities.iter().map(|(link, quality)| (link.clone(), silence(quality)));
         state.silences.insert(number, silences.collect());
         self.tell_prober(&state);
-        let place = |link: &Link| pairs.iter().position(|pair| pair == link).expect("two nodes");
-        let placed: Vec<(usize, Quality)> =
-            qualities.iter().map(|(link, quality)| (place(link), quality.clone())).collect();
-        let layer = state.engine.as_ref().expect("opened above").add(&placed)?;
-        Ok(Worse { number, layer, qualities, began: self.clock.now() })
+        drop(state);
+        let index =
+            |link: &Link| self.pairs.iter().position(|pair| pair == link).expect("two hosts");
+        let indexed: Vec<(usize, Impairment)> =
+            impairments.iter().map(|(link, it)| (index(link), it.clone())).collect();
+        let layer = injector.impair(&indexed)?;
+        Ok(Worse { number, layer, impairments, began: self.clock.now() })
     }
 
-    /// Takes the qualities away again, waits until what was on its way has arrived, and says what was
-    /// seen of each link.
-    ///
-    /// # Errors
-    /// If links were not what was asked for: the run has to end.
-    pub fn mend(&self, worse: Worse) -> Result<Vec<LinkSeen>, QualityError> {
-        let Worse { number, layer, qualities, began } = worse;
+    /// Heals a fault, waits for the packets that it delayed, and verifies it.
+    pub(crate) fn heal(&self, fault: Worse) -> Result<Observed, LinksError> {
+        let Worse { number, layer, impairments, began } = fault;
+        let injector = self.injector()?;
         let ended = self.clock.now();
-        let done = self.state().engine.as_ref().expect("it makes them worse").remove(layer)?;
-        let longest = qualities.iter().map(|(_, quality)| quality.longest()).max();
-        thread::sleep(longest.unwrap_or_default());
+        let healed = injector.heal(layer)?;
+        // The prober needs a tick to read the last probes.
+        let longest = impairments.iter().map(|(_, it)| it.quality.longest()).max();
+        thread::sleep(longest.unwrap_or_default() + TICK);
         let mut state = self.state();
         state.silences.remove(&number);
         self.tell_prober(&state);
         drop(state);
-        let packets = done.links.iter().map(|(_, counted)| counted.packets).sum();
-        if done.missed > packets / MISSED_ONE_IN {
-            return Err(QualityError::Missed { missed: done.missed, packets });
+        let mut log: BTreeMap<Link, Vec<Probe>> = BTreeMap::new();
+        for (stream, probes) in self.prober.log(began) {
+            let during = probes.into_iter().filter(|probe| probe.sent < ended);
+            log.entry(stream.link).or_default().extend(during);
         }
-        let log = self.prober.log(began);
-        let probes = |link: &Link| -> Vec<Probe> {
-            let of_link = log.iter().filter(|(stream, _)| stream.link == *link);
-            let meanwhile =
-                of_link.flat_map(|(_, probes)| probes).filter(|probe| probe.sent < ended);
-            meanwhile.copied().collect()
-        };
-        let judged = qualities.iter().zip(&done.links).map(|((link, quality), (_, counted))| {
-            judge(link, quality, counted, (began, &probes(link)))
-        });
-        let (seen, doubts): (Vec<_>, Vec<_>) = judged.partition(Result::is_ok);
-        match doubts.is_empty() {
-            true => Ok(seen.into_iter().flatten().collect()),
-            false => {
-                Err(QualityError::Unlike(doubts.into_iter().filter_map(Result::err).collect()))
+        let probes = |link: &Link| log.get(link).map_or(&[][..], Vec::as_slice);
+        let (mut links, mut doubts) = (Vec::new(), Vec::new());
+        for ((link, asked), &(_, tally)) in impairments.iter().zip(&healed.links) {
+            let back = Link { from: link.to.clone(), to: link.from.clone() };
+            let is_two_way = impairments.iter().any(|(other, _)| *other == back);
+            let opposite = if is_two_way { &[][..] } else { probes(&back) };
+            let window =
+                Window { link, asked, tally, began, ended, probes: probes(link), opposite };
+            links.push(window.observe());
+            doubts.extend(window.doubt());
+        }
+        if doubts.len() > DOUBTS_SHOWN {
+            let more = doubts.split_off(DOUBTS_SHOWN).len();
+            doubts.push(format!("and {more} more"));
+        }
+        let packets: u64 =
+            links.iter().map(|link| link.tally.counted.packets + link.tally.masked).sum();
+        let doubt = match healed.missed {
+            missed if missed > packets / MISSED_ONE_IN => {
+                Some(QualityError::Missed { missed, packets })
             }
-        }
+            _ => (!doubts.is_empty()).then_some(QualityError::Unlike(doubts)),
+        };
+        Ok(Observed { links, doubt })
     }
 
-    /// Every link between two nodes.
-    fn pairs(&self) -> Vec<Link> {
-        let names = self.network.names();
-        let pairs = names.iter().flat_map(|from| names.iter().map(move |to| (from, to)));
-        let pairs = pairs.filter(|(from, to)| from != to);
-        pairs.map(|(from, to)| Link { from: from.clone(), to: to.clone() }).collect()
-    }
-
-    fn open(&self, pairs: &[Link]) -> Result<Links, LinksError> {
+    fn open(&self) -> Result<Links, LinksError> {
         let stations = self.network.stations();
         let place = |name: &str| stations.iter().position(|station| &*station.node == name);
         let link = |link: &Link| {
-            let from = &stations[place(&link.from).expect("a node")];
+            let from = &stations[place(&link.from).expect("a host")];
             let mut sources: Vec<IpAddr> = from.addresses.values().copied().collect();
             if self.network.has_second_addresses() {
                 let second = |ip: &IpAddr| match ip {
@@ -172,13 +199,15 @@ impl SandboxLinks {
                 };
                 sources.extend(from.addresses.values().filter_map(second));
             }
-            links::Link { to: place(&link.to).expect("a node"), sources }
+            links::Link { to: place(&link.to).expect("a host"), sources }
         };
-        let receivers = stations.iter().map(receiver).collect();
-        Links::open(receivers, pairs.iter().map(link).collect(), self.seed)
+        let links = self.pairs.iter().map(link).collect();
+        let injector = Links::open(stations.iter().map(receiver).collect(), links, self.seed)?;
+        injector.set_probe_port(PROBE_PORT);
+        Ok(injector)
     }
 
-    /// Of several faults on a link each may hold a packet up.
+    /// The delays of overlapping faults add up.
     fn tell_prober(&self, state: &State) {
         let mut all: BTreeMap<Link, Duration> = BTreeMap::new();
         for (link, silence) in state.silences.values().flatten() {

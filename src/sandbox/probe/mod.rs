@@ -26,7 +26,7 @@ use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::ask_for_short_slices;
 
 pub use log::{Family, Probe, ProbeLog, Stream};
-pub(crate) use socket::probe_arrives;
+pub(crate) use socket::{PORT as PROBE_PORT, probe_arrives};
 pub use state::{LinkEvent, LinkState};
 pub use station::Station;
 

@@ -13,7 +13,7 @@ use nix::sys::socket::{
 use nix::sys::time::TimeSpec;
 
 /// Outside the range from which kernels take ports for outgoing connections.
-const PORT: u16 = 61_777;
+pub(crate) const PORT: u16 = 61_777;
 const MAGIC: [u8; 8] = *b"splitbr1";
 const LENGTH: usize = 16;
 
