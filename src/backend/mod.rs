@@ -13,7 +13,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::ClientClock;
 
-use crate::faults::partition::Nemesis;
+use crate::faults::partition::Partitioner;
 use crate::faults::{Capabilities, Servers};
 use crate::plan::NodePlan;
 use crate::sandbox::SandboxLinks;
@@ -45,7 +45,7 @@ pub(crate) type Enter = Box<dyn FnOnce() -> Result<(), String> + Send>;
 /// What a session applies faults through.
 pub(crate) struct Handles {
     pub capabilities: Capabilities,
-    pub nemesis: Arc<dyn Nemesis>,
+    pub nemesis: Arc<dyn Partitioner>,
     pub servers: Servers,
     /// `None` for an attached cluster.
     pub links: Option<Arc<SandboxLinks>>,

@@ -1,5 +1,7 @@
 //! What faults require of a backend, and what each backend offers.
 
+use splitbrain_checkers::history::Name;
+
 use super::{FaultSpec, RecoveredBy};
 
 /// Something that only some backends can do.
@@ -7,6 +9,8 @@ use super::{FaultSpec, RecoveredBy};
 pub(crate) enum Capability {
     /// The cluster vanishes with the controller, so a fault needs no other way to be reverted.
     Teardown,
+    /// Clients have addresses of their own, so a fault can select their packets.
+    ClientHosts,
 }
 
 /// The capabilities that a backend declares. The planner and the session both check them.
@@ -14,23 +18,29 @@ pub(crate) enum Capability {
 pub(crate) struct Capabilities(&'static [Capability]);
 
 impl Capabilities {
-    pub const SANDBOX: Capabilities = Capabilities(&[Capability::Teardown]);
+    pub const SANDBOX: Capabilities =
+        Capabilities(&[Capability::Teardown, Capability::ClientHosts]);
     pub const ATTACHED: Capabilities = Capabilities(&[]);
 
     /// Why the backend cannot inject this fault, if it cannot.
-    pub fn rejection(self, spec: &FaultSpec) -> Option<String> {
-        let missing = required(spec).into_iter().find(|required| !self.0.contains(required))?;
+    pub fn rejection(self, spec: &FaultSpec, cluster: &[Name]) -> Option<String> {
+        let missing =
+            required(spec, cluster).into_iter().find(|required| !self.0.contains(required))?;
         Some(match missing {
             Capability::Teardown => format!(
                 "`{}` is not supported on an existing cluster: nothing would revert it if \
                  splitbrain crashed",
                 spec.fault
             ),
+            Capability::ClientHosts => "`clients` is not supported on an existing cluster: the \
+                                        clients share their address with other programs"
+                .into(),
         })
     }
 }
 
-fn required(spec: &FaultSpec) -> Vec<Capability> {
+fn required(spec: &FaultSpec, cluster: &[Name]) -> Vec<Capability> {
     let is_unrecovered = spec.kind().is_some_and(|kind| kind.recovered_by() == RecoveredBy::Nobody);
-    is_unrecovered.then_some(Capability::Teardown).into_iter().collect()
+    let client_hosts = spec.names_clients(cluster).then_some(Capability::ClientHosts);
+    is_unrecovered.then_some(Capability::Teardown).into_iter().chain(client_hosts).collect()
 }

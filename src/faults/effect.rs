@@ -37,6 +37,7 @@ pub(super) enum Unverified {
     NoClockChange,
     NoDiskWrite,
     NoAdminEffect { detail: String },
+    NoPartition { detail: String },
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -131,6 +132,7 @@ impl fmt::Display for Unverified {
             }
             Unverified::NoAdminEffect { detail } => f.write_str(detail),
             Unverified::NoLinkEvidence { detail } => f.write_str(detail),
+            Unverified::NoPartition { detail } => f.write_str(detail),
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")
             }

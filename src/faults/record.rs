@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::{Partition, Proof, Pulse};
 
 use super::choice::ALL_NODES;
 use super::effect::Dropped;
+use super::partition::PARTITION;
 use super::{Effect, NodeState, Options};
 
 /// One fault of a run, as it was measured. A fault that could not be injected or healed ends the run
@@ -72,7 +73,10 @@ impl FaultRecord {
     pub fn label(&self, cluster: &[Name]) -> String {
         match self.name.split_once(' ') {
             Some((_, nodes)) if !self.options.is_empty() => {
-                let is_all = cluster.len() > 1 && self.nodes.len() == cluster.len();
+                // A partition is named by its shape.
+                let is_all = cluster.len() > 1
+                    && self.nodes.len() == cluster.len()
+                    && self.fault != PARTITION.name;
                 super::label(&self.fault, if is_all { ALL_NODES } else { nodes }, &self.options)
             }
             _ => self.name.clone(),

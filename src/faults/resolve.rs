@@ -4,7 +4,7 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
-use super::partition::{Cut, CutError, components, cut_links};
+use super::partition::{Cut, CutError, cut_links};
 use super::{Choice, FaultSpec, FaultTarget, Options, TriggerEvent};
 
 const PRIMARY: &str = "primary";
@@ -155,8 +155,7 @@ impl FaultSpec {
                     _ => self.drawn.clone(),
                 };
                 let cut = cut_links(shape, &drawn, cluster, roles.primary.as_ref())?;
-                let nodes = components(cluster, &cut.links).into_iter().skip(1).flatten().collect();
-                Ok(Resolved { name: cut.name.clone(), nodes, options, cut: Some(cut) })
+                Ok(Resolved::partition(cut, options, cluster))
             }
             FaultTarget::Nodes(choice) => {
                 let mut nodes = self.select(choice, cluster, roles);

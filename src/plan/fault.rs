@@ -16,7 +16,7 @@ use super::partition::{self, NODES, names};
 use super::shape::Shape;
 use super::timing;
 use super::workload::{Draft, is_word};
-use crate::faults::partition::PARTITION;
+use crate::faults::partition::{BOTH_WAYS, PARTITION};
 use crate::faults::{Choice, Fault, FaultSpec, KINDS, Options};
 
 /// Selects the nodes of a fault whose value is something else.
@@ -102,7 +102,7 @@ pub fn read(
         schema.names().filter(|name| shape.is_none() || !partition::is_shape(name)).collect();
     let inside: &[Entry] = if let Kind::Map(entries) = &entry.value.kind { entries } else { &[] };
     if shape.is_some() && inside.iter().any(|entry| entry.key == "between") {
-        values.options.set(partition::BOTH_WAYS, Value::Bool(true));
+        values.options.set(BOTH_WAYS, Value::Bool(true));
     }
     // Unknown fields inside have been rejected.
     let inside = inside.iter().filter(|entry| accepted.contains(&&*entry.key));

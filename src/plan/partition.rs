@@ -87,9 +87,6 @@ fn shape_keys() -> impl Iterator<Item = &'static str> {
     SHAPES.into_iter().map(|(name, ..)| name)
 }
 
-/// `between` is stored as a one-way partition with this option.
-pub const BOTH_WAYS: &str = "both-ways";
-
 /// A `for` that stands inside `partition` instead of beside it.
 pub fn misplaced_length(partition: &Entry) -> Option<&Entry> {
     let Kind::Map(entries) = &partition.value.kind else { return None };

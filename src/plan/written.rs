@@ -4,9 +4,9 @@ use splitbrain_checkers::history::Name;
 
 use super::dealt;
 use super::model::{Check, Partition, Phase, Workload, cap_phases};
-use super::partition::BOTH_WAYS;
 use super::timing::EVENTS;
 use super::workload::AUTO;
+use crate::faults::partition::BOTH_WAYS;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};

@@ -52,7 +52,7 @@ impl Hosts {
     ///
     /// `n1 -> n2` includes the client hosts of both. `clients -> n2` is from every client host to n2 alone.
     pub fn links(&self, link: &Link) -> Vec<Link> {
-        let is_client_link = !(self.has(&link.from) && self.has(&link.to));
+        let is_client_link = self.is_client_link(link);
         let hosts_of = |end: &Name| -> Vec<Name> {
             let belongs = |host: &&Name| match node_of_client_host(host) {
                 None => *host == end,
@@ -68,6 +68,11 @@ impl Hosts {
             links.extend(others.map(|to| Link { from: from.clone(), to: to.clone() }));
         }
         links
+    }
+
+    /// Whether one end of a fault's link is `clients`.
+    pub fn is_client_link(&self, link: &Link) -> bool {
+        !(self.has(&link.from) && self.has(&link.to))
     }
 
     fn has(&self, name: &Name) -> bool {

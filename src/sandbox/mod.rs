@@ -37,10 +37,10 @@ pub use memory::{LIMIT as MEMORY, MemoryGroup, MemoryGroups, Neighbour, heal_mem
 pub use network::{Network, NetworkError};
 pub use node::NodeEntry;
 pub(crate) use paths::HostPath;
-pub(crate) use probe::probe_arrives;
 pub use probe::{
     Family, LinkEvent, LinkState, Probe, ProbeError, ProbeLog, Prober, Station, Stream, TICK,
 };
+pub(crate) use probe::{PROBE_PORT, probe_arrives};
 pub use refusal::{Facts, Refusal};
 pub use shell::{Running, ShellError, shell};
 pub use splitbrain_injectors::{ask_for_short_slices, system_program};

@@ -13,7 +13,7 @@ use super::detours;
 use super::filter::{Filter, Restart, chain, way_to_chain};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::sockets::NOT_IN_FILE;
-use crate::faults::partition::rules::drop;
+use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::plan::NodePlan;
 use crate::sandbox::Family;
 
@@ -140,9 +140,9 @@ impl Filter for AddressFilter {
         self.nodes.iter().map(rules).collect()
     }
 
-    fn rules(&self, links: &BTreeSet<Link>) -> Vec<Rules> {
+    fn rules(&self, blocked: &Ruleset) -> Vec<Rules> {
         let rules = |node: &Addressed| {
-            Rules::of(&node.families, |family| chain(&self.rules_at(node, links, family)))
+            Rules::of(&node.families, |family| chain(&self.rules_at(node, blocked, family)))
         };
         self.nodes.iter().map(rules).collect()
     }
@@ -177,18 +177,18 @@ impl Filter for AddressFilter {
 }
 
 impl AddressFilter {
-    fn rules_at(&self, to: &Addressed, links: &BTreeSet<Link>, family: Family) -> Vec<String> {
+    fn rules_at(&self, to: &Addressed, blocked: &Ruleset, family: Family) -> Vec<String> {
         let is_of = |ip: &&IpAddr| ip.is_ipv4() == (family == Family::Ipv4);
         let login = to.login.iter().filter(|(ip, _)| is_of(&ip));
         let mut rules: Vec<String> =
             login.map(|(ip, port)| format!("-s {ip} -p tcp --dport {port} -j RETURN")).collect();
+        let mut selectors = Vec::new();
         for from in &self.nodes {
             let link = link(&from.plan.name, &to.plan.name);
-            if links.contains(&link) {
-                let sources = from.addresses.iter().filter(is_of);
-                rules.extend(sources.map(|ip| format!("-s {ip} {}", drop(&link))));
-            }
+            let sources = from.addresses.iter().filter(is_of);
+            selectors.extend(sources.map(|ip| (link.clone(), Selector::source(ip))));
         }
+        rules.extend(blocked.rules(&selectors, family));
         rules
     }
 }
@@ -225,7 +225,7 @@ mod tests {
         nodes[1].login = Some(("10.0.0.1".parse().unwrap(), 22));
         keep_own(&mut nodes);
         let filter = AddressFilter { nodes, strangers: Vec::new() };
-        let rules = filter.rules(&BTreeSet::from([link(&"n1".into(), &"n2".into())]));
+        let rules = filter.rules(&Ruleset::dropping(&[link(&"n1".into(), &"n2".into())].into()));
         assert_eq!(rules[0].ipv4, chain(&[]), "nothing is cut at the sender");
         let drop = "-m comment --comment \"n1 -> n2\" -j DROP";
         let expected = [

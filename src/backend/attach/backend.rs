@@ -46,7 +46,9 @@ impl Backend for Attached<'_> {
         Ok(Handles {
             capabilities: Capabilities::ATTACHED,
             servers: self.cluster.servers(self.plan).await.map_err(failed)?,
-            nemesis: self.cluster.nemesis(self.plan, clock, &self.folder.links()).await?,
+            nemesis: Arc::new(
+                self.cluster.partitioner(self.plan, clock, &self.folder.links()).await?,
+            ),
             links: None,
             nodes: Vec::new(),
         })

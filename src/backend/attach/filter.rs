@@ -3,15 +3,14 @@
 //! - `local`: processes that share addresses, by their control groups
 //! - `addresses`: nodes with a network namespace or a host of their own, by their addresses
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
-use splitbrain_checkers::partition::Link;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use crate::faults::partition::rules::{CHAIN, table};
+use crate::faults::partition::ruleset::Ruleset;
 use crate::sandbox::Family;
 
 /// For so many seconds after the last word from here a cut holds without anybody's help. The
@@ -29,8 +28,8 @@ pub trait Filter: Send + Sync {
     /// Servers that the target file does not name but its nodes talk to, each in one sentence.
     fn strangers(&self) -> &[String];
 
-    /// The whole content of our chain that cuts `links` and nothing else, for each keeper.
-    fn rules(&self, links: &BTreeSet<Link>) -> Vec<Rules>;
+    /// The whole content of our chain that blocks `blocked` and nothing else, for each keeper.
+    fn rules(&self, blocked: &Ruleset) -> Vec<Rules>;
 
     /// A connection to try for every link, for each keeper.
     fn attempts(&self) -> Vec<Vec<Attempt>>;

@@ -1,7 +1,6 @@
-//! What is cut at the moment, on all machines at once, and what it has dropped. It stays cut for
-//! servers that are started again meanwhile.
+//! The ruleset that is in effect on all machines, and its counters. It also applies to servers that are
+//! restarted meanwhile.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::try_join_all;
@@ -12,6 +11,8 @@ use tokio::sync::Mutex;
 use super::filter::{Filter, Restart};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use crate::backend::access::Machine;
+use crate::faults::partition::partitioner::Findings;
+use crate::faults::partition::ruleset::Ruleset;
 use crate::support::clock::Clock;
 
 /// Our chains on all machines.
@@ -22,17 +23,15 @@ pub struct Firewall {
 
 struct State {
     filter: Box<dyn Filter>,
-    links: BTreeSet<Link>,
-    /// By rules of this cut that have been replaced.
-    dropped: BTreeMap<Link, u64>,
-    /// Why this cut was not whole.
-    doubts: Vec<String>,
+    blocked: Ruleset,
+    /// Since the last switch. A restart replaces the rules, which resets their counters.
+    findings: Findings,
 }
 
 impl Firewall {
     pub fn new(keepers: Arc<Vec<Keeper>>, filter: Box<dyn Filter>) -> Firewall {
-        let (links, dropped, doubts) = Default::default();
-        Firewall { keepers, state: Mutex::new(State { filter, links, dropped, doubts }) }
+        let (blocked, findings) = Default::default();
+        Firewall { keepers, state: Mutex::new(State { filter, blocked, findings }) }
     }
 
     /// Makes our chain on every machine, with nothing cut.
@@ -42,7 +41,7 @@ impl Firewall {
     pub async fn set_up(&self) -> Result<(), KeeperError> {
         let state = self.state.lock().await;
         self.put(&state.filter.way_in()).await?;
-        self.put(&state.filter.rules(&state.links)).await?;
+        self.put(&state.filter.rules(&state.blocked)).await?;
         try_join_all(self.keepers.iter().map(Keeper::beat)).await.map(drop)
     }
 
@@ -56,7 +55,7 @@ impl Firewall {
         machine: Arc<dyn Machine>,
     ) -> Result<(), KeeperError> {
         let state = self.state.lock().await;
-        let (way_in, rules) = (state.filter.way_in(), state.filter.rules(&state.links));
+        let (way_in, rules) = (state.filter.way_in(), state.filter.rules(&state.blocked));
         self.keepers[number].follow_node(machine, &[&way_in[number], &rules[number]]).await
     }
 
@@ -78,19 +77,14 @@ impl Firewall {
         self.state.lock().await.filter.refresh(&self.keepers).await
     }
 
-    /// Cuts these links and no others. When it began and ended.
+    /// Blocks `next` and nothing else. Returns when the change started and ended.
     ///
     /// # Errors
     /// If a rule is refused; some may be in effect then.
-    pub async fn cut(
-        &self,
-        links: &BTreeSet<Link>,
-        clock: Clock,
-    ) -> Result<(Time, Time), KeeperError> {
+    pub async fn switch(&self, next: &Ruleset, clock: Clock) -> Result<(Time, Time), KeeperError> {
         let mut state = self.state.lock().await;
-        state.links.clone_from(links);
-        state.dropped.clear();
-        state.doubts.clear();
+        state.blocked.clone_from(next);
+        state.findings = Findings::default();
         let began = clock.now();
         self.apply(&state).await?;
         Ok((began, clock.now()))
@@ -106,7 +100,7 @@ impl Firewall {
         if restarts.is_empty() {
             return Ok(Vec::new());
         }
-        if !state.links.is_empty() {
+        if !state.blocked.is_empty() {
             state.count(&self.keepers).await?;
         }
         self.apply(&state).await?;
@@ -115,9 +109,9 @@ impl Firewall {
             format!("{node} was restarted at {now} or shortly before (process {was} -> {is})")
         };
         for restart in &restarts {
-            let is_cut = |link: &Link| [&link.from, &link.to].contains(&&restart.node);
-            if state.links.iter().any(is_cut) {
-                state.doubts.push(format!(
+            let is_affected = |link: &Link| [&link.from, &link.to].contains(&&restart.node);
+            if state.blocked.links().iter().any(is_affected) {
+                state.findings.doubts.push(format!(
                     "{}, and the partition did not apply to it until then",
                     told(restart)
                 ));
@@ -126,14 +120,14 @@ impl Firewall {
         Ok(restarts.iter().map(told).collect())
     }
 
-    /// What the rules of this cut have dropped so far, and why it was not whole.
+    /// The counters since the last switch, and the restarts that escaped the rules.
     ///
     /// # Errors
     /// If it cannot be read.
-    pub async fn seen(&self) -> Result<(BTreeMap<Link, u64>, Vec<String>), KeeperError> {
+    pub async fn findings(&self) -> Result<Findings, KeeperError> {
         let mut state = self.state.lock().await;
         state.count(&self.keepers).await?;
-        Ok((std::mem::take(&mut state.dropped), state.doubts.clone()))
+        Ok(std::mem::take(&mut state.findings))
     }
 
     async fn put(&self, rules: &[Rules]) -> Result<(), KeeperError> {
@@ -142,16 +136,15 @@ impl Firewall {
     }
 
     async fn apply(&self, state: &State) -> Result<(), KeeperError> {
-        self.put(&state.filter.rules(&state.links)).await
+        self.put(&state.filter.rules(&state.blocked)).await
     }
 }
 
 impl State {
-    /// Adds what the rules that are there have dropped.
+    /// Adds the counters of the installed rules.
     async fn count(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
-        let counted = try_join_all(keepers.iter().map(Keeper::dropped)).await?;
-        for (link, packets) in counted.into_iter().flatten() {
-            *self.dropped.entry(link).or_insert(0) += packets;
+        for counters in try_join_all(keepers.iter().map(Keeper::counters)).await? {
+            self.findings.counters.add(&counters);
         }
         Ok(())
     }

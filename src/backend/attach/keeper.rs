@@ -11,7 +11,8 @@ use splitbrain_checkers::partition::Link;
 use super::sockets::{self, Socket};
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::backend::access::{AccessError, Machine};
-use crate::faults::partition::rules::counters;
+use crate::faults::partition::partitioner::Counters;
+use crate::faults::partition::rules::read_counters;
 use crate::sandbox::Family;
 
 /// What runs on the machine, as root.
@@ -70,6 +71,14 @@ pub struct Attempt {
     pub port: u16,
     /// Folder of the control group from within which it is tried.
     pub group: Option<String>,
+}
+
+/// The result of an [`Attempt`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Response {
+    Accepted,
+    Refused,
+    Timeout,
 }
 
 /// A group of processes.
@@ -205,8 +214,12 @@ impl Keeper {
     /// # Errors
     /// If they cannot be read.
     pub async fn dropped(&self) -> Result<BTreeMap<Link, u64>, KeeperError> {
+        Ok(self.counters().await?.blocked)
+    }
+
+    pub(super) async fn counters(&self) -> Result<Counters, KeeperError> {
         let said = self.call("counters", &[], b"").await?;
-        counters(&said).map_err(|line| self.unreadable("counters", line))
+        read_counters(&said).map_err(|line| self.unreadable("counters", line))
     }
 
     /// Tries to connect, on all at once; takes a second if one is cut. True where it was answered.
@@ -214,6 +227,15 @@ impl Keeper {
     /// # Errors
     /// If it cannot be tried.
     pub async fn connect(&self, attempts: &[Attempt]) -> Result<BTreeMap<Link, bool>, KeeperError> {
+        let responses = self.handshakes(attempts).await?.into_iter();
+        Ok(responses.map(|(link, response)| (link, response != Response::Timeout)).collect())
+    }
+
+    /// As [`Keeper::connect`], but distinguishes a refused connection.
+    pub(super) async fn handshakes(
+        &self,
+        attempts: &[Attempt],
+    ) -> Result<BTreeMap<Link, Response>, KeeperError> {
         let line = |Attempt { link, ip, port, group }: &Attempt| {
             let group = group.as_deref().unwrap_or_default();
             format!("{} {} {ip} {port} {group}\n", link.from, link.to)
@@ -223,9 +245,14 @@ impl Keeper {
         let read = |line: &str| {
             let mut words = line.split(' ');
             let link = Link { from: words.next()?.into(), to: words.next()?.into() };
-            Some((link, words.next()? == "yes"))
+            let response = match words.next()? {
+                "yes" => Response::Accepted,
+                "refused" => Response::Refused,
+                _ => Response::Timeout,
+            };
+            Some((link, response))
         };
-        let found: BTreeMap<Link, bool> = said.lines().filter_map(read).collect();
+        let found: BTreeMap<Link, Response> = said.lines().filter_map(read).collect();
         match attempts.iter().find(|attempt| !found.contains_key(&attempt.link)) {
             None => Ok(found),
             Some(attempt) => {

@@ -282,7 +282,7 @@ counters)
     done
     ;;
 # Reads lines `FROM TO ADDRESS PORT [CGROUP]` and tries all connections concurrently, each from its
-# cgroup if given. Prints `FROM TO yes|no`. A refused connection counts as reachable.
+# cgroup if given. Prints `FROM TO yes|refused|no`.
 connect)
     as_owner
     exec 9>&-
@@ -294,7 +294,8 @@ connect)
             [ -z "$6" ] || echo $$ >"$6/cgroup.procs" || exit 5
             said=$(timeout 1 bash --norc -c "exec 3<>\"/dev/tcp/\$0/\$1\"" "$4" "$5" 2>&1)
             case $?$said in
-            0* | *refused*) echo "$2 $3 yes" ;;
+            0*) echo "$2 $3 yes" ;;
+            *refused*) echo "$2 $3 refused" ;;
             *) echo "$2 $3 no" ;;
             esac' connect "" "$from" "$to" "$address" "$port" "$group" &
     done
@@ -338,14 +339,14 @@ forget)
     # Other runs may still use it.
     rmdir "$root" 2>/dev/null || true
     ;;
-# Prints the owner, the seconds since its heartbeat, whether the watchdog runs, the number of DROP
+# Prints the owner, the seconds since its heartbeat, whether the watchdog runs, the number of blocking
 # rules, and missing programs.
 look)
     if first_line "$here/owner"; then
         silent_for
         is_guarded && echo guarded || echo alone
         for family in iptables ip6tables; do "$family-save" 2>/dev/null; done |
-            grep -c '^-A SPLITBRAIN .* -j DROP$'
+            grep -cE '^-A SPLITBRAIN .* -j (DROP$|REJECT )'
     fi
     for program in flock setsid timeout bash cmp ip ss iptables-save iptables-restore; do
         command -v $program >/dev/null || echo "missing $program"

@@ -21,6 +21,7 @@ use super::keeper::{Attempt, Group, Keeper, KeeperError, Rules};
 use super::marks;
 use super::processes::{self, Server};
 use super::sockets::{End, Protocol, Socket};
+use crate::faults::partition::ruleset::Ruleset;
 use crate::plan::{NodePlan, Site};
 use crate::sandbox::Family;
 pub use rules::MASK;
@@ -185,8 +186,8 @@ impl Filter for LocalFilter {
         vec![Rules::of(&self.families, |family| way_to_chain("OUTPUT", family))]
     }
 
-    fn rules(&self, links: &BTreeSet<Link>) -> Vec<Rules> {
-        vec![Rules::of(&self.families, |family| self.chain(links, family))]
+    fn rules(&self, blocked: &Ruleset) -> Vec<Rules> {
+        vec![Rules::of(&self.families, |family| self.chain(blocked, family))]
     }
 
     fn attempts(&self) -> Vec<Vec<Attempt>> {
@@ -290,7 +291,7 @@ mod tests {
     fn a_link_is_cut_for_whoever_opened_the_connection() {
         let filter = filter();
         let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
-        let rules = filter.rules(&links);
+        let rules = filter.rules(&Ruleset::dropping(&links));
         let drops: Vec<&str> =
             rules[0].ipv4.lines().filter(|line| line.ends_with("DROP")).collect();
         let end = "-m comment --comment \"n1 -> n2\" -j DROP";
@@ -324,14 +325,14 @@ mod tests {
             member.server.ports.insert(Protocol::Udp, BTreeSet::from([port]));
         }
         let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
-        let text = filter.rules(&links).remove(0).ipv4;
+        let text = filter.rules(&Ruleset::dropping(&links)).remove(0).ipv4;
         let rule = "-o lo -p udp -m multiport --sports 8301 -m multiport --dports 8302 -m comment";
         assert!(text.contains(rule), "{text}");
     }
 
     #[test]
     fn without_a_cut_connections_are_marked_and_nothing_is_dropped() {
-        let text = filter().rules(&BTreeSet::new()).remove(0).ipv4;
+        let text = filter().rules(&Ruleset::default()).remove(0).ipv4;
         assert_eq!(text.matches("-j CONNMARK --set-xmark").count(), 2);
         assert!(text.contains("--dports 7001,17001 -j CONNMARK --set-xmark 0x3000000/0xff000000"));
         assert!(!text.contains("DROP"), "{text}");

@@ -64,6 +64,7 @@ pub use marks::clear as clear_marks;
 use nemesis::AttachedNemesis;
 use rounds::Rounds;
 use server::AttachedServer;
+pub(crate) use show::planned_rules;
 pub use show::{commands, example_rules};
 use supervisor::Supervisor;
 
@@ -146,6 +147,15 @@ impl AttachedCluster {
         clock: Clock,
         links: &Path,
     ) -> Result<Arc<dyn Nemesis>, HarnessFault> {
+        Ok(Arc::new(self.partitioner(plan, clock, links).await?))
+    }
+
+    async fn partitioner(
+        &self,
+        plan: &Plan,
+        clock: Clock,
+        links: &Path,
+    ) -> Result<AttachedNemesis, HarnessFault> {
         let failed = |error: io::Error| HarnessFault::History(error.to_string());
         let links = LinkLog::create(links).map_err(failed)?;
         // Probers would stay in a restarted node's old network namespace.
@@ -161,7 +171,7 @@ impl AttachedCluster {
         let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
         self.looks.get_or_init(|| tokio::spawn(looks));
         let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
-        Ok(Arc::new(AttachedNemesis::new(clock, nodes, firewall, rounds, prober)))
+        Ok(AttachedNemesis::new(clock, nodes, firewall, rounds, prober))
     }
 
     /// The nodes, in their order, for whoever does something to them.

@@ -1,4 +1,4 @@
-//! Cuts and heals links between nodes that run already, and proves it.
+//! Injects, heals and verifies partitions of an attached cluster.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Time};
-use splitbrain_checkers::partition::{Link, Partition};
+use splitbrain_checkers::partition::Link;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
@@ -14,17 +14,21 @@ use super::firewall::Firewall;
 use super::follow;
 use super::keeper::KeeperError;
 use super::rounds::Rounds;
-use super::verify::{Observation, judge};
-use crate::faults::partition::{Active, Cut, Nemesis, verify};
-use crate::sandbox::Prober;
+use super::verify::{Observation, doubts, healed};
+use crate::faults::partition::partitioner::{Findings, Switch};
+use crate::faults::partition::ruleset::Ruleset;
+use crate::faults::partition::{Active, Cut, Partitioner, verify};
+use crate::sandbox::{Prober, TICK};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
-/// How long to wait before a cut until all can connect, where a busy machine keeps one from it.
+/// How long to wait before a partition until all nodes can connect, on a busy machine.
 const READY_LIMIT: Duration = Duration::from_secs(3);
-/// How long to wait after a heal until all can connect again.
+/// How long to wait after a heal until all nodes can connect again.
 const HEAL_LIMIT: Duration = Duration::from_secs(5);
-/// A cut is applied after the round that shows how it was before; how far back that may be.
+/// How long a change may wait until the ruleset before it has been tested.
+const TEST_LIMIT: Duration = Duration::from_secs(5);
+/// How far back to look for the round that preceded a partition.
 const BEFORE: Duration = Duration::from_secs(5);
 
 /// The nemesis of an attached cluster.
@@ -35,10 +39,18 @@ pub struct AttachedNemesis {
     rounds: Arc<Rounds>,
     /// Where they can run.
     prober: Option<Prober>,
-    /// The rounds that are made while a cut lasts.
-    going_on: Mutex<Option<JoinHandle<KeeperError>>>,
-    /// When links were last all open: the injection of the first of the partitions that replaced each other.
-    blocked_since: Mutex<Time>,
+    installed: Mutex<Option<Installed>>,
+}
+
+/// The ruleset that is in effect.
+struct Installed {
+    rules: Ruleset,
+    /// Its closed links, and its times.
+    active: Active,
+    /// The closed links of the ruleset that it replaced, if any.
+    closed_before: Option<BTreeSet<Link>>,
+    /// Makes rounds meanwhile.
+    testing: JoinHandle<KeeperError>,
 }
 
 impl AttachedNemesis {
@@ -49,92 +61,106 @@ impl AttachedNemesis {
         rounds: Arc<Rounds>,
         prober: Option<Prober>,
     ) -> AttachedNemesis {
-        let (going_on, blocked_since) = Default::default();
-        AttachedNemesis { clock, nodes, firewall, rounds, prober, going_on, blocked_since }
+        AttachedNemesis { clock, nodes, firewall, rounds, prober, installed: Mutex::default() }
     }
 
-    async fn try_to_cut(&self, cut: Cut) -> Result<Active, KeeperError> {
-        follow(&self.firewall, &self.rounds, self.clock).await?;
-        self.firewall.refresh().await?;
-        self.rounds.make_until_whole(self.clock.now() + READY_LIMIT).await?;
-        let (commanded, applied) = self.firewall.cut(&cut.links, self.clock).await?;
-        *self.blocked_since.lock().await = commanded;
-        self.start_rounds().await;
-        Ok(Active { cut, commanded, applied })
-    }
-
-    async fn start_rounds(&self) {
-        let rounds = Arc::clone(&self.rounds);
-        *self.going_on.lock().await = Some(tokio::spawn(async move { rounds.go_on().await }));
-    }
-
-    /// Ends `active` and blocks `next`, which is empty for a heal. Returns the record of `active`, and
-    /// when `next` was in effect.
-    async fn try_to_end(
-        &self,
-        active: &Active,
-        next: &BTreeSet<Link>,
-    ) -> Result<(Partition, Time), KeeperError> {
-        if let Some(going_on) = self.going_on.lock().await.take() {
-            if going_on.is_finished() {
-                if let Ok(error) = going_on.await {
-                    return Err(error);
-                }
-            } else {
-                going_on.abort();
-            }
-        }
-        let since = *self.blocked_since.lock().await;
-        // Two changes may be due within moments. The set of links between them still has to be tested.
-        let is_chained = since < active.commanded || !next.is_empty();
-        if is_chained && self.rounds.since(active.applied).is_empty() {
-            self.rounds.make().await?;
-        }
-        // A server may have been restarted since the last look.
-        follow(&self.firewall, &self.rounds, self.clock).await?;
-        let (dropped, doubts) = self.firewall.seen().await?;
-        let (heal_commanded, applied) = self.firewall.cut(next, self.clock).await?;
+    async fn try_to_switch(&self, next: Ruleset) -> Result<Switch, KeeperError> {
+        let mut installed = self.installed.lock().await;
+        let mut old = installed.take();
+        let findings = match &mut old {
+            Some(old) => self.collect_evidence(old, !next.is_empty()).await?,
+            None => self.check_ready().await.map(|()| Findings::default())?,
+        };
+        let (commanded, applied) = self.firewall.switch(&next, self.clock).await?;
+        self.rounds.expect(&next);
+        let mut switch = Switch { commanded, applied, healed: Some(applied), findings };
         if next.is_empty() {
             self.prober.iter().for_each(Prober::hurry);
             self.rounds.make_until_whole(applied + HEAL_LIMIT).await?;
         } else {
-            self.start_rounds().await;
+            let rounds = Arc::clone(&self.rounds);
+            *installed = Some(Installed {
+                active: switch.started(Cut { name: String::new(), links: next.closed_links() }),
+                rules: next,
+                closed_before: old.as_ref().map(|old| old.active.cut.links.clone()),
+                testing: tokio::spawn(async move { rounds.go_on().await }),
+            });
         }
+        if let Some(old) = old {
+            let (doubts, healed) = self.verify(&old, commanded, &switch.findings);
+            switch.findings.doubts.extend(doubts);
+            if installed.is_none() {
+                switch.healed = healed;
+            }
+        }
+        Ok(switch)
+    }
+
+    async fn check_ready(&self) -> Result<(), KeeperError> {
+        follow(&self.firewall, &self.rounds, self.clock).await?;
+        self.firewall.refresh().await?;
+        self.rounds.make_until_whole(self.clock.now() + READY_LIMIT).await
+    }
+
+    /// Ends the rounds, and reads the counters.
+    async fn collect_evidence(
+        &self,
+        old: &mut Installed,
+        is_replaced: bool,
+    ) -> Result<Findings, KeeperError> {
+        // Two changes may be due within moments. The ruleset between them still has to be tested.
+        if is_replaced || old.closed_before.is_some() {
+            let deadline = self.clock.now() + TEST_LIMIT;
+            while !self.is_tested(old.active.applied)
+                && !old.testing.is_finished()
+                && self.clock.now() < deadline
+            {
+                tokio::time::sleep(TICK).await;
+            }
+        }
+        old.testing.abort();
+        if let Ok(error) = (&mut old.testing).await {
+            return Err(error);
+        }
+        // A server may have been restarted since the last look.
+        follow(&self.firewall, &self.rounds, self.clock).await?;
+        self.firewall.findings().await
+    }
+
+    fn is_tested(&self, applied: Time) -> bool {
+        !self.rounds.since(applied).is_empty()
+            && self.prober.iter().all(|prober| verify::is_probed(prober, applied))
+    }
+
+    /// The doubts about a ruleset that has ended, and when all links were up again.
+    fn verify(
+        &self,
+        old: &Installed,
+        ended: Time,
+        found: &Findings,
+    ) -> (Vec<String>, Option<Time>) {
+        let since = old.active.commanded;
         let probes = self.prober.as_ref().map(|prober| prober.log(since - verify::BEFORE));
-        // The rounds of the partitions that this one replaced have verified those.
-        let mut rounds = self.rounds.since(since - BEFORE);
-        rounds.retain(|round| round.ended <= since || round.began >= active.commanded);
-        let mut record = judge(&Observation {
-            course: active.course(&self.nodes, heal_commanded),
-            dropped: &dropped,
-            rounds: &rounds,
+        let seen = Observation {
+            course: old.active.course(&self.nodes, ended),
+            rules: &old.rules,
+            closed_before: old.closed_before.as_ref(),
+            dropped: &found.counters.blocked,
+            rounds: &self.rounds.since(since - BEFORE),
+            ports: &self.rounds.ports(),
             probes: probes.as_ref(),
-            doubts: &doubts,
-        });
-        if !next.is_empty() {
-            record.healed = Some(applied);
-        }
-        Ok((record, applied))
+        };
+        (doubts(&seen), healed(&seen))
     }
 }
 
 #[async_trait]
-impl Nemesis for AttachedNemesis {
-    async fn cut(&self, cut: Cut) -> Result<Active, HarnessFault> {
-        self.try_to_cut(cut).await.map_err(fault)
+impl Partitioner for AttachedNemesis {
+    fn nodes(&self) -> Vec<Name> {
+        self.nodes.clone()
     }
 
-    async fn heal(&self, active: Active) -> Result<Partition, HarnessFault> {
-        Ok(self.try_to_end(&active, &BTreeSet::new()).await.map_err(fault)?.0)
+    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
+        self.try_to_switch(next).await.map_err(|error| HarnessFault::Sandbox(error.to_string()))
     }
-
-    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
-        let (ended, applied) = self.try_to_end(&active, &cut.links).await.map_err(fault)?;
-        let commanded = ended.heal_commanded;
-        Ok((ended, Active { cut, commanded, applied }))
-    }
-}
-
-fn fault(error: KeeperError) -> HarnessFault {
-    HarnessFault::Sandbox(error.to_string())
 }

@@ -4,7 +4,7 @@
 //! takes packets in both directions, so a round tells which *pairs* are cut; which direction, the
 //! counters of the rules say.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -12,7 +12,8 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
 
-use super::keeper::{Attempt, Keeper, KeeperError};
+use super::keeper::{Attempt, Keeper, KeeperError, Response};
+use crate::faults::partition::ruleset::Ruleset;
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{LinkEvent, LinkState};
 use crate::support::clock::Clock;
@@ -25,8 +26,10 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub struct Round {
     pub began: Time,
     pub ended: Time,
-    /// Whether each attempt was answered.
+    /// Whether each attempt reached the other node. A closed port counts: its server may be down.
     pub reached: BTreeMap<Link, bool>,
+    /// The attempts that a reject rule refused.
+    pub rejected: BTreeSet<Link>,
 }
 
 impl Round {
@@ -45,6 +48,8 @@ pub struct Rounds {
 
 struct Kept {
     attempts: Vec<Vec<Attempt>>,
+    /// The ruleset that is in effect.
+    blocked: Ruleset,
     rounds: Vec<Round>,
     /// Where changes of links go, unless probers see them sooner.
     links: Option<LinkLog>,
@@ -58,13 +63,24 @@ impl Rounds {
         attempts: Vec<Vec<Attempt>>,
         links: Option<LinkLog>,
     ) -> Rounds {
-        let kept = Mutex::new(Kept { attempts, rounds: Vec::new(), links });
+        let kept =
+            Mutex::new(Kept { attempts, blocked: Ruleset::default(), rounds: Vec::new(), links });
         Rounds { clock, keepers, kept }
     }
 
     /// Makes these attempts from now on.
     pub fn attempt(&self, attempts: Vec<Vec<Attempt>>) {
         self.kept().attempts = attempts;
+    }
+
+    /// Sets the ruleset under which the following rounds are made.
+    pub fn expect(&self, blocked: &Ruleset) {
+        self.kept().blocked.clone_from(blocked);
+    }
+
+    /// The port that is tried on each link.
+    pub fn ports(&self) -> BTreeMap<Link, u16> {
+        self.kept().attempts.iter().flatten().map(|it| (it.link.clone(), it.port)).collect()
     }
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
@@ -78,13 +94,19 @@ impl Rounds {
     pub async fn make(&self) -> Result<Round, KeeperError> {
         let began = self.clock.now();
         let attempts = self.kept().attempts.clone();
+        let blocked = self.kept().blocked.clone();
+        let ports = self.ports();
         let tries = self.keepers.iter().zip(&attempts);
-        let tried = try_join_all(tries.map(|(keeper, attempts)| keeper.connect(attempts))).await?;
-        let round = Round {
-            began,
-            ended: self.clock.now(),
-            reached: tried.into_iter().flatten().collect(),
-        };
+        let tried =
+            try_join_all(tries.map(|(keeper, attempts)| keeper.handshakes(attempts))).await?;
+        let (reached, rejected) = Default::default();
+        let mut round = Round { began, ended: self.clock.now(), reached, rejected };
+        for (link, response) in tried.into_iter().flatten() {
+            let is_rejected =
+                response == Response::Refused && blocked.refuses(&link, ports.get(&link).copied());
+            round.reached.insert(link.clone(), response != Response::Timeout && !is_rejected);
+            round.rejected.extend(is_rejected.then_some(link));
+        }
         self.keep(round.clone());
         Ok(round)
     }

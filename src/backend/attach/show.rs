@@ -10,15 +10,21 @@ use super::filter::Filter;
 use super::keeper::{HOLD, PROGRAM};
 use super::local::LocalFilter;
 use crate::backend::access;
+use crate::faults::partition::ruleset::Ruleset;
 use crate::plan::Target;
 
 const WORDS: [&str; 6] = ["sh", "-c", "KEEPER", "keeper", "VERB", "..."];
 
-/// The rules that cut `links`, for each machine.
+/// The rules that drop all traffic on `links`, for each machine.
 pub fn example_rules(target: &Target, links: &BTreeSet<Link>) -> String {
+    planned_rules(target, &Ruleset::dropping(links))
+}
+
+/// The rules for a ruleset, for each machine.
+pub(crate) fn planned_rules(target: &Target, blocked: &Ruleset) -> String {
     let (filter, local) = sketch(target);
     let mut text = String::new();
-    for (rules, node) in filter.rules(links).iter().zip(&target.nodes) {
+    for (rules, node) in filter.rules(blocked).iter().zip(&target.nodes) {
         let at = if local { "this host" } else { &node.name };
         text += &format!("{at} iptables-restore --noflush\n");
         for line in rules.ipv4.lines() {

@@ -1,57 +1,68 @@
-//! Whether a cut between nodes that run already was real: a pure function of what was commanded,
-//! the counters of the rules, and who could connect to whom.
+//! Verifies a ruleset on an attached cluster: a pure function of its timeline, the firewall counters and
+//! the rounds of connection attempts.
 //!
-//! A cut is confirmed when
-//! 1. the rules of every cut link dropped packets;
-//! 2. before it every pair of nodes could connect, in both directions;
-//! 3. while it lasted no cut pair could, in at least one whole round;
-//! 4. and every other pair could;
-//! 5. no node was restarted meanwhile, and so outside for a while;
-//! 6. where there are probers, their probes say the same as in the sandbox.
+//! It is verified if
+//! 1. every link has its rules, and those that block all traffic counted packets;
+//! 2. every pair of nodes could connect before the first ruleset, in both directions;
+//! 3. in at least one whole round, no blocked pair could connect, and rejected attempts were refused;
+//! 4. every other pair could connect;
+//! 5. where there are probers, their probes agree, as in the sandbox.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::Time;
-use splitbrain_checkers::partition::{Link, Partition};
+use splitbrain_checkers::partition::Link;
 
 use super::rounds::Round;
-use crate::faults::partition::Cut;
-use crate::faults::partition::verify::{self, Course};
+use crate::faults::partition::ruleset::{Ruleset, reversed};
+use crate::faults::partition::verify::{self, Circumstances, Course};
 use crate::sandbox::ProbeLog;
 
-/// What was seen of one cut.
+/// The evidence for one ruleset.
 #[derive(Debug)]
 pub struct Observation<'a> {
+    /// Its `cut` has the links on which all traffic is blocked.
     pub course: Course<'a>,
-    /// Packets that the rules of each link dropped, read before the heal.
+    pub rules: &'a Ruleset,
+    /// The closed links of the ruleset that it replaced. `None` if nothing was blocked.
+    pub closed_before: Option<&'a BTreeSet<Link>>,
+    /// Packets that the rules of each link blocked, read before they were replaced.
     pub dropped: &'a BTreeMap<Link, u64>,
-    /// Every round from shortly before the cut until after the heal.
+    /// Every round from shortly before the injection until after the heal.
     pub rounds: &'a [Round],
+    /// The port that the rounds try on each link.
+    pub ports: &'a BTreeMap<Link, u16>,
     /// Every probe of the same time, where probers can run.
     pub probes: Option<&'a ProbeLog>,
-    /// What is known to have gone round the cut.
-    pub doubts: &'a [String],
 }
 
-/// Judges a cut.
-pub fn judge(seen: &Observation) -> Partition {
+/// The reasons why a ruleset is not verified.
+pub fn doubts(seen: &Observation) -> Vec<String> {
     let Course { cut, applied, heal_commanded, .. } = seen.course;
     let inside = |round: &&Round| round.began >= applied && round.ended <= heal_commanded;
     let during: Vec<&Round> = seen.rounds.iter().filter(inside).collect();
-    let rules =
-        cut.links.iter().filter_map(|link| verify::rule_doubt(link, seen.dropped.get(link)));
-    let mut doubts = seen.doubts.to_vec();
-    doubts.extend(rules.chain(doubts_of_before(seen)));
+    let rule = |link: Link| {
+        let dropped = seen.dropped.get(&link);
+        // The traffic of a port may use only some of the links.
+        verify::rule_doubt(&link, dropped)
+            .filter(|_| dropped.is_none() || cut.links.contains(&link))
+    };
+    let mut doubts: Vec<String> = seen.rules.links().into_iter().filter_map(rule).collect();
+    if seen.closed_before.is_none() {
+        doubts.extend(doubts_of_before(seen));
+    }
     if during.is_empty() {
         doubts.push("the partition was too short to test a connection on every link".into());
     }
     for link in during.first().into_iter().flat_map(|round| round.reached.keys()) {
-        doubts.extend(link_doubt(cut, link, &during));
+        doubts.extend(link_doubt(seen, link, &during));
     }
-    let probes = seen.probes.into_iter();
-    doubts.extend(probes.flat_map(|probes| verify::probe_doubts(&seen.course, probes)));
-    let dropped = seen.dropped.iter().map(|(link, packets)| (link, *packets));
-    seen.course.partition(healed(seen), dropped, doubts)
+    if let Some(probes) = seen.probes {
+        let closed_before = seen.closed_before.cloned().unwrap_or_default();
+        let circumstances = Circumstances { closed_before, ..Circumstances::default() };
+        doubts.extend(verify::stream_doubts(&seen.course, probes, &circumstances));
+    }
+    doubts
 }
 
 /// Who could not connect before the partition either.
@@ -67,17 +78,17 @@ fn doubts_of_before(seen: &Observation) -> Vec<String> {
     in_vain.map(doubt).collect()
 }
 
-/// A pair is cut if either direction is.
-fn is_cut(cut: &Cut, link: &Link) -> bool {
-    let back = Link { from: link.to.clone(), to: link.from.clone() };
-    cut.links.contains(link) || cut.links.contains(&back)
-}
-
-fn link_doubt(cut: &Cut, link: &Link, during: &[&Round]) -> Option<String> {
+fn link_doubt(seen: &Observation, link: &Link, during: &[&Round]) -> Option<String> {
     let reached = |round: &&Round| round.reached.get(link).copied().unwrap_or(false);
-    let (from, to) = (&link.from, &link.to);
-    if is_cut(cut, link) {
-        let leak = during.iter().find(|round| reached(round))?;
+    let (from, to, port) = (&link.from, &link.to, seen.ports.get(link).copied());
+    // A connection needs both directions.
+    if seen.rules.verdict(link, port).or(seen.rules.verdict(&reversed(link), port)).is_some() {
+        let Some(leak) = during.iter().find(|round| reached(round)) else {
+            let was_rejected = during.iter().any(|round| round.rejected.contains(link));
+            return (seen.rules.refuses(link, port) && !was_rejected).then(|| {
+                format!("connections from {from} to {to} timed out and were not rejected")
+            });
+        };
         return Some(format!(
             "{from} could connect to {to} at {} despite the partition",
             leak.ended
@@ -96,11 +107,11 @@ fn link_doubt(cut: &Cut, link: &Link, during: &[&Round]) -> Option<String> {
 }
 
 /// When all could connect again after the heal. Probes say it more exactly than rounds.
-fn healed(seen: &Observation) -> Option<Time> {
+pub fn healed(seen: &Observation) -> Option<Time> {
     let Course { cut, heal_commanded, .. } = seen.course;
     let after = seen.rounds.iter().filter(|round| round.began >= heal_commanded);
     let whole = after.filter(|round| round.is_whole()).map(|round| round.ended).min()?;
-    match seen.probes {
+    match seen.probes.filter(|_| !cut.links.is_empty()) {
         Some(probes) => verify::healed(cut, heal_commanded, probes),
         None => Some(whole),
     }
@@ -108,12 +119,12 @@ fn healed(seen: &Observation) -> Option<Time> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use splitbrain_checkers::history::Name;
-    use splitbrain_checkers::partition::Proof;
+    use splitbrain_checkers::partition::{Partition, Proof};
 
     use super::*;
+    use crate::faults::partition::Cut;
+    use crate::faults::partition::ruleset::{Block, Mode};
     use crate::sandbox::{Family, Probe, Stream};
 
     const MS: u64 = 1_000_000;
@@ -128,7 +139,8 @@ mod tests {
         dropped: BTreeMap<Link, u64>,
         rounds: Vec<Round>,
         probes: Option<ProbeLog>,
-        doubts: Vec<String>,
+        mode: Mode,
+        ports: BTreeSet<u16>,
     }
 
     impl Scene {
@@ -142,31 +154,43 @@ mod tests {
                 let cut = (1_000..9_000).contains(&began);
                 let reached = pairs.iter().map(|link| (link.clone(), !(cut && is_cut(link))));
                 let ended = Time((began + if cut { 1_000 } else { 20 }) * MS);
-                Round { began: Time(began * MS), ended, reached: reached.collect() }
+                Round {
+                    began: Time(began * MS),
+                    ended,
+                    reached: reached.collect(),
+                    rejected: BTreeSet::new(),
+                }
             };
             Scene {
                 dropped: links.iter().map(|link| (link.clone(), 4)).collect(),
                 cut: Cut { name: "isolate n1".into(), links },
                 rounds: [900, 1_100, 3_000, 5_000, 9_050].map(round).into(),
                 probes: None,
-                doubts: Vec::new(),
+                mode: Mode::Drop,
+                ports: BTreeSet::new(),
             }
         }
 
         fn judge(&self) -> Partition {
-            judge(&Observation {
+            let (mode, ports) = (self.mode, self.ports.clone());
+            let rules = Ruleset(vec![Block { mode, ports, ..Block::dropping(&self.cut.links) }]);
+            let seen = Observation {
                 course: Course {
                     nodes: &["n1", "n2", "n3"].map(Name::from),
-                    cut: &self.cut,
+                    cut: &Cut { name: self.cut.name.clone(), links: rules.closed_links() },
                     commanded: Time(1_000 * MS),
                     applied: Time(1_030 * MS),
                     heal_commanded: Time(9_000 * MS),
                 },
+                rules: &rules,
+                closed_before: None,
                 dropped: &self.dropped,
                 rounds: &self.rounds,
+                ports: &self.rounds[0].reached.keys().map(|link| (link.clone(), 80)).collect(),
                 probes: self.probes.as_ref(),
-                doubts: &self.doubts,
-            })
+            };
+            let dropped = self.dropped.iter().map(|(link, packets)| (link, *packets));
+            seen.course.partition(healed(&seen), dropped, doubts(&seen))
         }
 
         fn reason(&self) -> String {
@@ -199,10 +223,28 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_was_outside_for_a_while_is_no_proof() {
-        let mut scene = Scene::new();
-        scene.doubts.push("n1 was restarted".into());
-        assert_eq!(scene.reason(), "n1 was restarted");
+    fn a_rejected_connection_must_be_refused() {
+        let mut scene = Scene { mode: Mode::Reject, ..Scene::new() };
+        assert!(scene.reason().starts_with("connections from n1 to n2 timed out"));
+        scene.rounds[1].rejected = scene.cut.links.clone();
+        assert_eq!(scene.judge().proof, Proof::Confirmed);
+    }
+
+    #[test]
+    fn a_port_partition_blocks_the_rounds_only_on_their_port() {
+        let mut scene = Scene { ports: [80].into(), ..Scene::new() };
+        scene.dropped.insert(link("n1", "n3"), 0);
+        assert_eq!(scene.judge().proof, Proof::Confirmed);
+        scene.ports = [81].into();
+        assert!(scene.reason().starts_with("n1 could not connect to n2"), "{}", scene.reason());
+        scene
+            .rounds
+            .iter_mut()
+            .flat_map(|round| round.reached.values_mut())
+            .for_each(|it| *it = true);
+        assert_eq!(scene.judge().proof, Proof::Confirmed);
+        scene.dropped.remove(&link("n1", "n3"));
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 is missing");
     }
 
     #[test]

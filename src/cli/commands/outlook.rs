@@ -74,10 +74,11 @@ fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
 
 /// The partition of a phase, if it does not split the cluster into separate sides.
 pub fn without_sides(plan: &Plan, phase: &Phase) -> Option<Cut> {
-    let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
+    let nodes = plan.target.node_names();
+    let partitions = phase.faults().into_iter().filter(|fault| fault.is_cap_partition(&nodes));
     let cuts = partitions.map(|fault| likely_cut(&plan.target, &fault));
     let cut = union(&cuts.collect::<Result<Vec<Cut>, _>>().ok()?);
-    (!are_apart(&plan.target.node_names(), &cut.links)).then_some(cut)
+    (!cut.links.is_empty() && !are_apart(&nodes, &cut.links)).then_some(cut)
 }
 
 /// The links that a partition blocks. If they depend on the leader, a leader is assumed.

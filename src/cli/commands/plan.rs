@@ -1,14 +1,18 @@
 //! `splitbrain plan`: prints the timeline and the firewall rules without starting anything.
 
+use std::collections::BTreeSet;
+
 use super::loading::{Planned, planned};
 use super::outlook;
 use crate::backend::attach;
 use crate::cli::PlanArguments;
 use crate::faults::FaultSpec;
+use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
 use crate::plan::printed::printed;
 use crate::plan::{Partition, Phase, Plan};
 use crate::sandbox::Family;
+use crate::sandbox::hosts::Hosts;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -29,7 +33,7 @@ pub fn plan(arguments: &PlanArguments) -> Exit {
     }
 }
 
-/// The rules of a phase that cuts links, partition by partition.
+/// The rules of a phase, partition by partition.
 fn exact_rules(plan: &Plan, phase: &Phase) -> String {
     let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
     let rules = partitions.map(|fault| rules_of(plan, &fault));
@@ -38,8 +42,8 @@ fn exact_rules(plan: &Plan, phase: &Phase) -> String {
     note.into_iter().chain(rules).collect()
 }
 
-/// The rules of a partition, as each node's `iptables-restore` gets them. Where the choice of a node
-/// waits for who leads then, they are those for one who may, and it is said who it is.
+/// The rules of a partition, as each host's `iptables-restore` gets them. If they depend on the leader,
+/// one is assumed and named.
 fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
     let addresses: Vec<_> =
         plan.target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
@@ -47,21 +51,31 @@ fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),
     };
+    let nodes = plan.target.node_names();
+    let blocked = match Block::new(&cut, &partition.options, &nodes, Ticket(1)) {
+        Ok(block) => Ruleset(vec![block]),
+        Err(error) => return format!("{}\n", error.message),
+    };
     let mut text = match (partition.shape(), &partition.drawn[..]) {
         (Some(Partition::IsolateReplica), [first, second]) => {
             format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
         }
-        _ if partition.has_roles(&plan.target.node_names()) => {
+        _ if partition.has_roles(&nodes) => {
             let leader = partition.drawn.last().unwrap_or(&plan.target.nodes[0].name);
             format!("depends on the leader at that time; if it is {leader}:\n")
         }
         _ => format!("{}:\n", cut.name),
     };
+    if !partition.is_cap_partition(&nodes) {
+        text.insert_str(0, "no CP or AP verdict: it blocks only ports or clients\n");
+    }
     if plan.target.is_attached() {
-        return text + &attach::example_rules(&plan.target, &cut.links);
+        return text + &attach::planned_rules(&plan.target, &blocked);
     }
     let (families, second_ip) = ([Family::Ipv4, Family::Ipv6], plan.target.second_ip);
-    for rules in rules::apply_texts(&cut.links, &addresses, &families, second_ip) {
+    let hosts = Hosts::new(&addresses, plan.names_clients());
+    let (none, blocked) = (BTreeSet::new(), blocked.between(&hosts));
+    for rules in rules::switch_texts(&none, &blocked, hosts.addresses(), &families, second_ip) {
         text += &format!("{} {}\n", rules.node, restore_command(rules.family));
         for line in rules.text.lines() {
             text += &format!("  {line}\n");

@@ -6,12 +6,14 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
 use super::shape::{Partition, dealt};
+use crate::sandbox::hosts::is_clients;
 
 /// The links to block, and the partition's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cut {
     /// As the workload has it, resolved: `isolate n1 (primary)`.
     pub name: String,
+    /// One end of a link may be `clients`.
     pub links: BTreeSet<Link>,
 }
 
@@ -63,7 +65,7 @@ pub fn cut_links(
             let replica = replica.ok_or(CutError::NothingDrawn(kind))?;
             isolate(known(replica, kind, nodes)?, " (replica)", nodes)
         }
-        Partition::IsolateNode(node) => isolate(known(node, kind, nodes)?, "", nodes),
+        Partition::IsolateNode(node) => isolate(known_end(node, kind, nodes)?, "", nodes),
         Partition::Minority => {
             at_least(3, kind, nodes)?;
             apart(kind, nodes, drawn)
@@ -129,6 +131,15 @@ fn known<'a>(
     })
 }
 
+/// A node, or `clients`.
+fn known_end<'a>(
+    end: &'a Name,
+    partition: &'static str,
+    nodes: &'a [Name],
+) -> Result<&'a Name, CutError> {
+    if is_clients(end, nodes) { Ok(end) } else { known(end, partition, nodes) }
+}
+
 fn at_least(least: usize, partition: &'static str, nodes: &[Name]) -> Result<(), CutError> {
     if nodes.len() < least {
         return Err(CutError::TooFew { partition, nodes: nodes.len(), least });
@@ -176,7 +187,7 @@ fn groups(
 ) -> Result<(String, BTreeSet<Link>), CutError> {
     let mut seen = BTreeSet::new();
     for node in groups.iter().flatten() {
-        if !seen.insert(known(node, kind, nodes)?) {
+        if !seen.insert(known_end(node, kind, nodes)?) {
             return Err(CutError::InTwoGroups(node.clone()));
         }
     }
@@ -228,8 +239,8 @@ fn one_way(
     let mut links = BTreeSet::new();
     for source in from {
         for destination in to {
-            let source = known(source, kind, nodes)?;
-            let destination = known(destination, kind, nodes)?;
+            let source = known_end(source, kind, nodes)?;
+            let destination = known_end(destination, kind, nodes)?;
             if source != destination {
                 links.insert(link(source, destination));
             }
@@ -375,6 +386,15 @@ mod tests {
         assert_eq!(shown(&cut_one), "1>2 1>3");
         assert_eq!(components(&nodes(3), &cut_one.links), [names("n2 n3"), names("n1")]);
         assert_eq!(cut(&one_way("n1", "n1"), 3), Err(CutError::Nothing("one-way")));
+    }
+
+    #[test]
+    fn the_clients_can_be_one_end() {
+        let count = |partition| cut(&partition, 3).map(|cut| cut.links.len());
+        assert_eq!(count(Partition::IsolateNode("clients".into())), Ok(6));
+        assert_eq!(count(Partition::Groups(vec![names("clients n1"), names("n2 n3")])), Ok(8));
+        assert_eq!(count(Partition::OneWay { from: names("n1"), to: names("clients") }), Ok(1));
+        assert!(count(Partition::Bridge("clients".into())).is_err());
     }
 
     #[test]

@@ -1,15 +1,19 @@
 //! Network partitions.
 //!
-//! A shape is first resolved to plain data ([`cut_links`], [`rules`]). `active` keeps the union of all
-//! partitions in effect through the backend's [`Nemesis`], which installs the firewall rules and has them
+//! A shape is first resolved to plain data ([`cut_links`]). `active` keeps the union of all partitions in
+//! effect as one `Ruleset`. The backend's `Partitioner` installs the firewall [`rules`] for it and has them
 //! [verified](verify). [`SandboxNemesis`] is that of the sandbox.
 
 mod active;
 pub mod apply;
 mod components;
 pub mod cut;
+mod handshakes;
 mod injector;
+mod options;
+pub(crate) mod partitioner;
 pub mod rules;
+pub(crate) mod ruleset;
 mod sandbox;
 pub(crate) mod shape;
 pub mod verify;
@@ -23,6 +27,8 @@ pub use apply::{ApplyError, restore_command};
 pub use components::{are_apart, components};
 pub use cut::{Cut, CutError, cut_links, union};
 pub use injector::PARTITION;
+pub(crate) use options::BOTH_WAYS;
+pub(crate) use partitioner::Partitioner;
 pub use sandbox::SandboxNemesis;
 pub use verify::Course;
 
@@ -48,7 +54,7 @@ impl Active {
     }
 }
 
-/// A backend's firewall. It blocks one set of links at a time.
+/// Injects one partition at a time, outside a run.
 #[async_trait]
 pub trait Nemesis: Send + Sync {
     /// Blocks every link of `cut`, on all nodes at once. For simultaneous partitions,
@@ -64,13 +70,4 @@ pub trait Nemesis: Send + Sync {
     /// # Errors
     /// If a rule could not be read or removed: the run has to end.
     async fn heal(&self, active: Active) -> Result<Partition, HarnessFault>;
-
-    /// Ends `active` and blocks the links of `cut` instead. The backends do so in one step, without
-    /// opening the links that stay blocked. The default heals first.
-    ///
-    /// # Errors
-    /// As [`cut`](Nemesis::cut) and [`heal`](Nemesis::heal).
-    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
-        Ok((self.heal(active).await?, self.cut(cut).await?))
-    }
 }

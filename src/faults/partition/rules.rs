@@ -1,6 +1,6 @@
 //! From links to the exact text for `iptables-restore`, and back from its counters. Pure.
 //!
-//! A link is blocked at the receiver, which drops packets from the sender's address.
+//! A link is blocked at the receiver, which drops or rejects packets from the sender's address.
 //! All rules are in a chain of our own, so foreign rules are neither read nor changed; one line
 //! at the top of INPUT leads there.
 
@@ -10,6 +10,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
+use super::partitioner::Counters;
+use super::ruleset::{Meter, Ruleset, Selector};
 use crate::sandbox::{Family, ipv6_of};
 
 /// The chain that holds our rules.
@@ -38,35 +40,37 @@ pub fn apply_texts(
     families: &[Family],
     second_ip: bool,
 ) -> Vec<RuleText> {
-    texts(links, nodes, families, |node, family| {
-        let mask = if second_ip && family == Family::Ipv4 { BOTH_OF_A_NODE } else { "" };
-        let rule = |(source, ip): &(Name, Ipv4Addr)| {
-            let link = Link { from: source.clone(), to: node.clone() };
-            let source = address(*ip, family);
-            links.contains(&link).then(|| format!("-A {CHAIN} -s {source}{mask} {}", drop(&link)))
-        };
-        let way = format!("-I INPUT 1 -j {CHAIN}");
-        table([way].into_iter().chain(nodes.iter().filter_map(rule)))
-    })
+    switch_texts(&BTreeSet::new(), &Ruleset::dropping(links), nodes, families, second_ip)
 }
 
-/// The texts that replace the rules for `old` with those for `new`, in one transaction per node and family.
-/// Declaring a chain that exists empties it and resets its counters.
-pub(super) fn replace_texts(
+/// The texts that replace the rules for the links `old` with those for `new`, in one transaction per host
+/// and family. Declaring a chain that exists empties it and resets its counters.
+pub(crate) fn switch_texts(
     old: &BTreeSet<Link>,
-    new: &BTreeSet<Link>,
-    nodes: &[(Name, Ipv4Addr)],
+    new: &Ruleset,
+    hosts: &[(Name, Ipv4Addr)],
     families: &[Family],
     second_ip: bool,
 ) -> Vec<RuleText> {
-    let receives = |links: &BTreeSet<Link>, node: &Name| links.iter().any(|link| link.to == *node);
-    let mut texts = apply_texts(new, nodes, families, second_ip);
-    for text in texts.iter_mut().filter(|text| receives(old, &text.node)) {
-        text.text = text.text.replace(&format!("-I INPUT 1 -j {CHAIN}\n"), "");
-    }
-    let removals = undo_texts(old, nodes, families).into_iter();
-    texts.extend(removals.filter(|text| !receives(new, &text.node)));
-    texts
+    let links = new.links();
+    let mut all = texts(&links, hosts, families, |host, family| {
+        let mask = if second_ip && family == Family::Ipv4 { BOTH_OF_A_NODE } else { "" };
+        let selector = |(source, ip): &(Name, Ipv4Addr)| {
+            let link = Link { from: source.clone(), to: host.clone() };
+            (link, Selector::source(format_args!("{}{mask}", address(*ip, family))))
+        };
+        let selectors: Vec<_> = hosts.iter().map(selector).collect();
+        let rules = new.rules(&selectors, family).into_iter();
+        let jump = (!receives(old, host)).then(|| format!("-I INPUT 1 -j {CHAIN}"));
+        table(jump.into_iter().chain(rules.map(|rule| format!("-A {CHAIN} {rule}"))))
+    });
+    let removals = undo_texts(old, hosts, families).into_iter();
+    all.extend(removals.filter(|text| !receives(&links, &text.node)));
+    all
+}
+
+fn receives(links: &BTreeSet<Link>, host: &Name) -> bool {
+    links.iter().any(|link| link.to == *host)
 }
 
 /// A text for `iptables-restore --noflush`: our chain, with what these lines put into it, and no more.
@@ -97,12 +101,11 @@ fn texts(
     families: &[Family],
     text: impl Fn(&Name, Family) -> String,
 ) -> Vec<RuleText> {
-    let receives = |node: &Name| links.iter().any(|link| link.to == *node);
     let of = |node: &Name| {
         let rule_text = |&family| RuleText { node: node.clone(), family, text: text(node, family) };
         families.iter().map(rule_text).collect::<Vec<_>>()
     };
-    nodes.iter().filter(|(node, _)| receives(node)).flat_map(|(node, _)| of(node)).collect()
+    nodes.iter().filter(|(node, _)| receives(links, node)).flat_map(|(node, _)| of(node)).collect()
 }
 
 /// The address of a node in a family.
@@ -119,14 +122,26 @@ pub fn address(ip: Ipv4Addr, family: Family) -> IpAddr {
 /// # Errors
 /// The rule that cannot be read.
 pub fn counters(saved: &str) -> Result<BTreeMap<Link, u64>, &str> {
+    read_counters(saved).map(|counters| counters.blocked)
+}
+
+/// As [`counters`], with the meters of port and client partitions.
+pub(crate) fn read_counters(saved: &str) -> Result<Counters, &str> {
     let ours = format!("-A {CHAIN} ");
-    let mut dropped = BTreeMap::new();
+    let mut counters = Counters::default();
     for line in saved.lines().filter(|line| line.contains(&ours)) {
-        // Others are not about a link, or not ours, whoever put them there.
-        let Some(link) = link(line) else { continue };
-        *dropped.entry(link).or_insert(0) += packets(line).ok_or(line)?;
+        // Other rules block nothing, or are not ours.
+        let Some(comment) = comment(line) else { continue };
+        let counter = match (comment.split_once(" -> "), Meter::parse(comment)) {
+            (Some((from, to)), _) => {
+                counters.blocked.entry(Link { from: from.into(), to: to.into() }).or_default()
+            }
+            (None, Some(meter)) => counters.metered.entry(meter).or_default(),
+            (None, None) => continue,
+        };
+        *counter += packets(line).ok_or(line)?;
     }
-    Ok(dropped)
+    Ok(counters)
 }
 
 /// `[packets:bytes] -A SPLITBRAIN ... -m comment --comment "n1 -> n2" -j DROP`
@@ -134,10 +149,8 @@ fn packets(line: &str) -> Option<u64> {
     line.strip_prefix('[')?.split_once(':')?.0.parse().ok()
 }
 
-fn link(line: &str) -> Option<Link> {
-    let (_, rest) = line.split_once("--comment \"")?;
-    let (from, to) = rest.split_once('"')?.0.split_once(" -> ")?;
-    Some(Link { from: from.into(), to: to.into() })
+fn comment(line: &str) -> Option<&str> {
+    Some(line.split_once("--comment \"")?.1.split_once('"')?.0)
 }
 
 /// Whether any trace of ours is left in what `iptables-save` printed.
@@ -213,6 +226,16 @@ mod tests {
         let mut undone = whom(undo_texts(&links, &nodes(), &BOTH));
         undone.reverse();
         assert_eq!(applied, undone);
+    }
+
+    #[test]
+    fn a_switch_keeps_the_jump_where_rules_remain() {
+        let old = links(&[("n1", "n2"), ("n1", "n3")]);
+        let new = Ruleset::dropping(&links(&[("n1", "n2"), ("n2", "n1")]));
+        let texts = switch_texts(&old, &new, &nodes(), &[Family::Ipv4], false);
+        let [n1, n2, n3] = &texts[..] else { panic!("{texts:?}") };
+        assert!(n1.text.contains("-I INPUT 1") && !n2.text.contains("INPUT"), "{texts:?}");
+        assert_eq!((&*n3.node, &*n3.text), ("n3", UNDO));
     }
 
     #[test]

@@ -1,191 +1,230 @@
-//! The nemesis of the sandbox.
+//! The firewall of the sandbox.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use splitbrain_checkers::history::Time;
-use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::{Link, Partition};
 
 use super::apply::{self, ApplyError};
 use super::cut::Cut;
-use super::{Active, Nemesis, rules, verify};
-use crate::sandbox::{Network, Prober, Stream, TICK, ask_for_short_slices};
+use super::handshakes::{self, Handshake};
+use super::partitioner::{Counters, Findings, Partitioner, Switch};
+use super::ruleset::Ruleset;
+use super::verify::{self, Circumstances, Observation};
+use super::{Active, rules};
+use crate::sandbox::hosts::node_of_client_host;
+use crate::sandbox::{Family, Network, Prober, Stream, ask_for_short_slices};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
-/// How long to wait after a heal for a probe on every link that was cut.
+/// How long to wait after a heal for a probe on every link that was blocked.
 const HEAL_LIMIT: Duration = Duration::from_secs(5);
-/// How long a set of links stays blocked at least, if it replaces another or is replaced.
-const SHORTEST: Duration = Duration::from_millis(25);
-/// How far back to look for a probe if a link fault delayed or dropped probes before the partition.
-const BEFORE_LINK_FAULTS: Duration = Duration::from_secs(120);
+/// How long a change may wait until the ruleset before it has been probed.
+const PROBE_LIMIT: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_millis(1);
 
-/// Injects and heals partitions between the sandbox's nodes. Each call blocks for tens of milliseconds,
+/// Injects and heals partitions between the sandbox's hosts. Each call blocks for tens of milliseconds,
 /// so the async methods run it on a separate thread.
 #[derive(Clone)]
 pub struct SandboxNemesis {
     network: Arc<Network>,
     prober: Arc<Prober>,
     clock: Clock,
-    /// When links were last all open: the injection of the first of the partitions that replaced each other.
-    blocked_since: Arc<Mutex<Time>>,
+    installed: Arc<Mutex<Option<Installed>>>,
+}
+
+/// The ruleset that is in effect, on links between hosts.
+struct Installed {
+    rules: Ruleset,
+    /// Its closed links, and its times.
+    active: Active,
+    /// The links that the ruleset before it had closed.
+    closed_before: BTreeSet<Link>,
+    handshakes: Vec<Handshake>,
 }
 
 impl SandboxNemesis {
     /// A nemesis for these nodes; `clock` is the prober's.
     pub fn new(network: Arc<Network>, prober: Arc<Prober>, clock: Clock) -> SandboxNemesis {
-        SandboxNemesis { network, prober, clock, blocked_since: Arc::default() }
+        SandboxNemesis { network, prober, clock, installed: Arc::default() }
     }
 
-    /// As [`Nemesis::cut`], on this thread.
+    /// As [`Nemesis::cut`](super::Nemesis::cut), on this thread.
     ///
     /// # Errors
     /// If a rule could not be applied. Some may be in effect then, so the run has to end.
     pub fn cut_blocking(&self, cut: Cut) -> Result<Active, ApplyError> {
-        ask_for_short_slices();
-        let addresses = self.network.addresses();
-        let (families, second_ip) = (self.prober.families(), self.network.has_second_addresses());
-        let texts = rules::apply_texts(&cut.links, &addresses, families, second_ip);
-        let armed = apply::arm(&self.network, &texts)?;
-        let commanded = self.clock.now();
-        *self.blocked_since() = commanded;
-        armed.fire()?;
-        Ok(Active { cut, commanded, applied: self.clock.now() })
+        Ok(self.switch_blocking(&Ruleset::dropping(&cut.links))?.started(cut))
     }
 
-    /// As [`Nemesis::heal`], on this thread. Waits until probes get through on every link, or five
-    /// seconds.
+    /// As [`Nemesis::heal`](super::Nemesis::heal), on this thread. Waits until probes get through on every
+    /// link, or five seconds.
     ///
     /// # Errors
     /// If a rule could not be read or removed: the run has to end.
     pub fn heal_blocking(&self, active: Active) -> Result<Partition, ApplyError> {
-        ask_for_short_slices();
-        let addresses = self.network.addresses();
-        let families = self.prober.families();
-        let undo = rules::undo_texts(&active.cut.links, &addresses, families);
-        let armed = apply::arm(&self.network, &undo)?;
-        if *self.blocked_since() < active.commanded {
-            self.wait_for_evidence(&active);
-        }
-        let dropped = self.dropped_packets()?;
-        self.prober.hurry();
-        let heal_commanded = self.clock.now();
-        armed.fire()?;
-        self.wait_for_probes(&active.cut, heal_commanded);
-        self.prober.take_time();
-        for ((node, family), saved) in apply::save(&self.network, families)? {
-            if !rules::is_gone(&saved) {
-                return Err(ApplyError::StillThere { node, family: family.name() });
-            }
-        }
-        Ok(self.verify(&active, heal_commanded, &dropped))
+        let switch = self.switch_blocking(&Ruleset::default())?;
+        Ok(switch.ended(&active, &self.network.names(), Findings::default()))
     }
 
-    fn replace_blocking(
-        &self,
-        active: Active,
-        cut: Cut,
-    ) -> Result<(Partition, Active), ApplyError> {
+    fn switch_blocking(&self, next: &Ruleset) -> Result<Switch, ApplyError> {
         ask_for_short_slices();
-        let (addresses, families) = (self.network.addresses(), self.prober.families());
-        let second_ip = self.network.has_second_addresses();
-        let texts =
-            rules::replace_texts(&active.cut.links, &cut.links, &addresses, families, second_ip);
-        let armed = apply::arm(&self.network, &texts)?;
-        self.wait_for_evidence(&active);
-        let dropped = self.dropped_packets()?;
+        let mut installed = self.installed.lock().unwrap_or_else(PoisonError::into_inner);
+        let (hosts, mut old) = (self.network.hosts(), installed.take());
+        let next = next.between(&hosts);
+        let texts = rules::switch_texts(
+            &old.as_ref().map(|old| old.rules.links()).unwrap_or_default(),
+            &next,
+            hosts.addresses(),
+            self.prober.families(),
+            self.network.has_second_addresses(),
+        );
+        // The new rules reset the counters. Both steps start processes, so they run side by side.
+        let (armed, evidence) = thread::scope(|scope| {
+            let armed = scope.spawn(|| apply::arm(&self.network, &texts));
+            let evidence = old.as_mut().map(|old| self.collect_evidence(old));
+            (armed.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause)), evidence)
+        });
+        let (armed, evidence) = (armed?, evidence.transpose()?);
+        if next.is_empty() {
+            self.prober.hurry();
+        }
         let commanded = self.clock.now();
         armed.fire()?;
         let applied = self.clock.now();
-        let ended =
-            Partition { healed: Some(applied), ..self.verify(&active, commanded, &dropped) };
-        Ok((ended, Active { cut, commanded, applied }))
+        let mut switch = Switch { commanded, applied, healed: Some(applied), ..Switch::default() };
+        let closed_before =
+            old.as_ref().map(|old| old.active.cut.links.clone()).unwrap_or_default();
+        if next.is_empty() {
+            switch.healed = self.wait_until_up(closed_before, &switch);
+            self.prober.take_time();
+            self.check_removed()?;
+        } else {
+            let active = switch.started(Cut { name: String::new(), links: next.closed_links() });
+            let handshakes = handshakes::start(&self.network, &next);
+            *installed = Some(Installed { rules: next, active, closed_before, handshakes });
+        }
+        if let Some((old, (blocked, findings))) = old.zip(evidence) {
+            switch.findings = findings;
+            switch.findings.doubts.extend(self.doubts(old, commanded, &blocked));
+        }
+        Ok(switch)
     }
 
-    fn verify(
+    /// The evidence that ends with the rules: the blocked packets of each stream, the counters by node, and
+    /// the results of the handshakes.
+    fn collect_evidence(
         &self,
-        active: &Active,
-        heal_commanded: Time,
-        dropped: &BTreeMap<Stream, u64>,
-    ) -> Partition {
-        let nodes = self.network.names();
-        let since = *self.blocked_since();
-        // A link fault verifies the links that it holds packets on.
-        let held_back = self.prober.held_back_since(since);
-        let before = if held_back.is_empty() { verify::BEFORE } else { BEFORE_LINK_FAULTS };
-        let mut probes = self.prober.log(since - before);
-        let is_cut = |stream: &Stream| active.cut.links.contains(&stream.link);
-        probes.retain(|stream, _| is_cut(stream) || !held_back.contains(&stream.link));
-        let course = active.course(&nodes, heal_commanded);
-        verify::judge(&verify::Observation { course, dropped, probes: &probes })
+        old: &mut Installed,
+    ) -> Result<(BTreeMap<Stream, u64>, Findings), ApplyError> {
+        self.wait_until_probed(old.active.applied);
+        let (mut blocked, mut findings) = (BTreeMap::new(), Findings::default());
+        for ((node, family), saved) in apply::save(&self.network, self.prober.families())? {
+            let counters = rules::read_counters(&saved).map_err(|line| {
+                let program = apply::saver(family);
+                ApplyError::Unreadable { program, node, line: line.to_string() }
+            })?;
+            findings.counters.add(&Counters { metered: counters.metered, ..Counters::default() });
+            for (link, packets) in counters.blocked {
+                *findings.counters.blocked.entry(between_nodes(&link)).or_default() += packets;
+                blocked.insert(Stream { link, family }, packets);
+            }
+        }
+        let impaired = self.prober.held_back_since(old.active.commanded);
+        for handshake in old.handshakes.drain(..) {
+            let Link { from, to } = &handshake.stream.link;
+            let is_either_way =
+                |link: &Link| [(from, to), (to, from)].contains(&(&link.from, &link.to));
+            let is_impaired = impaired.iter().any(is_either_way);
+            findings.doubts.extend(handshake.finish(is_impaired));
+        }
+        Ok((blocked, findings))
     }
 
-    /// Two changes may be due within milliseconds. The set of links between them still has to be probed.
-    fn wait_for_evidence(&self, active: &Active) {
-        let until = active.applied + SHORTEST;
-        while self.clock.now() < until {
+    fn doubts(&self, old: Installed, ended: Time, blocked: &BTreeMap<Stream, u64>) -> Vec<String> {
+        let (nodes, since) = (self.network.names(), old.active.commanded - verify::BEFORE);
+        let probes = self.prober.log(since);
+        let circumstances = Circumstances {
+            closed_before: old.closed_before,
+            impaired: self.prober.held_back_since(since),
+        };
+        let course = old.active.course(&nodes, ended);
+        let seen = Observation { course, dropped: blocked, probes: &probes };
+        let mut doubts = verify::doubts(&seen, &circumstances);
+        for link in old.rules.links().difference(&old.active.cut.links) {
+            let stream = |&family: &Family| Stream { link: link.clone(), family };
+            let streams = self.prober.families().iter().map(stream);
+            let missing = streams.filter(|stream| !blocked.contains_key(stream));
+            doubts.extend(missing.filter_map(|stream| verify::rule_doubt(stream, None)));
+        }
+        doubts
+    }
+
+    /// Two changes may be due within milliseconds. The ruleset between them still has to be probed.
+    fn wait_until_probed(&self, applied: Time) {
+        let deadline = self.clock.now() + PROBE_LIMIT;
+        while !verify::is_probed(&self.prober, applied) && self.clock.now() < deadline {
             self.prober.hurry();
-            thread::sleep(until.since(self.clock.now()));
+            thread::sleep(POLL);
             self.prober.take_time();
         }
     }
 
-    fn blocked_since(&self) -> MutexGuard<'_, Time> {
-        self.blocked_since.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn wait_for_probes(&self, cut: &Cut, heal_commanded: Time) {
-        let deadline = heal_commanded + HEAL_LIMIT;
-        let seen = || {
-            let probes = self.prober.log(heal_commanded - verify::BEFORE);
-            verify::healed(cut, heal_commanded, &probes).is_some()
-        };
-        while !seen() && self.clock.now() < deadline {
-            thread::sleep(TICK);
+    /// When these links delivered probes again. A link that a link fault impairs may deliver none, so it
+    /// counts as healed when its rules are gone.
+    fn wait_until_up(&self, links: BTreeSet<Link>, heal: &Switch) -> Option<Time> {
+        let deadline = heal.commanded + HEAL_LIMIT;
+        let mut cut = Cut { name: String::new(), links };
+        let mut earliest = heal.commanded;
+        loop {
+            let impaired = self.prober.held_back_since(heal.commanded);
+            if !cut.links.is_disjoint(&impaired) {
+                cut.links.retain(|link| !impaired.contains(link));
+                earliest = heal.applied;
+            }
+            if cut.links.is_empty() {
+                return Some(heal.applied);
+            }
+            let probes = self.prober.log(heal.commanded - verify::BEFORE);
+            let healed = verify::healed(&cut, heal.commanded, &probes);
+            if healed.is_some() || self.clock.now() >= deadline {
+                return healed.map(|healed| healed.max(earliest));
+            }
+            thread::sleep(POLL * 2);
         }
     }
 
-    /// What the rules that are there have dropped so far, by link and family.
-    fn dropped_packets(&self) -> Result<BTreeMap<Stream, u64>, ApplyError> {
-        let mut dropped = BTreeMap::new();
+    fn check_removed(&self) -> Result<(), ApplyError> {
         for ((node, family), saved) in apply::save(&self.network, self.prober.families())? {
-            let counted = rules::counters(&saved).map_err(|line| {
-                let program = apply::saver(family);
-                ApplyError::Unreadable { program, node, line: line.to_string() }
-            })?;
-            let counted = counted.into_iter();
-            dropped.extend(counted.map(|(link, packets)| (Stream { link, family }, packets)));
+            if !rules::is_gone(&saved) {
+                return Err(ApplyError::StillThere { node, family: family.name() });
+            }
         }
-        Ok(dropped)
+        Ok(())
     }
+}
+
+/// The link between the nodes that two hosts belong to.
+fn between_nodes(link: &Link) -> Link {
+    let node = |host: &Name| node_of_client_host(host).map_or_else(|| host.clone(), Name::from);
+    Link { from: node(&link.from), to: node(&link.to) }
 }
 
 #[async_trait]
-impl Nemesis for SandboxNemesis {
-    async fn cut(&self, cut: Cut) -> Result<Active, HarnessFault> {
-        let nemesis = self.clone();
-        blocking(move || nemesis.cut_blocking(cut)).await
+impl Partitioner for SandboxNemesis {
+    fn nodes(&self) -> Vec<Name> {
+        self.network.names()
     }
 
-    async fn heal(&self, active: Active) -> Result<Partition, HarnessFault> {
+    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
         let nemesis = self.clone();
-        blocking(move || nemesis.heal_blocking(active)).await
+        tokio::task::spawn_blocking(move || nemesis.switch_blocking(&next))
+            .await
+            .map_err(|panic| HarnessFault::Sandbox(format!("the nemesis panicked: {panic}")))?
+            .map_err(|error| HarnessFault::Sandbox(error.to_string()))
     }
-
-    async fn replace(&self, active: Active, cut: Cut) -> Result<(Partition, Active), HarnessFault> {
-        let nemesis = self.clone();
-        blocking(move || nemesis.replace_blocking(active, cut)).await
-    }
-}
-
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, ApplyError> + Send + 'static,
-) -> Result<T, HarnessFault> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|panic| HarnessFault::Sandbox(format!("the nemesis panicked: {panic}")))?
-        .map_err(|error| HarnessFault::Sandbox(error.to_string()))
 }

@@ -7,9 +7,10 @@
 //!    rule's installation and the start of the heal;
 //! 3. every other link kept delivering probes.
 //!
-//! Otherwise the result lists the reasons.
+//! Otherwise the result lists the reasons. A link fault acts before the firewall and may keep every packet
+//! from it. On a link that one impairs, the rule must exist and no probe may leak.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use splitbrain_checkers::partition::{Link, Partition, Proof};
 
 use super::components::components;
 use super::cut::Cut;
-use crate::sandbox::{Probe, ProbeLog, Stream};
+use crate::sandbox::{Probe, ProbeLog, Prober, Stream};
 
 /// A link that stays is never silent for so long, from the first to the last of the probes in a
 /// row that were sent and lost.
@@ -53,14 +54,45 @@ pub struct Observation<'a> {
     pub probes: &'a ProbeLog,
 }
 
+/// What else affected the links.
+#[derive(Debug, Default)]
+pub(crate) struct Circumstances {
+    /// Blocked by the rules that these replaced.
+    pub closed_before: BTreeSet<Link>,
+    /// Under a link fault at some time. That fault verifies them.
+    pub impaired: BTreeSet<Link>,
+}
+
 /// Verifies a partition.
 pub fn judge(seen: &Observation) -> Partition {
     let Course { cut, heal_commanded, .. } = seen.course;
-    let cut_streams = seen.probes.keys().filter(|stream| cut.links.contains(&stream.link));
-    let doubts = cut_streams.filter_map(|stream| rule_doubt(stream, seen.dropped.get(stream)));
-    let doubts = doubts.chain(probe_doubts(&seen.course, seen.probes)).collect();
+    let doubts = doubts(seen, &Circumstances::default());
     let dropped = seen.dropped.iter().map(|(stream, packets)| (&stream.link, *packets));
     seen.course.partition(healed(cut, heal_commanded, seen.probes), dropped, doubts)
+}
+
+/// The reasons why the counters and the probes do not verify a partition.
+pub(crate) fn doubts(seen: &Observation, circumstances: &Circumstances) -> Vec<String> {
+    let Course { cut, applied, heal_commanded, .. } = seen.course;
+    let rule = |(stream, probes): (&Stream, &Vec<Probe>)| {
+        // A delayed probe counts as arrived when the prober reads it, which may be a little late.
+        let mut arrivals = probes.iter().filter_map(|probe| probe.arrived);
+        let is_masked = circumstances.impaired.contains(&stream.link)
+            && !arrivals.any(|time| applied + SILENCE < time && time < heal_commanded);
+        let dropped = seen.dropped.get(stream);
+        rule_doubt(stream, dropped).filter(|_| !is_masked || dropped.is_none())
+    };
+    let blocked = seen.probes.iter().filter(|(stream, _)| cut.links.contains(&stream.link));
+    blocked
+        .filter_map(rule)
+        .chain(stream_doubts(&seen.course, seen.probes, circumstances))
+        .collect()
+}
+
+/// Whether enough probes have been sent since then to verify a partition. The prober reads the arrivals of
+/// one tick before it sends the next.
+pub(crate) fn is_probed(prober: &Prober, since: Time) -> bool {
+    prober.ticks_since(since) > PROBES_LEAST
 }
 
 impl Course<'_> {
@@ -89,7 +121,7 @@ impl Course<'_> {
             heal_commanded: self.heal_commanded,
             healed,
             dropped_packets,
-            proof: proof(doubts),
+            proof: summary(&doubts).map_or(Proof::Confirmed, |reason| Proof::Missing { reason }),
             pulse: None,
         }
     }
@@ -106,12 +138,21 @@ pub fn rule_doubt(what: impl Display, dropped: Option<&u64>) -> Option<String> {
 
 /// The reasons why the probes, on blocked and on other links, do not verify the partition.
 pub fn probe_doubts(course: &Course, probes: &ProbeLog) -> Vec<String> {
+    stream_doubts(course, probes, &Circumstances::default())
+}
+
+/// As [`probe_doubts`], for a partition that may overlap with other faults.
+pub(crate) fn stream_doubts(
+    course: &Course,
+    probes: &ProbeLog,
+    circumstances: &Circumstances,
+) -> Vec<String> {
     let mut doubts = Vec::new();
     for (stream, probes) in probes {
         if course.cut.links.contains(&stream.link) {
-            doubts.extend(cut_stream_doubts(course, stream, probes));
-        } else {
-            doubts.extend(whole_stream_doubt(course, stream, probes));
+            doubts.extend(blocked_stream_doubts(course, stream, probes, circumstances));
+        } else if !circumstances.impaired.contains(&stream.link) {
+            doubts.extend(open_stream_doubt(course, stream, probes));
         }
     }
     let unprobed = |link: &&Link| !probes.keys().any(|stream| stream.link == **link);
@@ -131,18 +172,26 @@ pub fn healed(cut: &Cut, heal_commanded: Time, probes: &ProbeLog) -> Option<Time
     firsts?.into_iter().max()
 }
 
-fn cut_stream_doubts(seen: &Course, stream: &Stream, probes: &[Probe]) -> Vec<String> {
+fn blocked_stream_doubts(
+    seen: &Course,
+    stream: &Stream,
+    probes: &[Probe],
+    circumstances: &Circumstances,
+) -> Vec<String> {
     let mut doubts = Vec::new();
-    let arrivals = || probes.iter().filter_map(|probe| probe.arrived);
-    if !arrivals().any(|time| time <= seen.applied) {
+    let was_closed = circumstances.closed_before.contains(&stream.link);
+    let was_up = probes.iter().filter_map(|probe| probe.arrived).any(|time| time <= seen.applied);
+    if !(was_up || was_closed || circumstances.impaired.contains(&stream.link)) {
         doubts.push(format!("{stream} was already down before the partition"));
     }
-    let inside = |time: Time| seen.applied < time && time < seen.heal_commanded;
+    // A link that stays blocked must not leak while its rules are replaced either.
+    let start = if was_closed { seen.commanded } else { seen.applied };
+    let inside = |time: Time| start < time && time < seen.heal_commanded;
     // Of those that were sent before, one may have been let through before and only seen now.
     let leaks = probes.iter().filter(|probe| inside(probe.sent)).filter_map(|probe| probe.arrived);
     let leaks: Vec<Time> = leaks.filter(|&time| inside(time)).collect();
     if let Some(&leak) = leaks.first() {
-        let (late, count) = (leak.since(seen.applied), leaks.len());
+        let (late, count) = (leak.since(start), leaks.len());
         doubts.push(format!(
             "{count} probes got through on {stream}, the first at {leak}, {late:.0?} after the \
              rules were in place"
@@ -158,8 +207,8 @@ fn cut_stream_doubts(seen: &Course, stream: &Stream, probes: &[Probe]) -> Vec<St
     doubts
 }
 
-fn whole_stream_doubt(seen: &Course, stream: &Stream, probes: &[Probe]) -> Option<String> {
-    let during = |probe: &&Probe| seen.commanded <= probe.sent && probe.sent < seen.heal_commanded;
+fn open_stream_doubt(seen: &Course, stream: &Stream, probes: &[Probe]) -> Option<String> {
+    let during = |probe: &&Probe| seen.applied <= probe.sent && probe.sent < seen.heal_commanded;
     let during: Vec<Probe> = probes.iter().filter(during).copied().collect();
     if !during.iter().any(|probe| probe.arrived.is_some()) {
         return Some(format!("{stream} should have stayed up, but delivered no probe"));
@@ -177,22 +226,17 @@ fn whole_stream_doubt(seen: &Course, stream: &Stream, probes: &[Probe]) -> Optio
     })
 }
 
-/// Confirmed unless there are reasons to doubt.
-fn proof(reasons: Vec<String>) -> Proof {
-    if reasons.is_empty() {
-        return Proof::Confirmed;
-    }
-    let mut reason = reasons[..reasons.len().min(REASONS_SHOWN)].join("; ");
+/// The first few reasons in one line. `None` if there are none.
+pub(super) fn summary(reasons: &[String]) -> Option<String> {
+    let mut line = reasons[..reasons.len().min(REASONS_SHOWN)].join("; ");
     if reasons.len() > REASONS_SHOWN {
-        reason += &format!("; and {} more", reasons.len() - REASONS_SHOWN);
+        line += &format!("; and {} more", reasons.len() - REASONS_SHOWN);
     }
-    Proof::Missing { reason }
+    (!reasons.is_empty()).then_some(line)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
     use crate::sandbox::Family;
 
@@ -247,7 +291,7 @@ mod tests {
             Scene { nodes: names.map(Name::from).into(), cut, dropped, probes: log }
         }
 
-        fn judge(&self) -> Partition {
+        fn observation(&self) -> Observation<'_> {
             let course = Course {
                 nodes: &self.nodes,
                 cut: &self.cut,
@@ -255,7 +299,11 @@ mod tests {
                 applied: APPLIED,
                 heal_commanded: HEAL,
             };
-            judge(&Observation { course, dropped: &self.dropped, probes: &self.probes })
+            Observation { course, dropped: &self.dropped, probes: &self.probes }
+        }
+
+        fn judge(&self) -> Partition {
+            judge(&self.observation())
         }
 
         fn reason(&self) -> String {
@@ -341,6 +389,44 @@ mod tests {
         scene.probes.retain(|stream, _| &*stream.link.to != "n1");
         let reason = scene.reason();
         assert_eq!(reason, "n2 -> n1 was not probed; n3 -> n1 was not probed");
+    }
+
+    #[test]
+    fn a_link_fault_may_keep_every_packet_from_the_rule() {
+        let mut scene = Scene::new();
+        let (blocked, open) = (stream("n1", "n2", Family::Ipv4), stream("n2", "n3", Family::Ipv4));
+        let impaired = [blocked.link.clone(), open.link.clone()].into();
+        let circumstances = Circumstances { impaired, ..Circumstances::default() };
+        let found = |scene: &Scene| doubts(&scene.observation(), &circumstances).join("; ");
+        scene.replace(blocked.clone(), |_| true);
+        scene.replace(open, |_| true);
+        scene.dropped.insert(blocked.clone(), 0);
+        assert_eq!(found(&scene), "");
+        // Sent before the partition, delayed, and not dropped.
+        scene.probes.get_mut(&blocked).unwrap()[0].arrived = Some(Time(1_000 * MS));
+        assert!(found(&scene).ends_with("dropped no packets"), "{}", found(&scene));
+        scene.dropped.insert(blocked.clone(), 5);
+        scene.replace(blocked.clone(), |ms| ms != 900);
+        assert!(found(&scene).starts_with("1 probes got through"), "{}", found(&scene));
+        scene.replace(blocked.clone(), |_| true);
+        scene.dropped.remove(&blocked);
+        assert!(found(&scene).ends_with("is missing"), "{}", found(&scene));
+    }
+
+    #[test]
+    fn a_link_that_stays_blocked_must_not_leak_while_the_rules_change() {
+        let mut scene = Scene::new();
+        let stays = stream("n1", "n2", Family::Ipv4);
+        let closed_before = [stays.link.clone()].into();
+        let circumstances = Circumstances { closed_before, ..Circumstances::default() };
+        for family in [Family::Ipv4, Family::Ipv6] {
+            scene.replace(stream("n1", "n2", family), |ms| ms < 1_510);
+        }
+        assert_eq!(doubts(&scene.observation(), &circumstances), [""; 0]);
+        scene.replace(stays, |ms| ms != 510);
+        assert!(
+            doubts(&scene.observation(), &circumstances)[0].starts_with("1 probes got through")
+        );
     }
 
     #[test]

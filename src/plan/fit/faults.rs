@@ -13,8 +13,9 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
     let backend = if cluster.attached { Capabilities::ATTACHED } else { Capabilities::SANDBOX };
-    if let Some(message) = backend.rejection(fault) {
-        let accepted = "use `partition`, `pause` or `kill`, or a target that splitbrain starts";
+    if let Some(message) = backend.rejection(fault, cluster.nodes.as_deref().unwrap_or_default()) {
+        let accepted =
+            "use `partition`, `pause` or `kill` on nodes, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
     }
     invalid_options(place, known.validate(&fault.options), problems);

@@ -60,7 +60,7 @@ pub(crate) fn cap_phases(phases: &[Phase]) -> Vec<usize> {
 
 /// Whether it is a partition of whole nodes, not of ports or clients.
 fn separates_nodes(fault: &FaultSpec) -> bool {
-    fault.shape().is_some() && fault.options.value("port").is_none() && !fault.names_clients(&[])
+    fault.is_cap_partition(&[])
 }
 
 /// Whether a fault starts and ends with its phase.

@@ -114,7 +114,7 @@ impl Session {
     ) -> Result<FaultId, HarnessFault> {
         let unknown = || HarnessFault::Sandbox(format!("unknown fault `{}`", spec.fault));
         let kind = spec.kind().ok_or_else(unknown)?;
-        if let Some(reason) = self.handles.capabilities.rejection(spec) {
+        if let Some(reason) = self.handles.capabilities.rejection(spec, &self.nodes) {
             return Err(HarnessFault::Sandbox(reason));
         }
         let resolved = spec.resolve(&self.nodes, roles, turn);
@@ -132,7 +132,7 @@ impl Session {
         }
         // The distance from the leader explains the latency of a node's clients.
         let leader = kind.needs(&options).links.then(|| self.look_up_leader());
-        let has_own_record = cut.is_none();
+        let has_own_record = !spec.is_cap_partition(&self.nodes);
         if has_own_record {
             self.mark("fault", Value::Text(name.as_str().into()))?;
         }

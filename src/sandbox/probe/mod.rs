@@ -179,6 +179,12 @@ impl Prober {
         }
     }
 
+    /// How many probes every link has been sent after `since`.
+    pub(crate) fn ticks_since(&self, since: Time) -> usize {
+        let after = |sent: &Vec<Time>| sent.len() - sent.partition_point(|&time| time <= since);
+        self.shared.lock().sent.iter().map(after).min().unwrap_or(0)
+    }
+
     /// Every probe that was sent at `since` or later, up to now.
     pub fn log(&self, since: Time) -> ProbeLog {
         let records = self.shared.lock();
@@ -356,7 +362,9 @@ impl Worker {
         // sending and before now.
         let stamped = Time(arrival.wall.saturating_sub(offset).as_nanos() as u64);
         let now = self.shared.clock.now().max(sent);
-        let is_held_back = records.held_back.contains_key(&(from, to));
+        // The fault that held this probe back may have ended before it is read.
+        let is_held_back = records.held_back.contains_key(&(from, to))
+            || records.were_held_back.get(&(from, to)).is_some_and(|end| sent <= *end);
         let time = if is_held_back { now } else { stamped.clamp(sent, now) };
         let arrived = records.arrived.get_mut(&(from, to, family)).expect("a link between nodes");
         if arrived.len() <= number {

@@ -1,14 +1,11 @@
 //! The rules by which connections between processes of one host are marked and cut.
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
-
-use splitbrain_checkers::partition::Link;
 
 use super::LocalFilter;
 use crate::backend::attach::filter::chain;
 use crate::backend::attach::sockets::{End, Protocol};
-use crate::faults::partition::rules::drop;
+use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::Family;
 
 /// The bits of a connection's mark that are ours; the others are left as they are.
@@ -37,34 +34,39 @@ impl LocalFilter {
     }
 
     /// `-o lo -p tcp ... --dports PORTS`: what goes to a port of `to` from the group of `from`.
-    fn opened(&self, from: usize, to: usize) -> Vec<String> {
+    fn opened(&self, from: usize, to: usize) -> Vec<Selector> {
         let group = quoted(&self.members[from].group.path);
         let rule = |(protocol, ports): (Protocol, String)| {
-            let protocol = protocol.name();
-            format!("-o lo -p {protocol} -m cgroup --path {group} -m multiport --dports {ports}")
+            on_loopback(
+                protocol,
+                &format!("-m cgroup --path {group} -m multiport --dports {ports}"),
+            )
         };
         self.ports(to).into_iter().map(rule).collect()
     }
 
     /// What comes from a port of `from` on a connection that `to` opened to it.
-    fn answered(&self, from: usize, to: usize) -> Vec<String> {
+    fn answered(&self, from: usize, to: usize) -> Vec<Selector> {
         let mark = self.mark(to, from);
         let rule = |(protocol, ports): (Protocol, String)| {
-            let protocol = protocol.name();
-            format!("-o lo -p {protocol} -m connmark --mark {mark} -m multiport --sports {ports}")
+            on_loopback(
+                protocol,
+                &format!("-m connmark --mark {mark} -m multiport --sports {ports}"),
+            )
         };
         self.ports(from).into_iter().map(rule).collect()
     }
 
     /// Datagrams from a port at which `from` takes them to such a port of `to`, as members of a cluster
     /// send them: a socket that is older than the groups has none.
-    fn between_ports(&self, from: usize, to: usize) -> Vec<String> {
+    fn between_ports(&self, from: usize, to: usize) -> Vec<Selector> {
         let ports = |member: usize| {
             let ports = self.ports(member).into_iter();
             ports.filter(|(protocol, _)| *protocol == Protocol::Udp).map(|(_, ports)| ports)
         };
         let rule = |own: &str, theirs: &str| {
-            format!("-o lo -p udp -m multiport --sports {own} -m multiport --dports {theirs}")
+            let ports = format!("-m multiport --sports {own} -m multiport --dports {theirs}");
+            on_loopback(Protocol::Udp, &ports)
         };
         ports(from).flat_map(|own| ports(to).map(move |theirs| rule(&own, &theirs))).collect()
     }
@@ -74,12 +76,13 @@ impl LocalFilter {
         let of_pair = |(from, to)| {
             let mark = self.mark(from, to);
             let rules = self.opened(from, to).into_iter();
-            rules.map(move |rule| format!("{rule} -j CONNMARK --set-xmark {mark}"))
+            rules.map(move |rule| format!("{} -j CONNMARK --set-xmark {mark}", rule.text))
         };
         self.pairs().flat_map(of_pair).collect()
     }
 
-    fn drops(&self, from: usize, to: usize, family: Family) -> Vec<String> {
+    /// Every packet from one node to another.
+    fn selectors(&self, from: usize, to: usize, family: Family) -> Vec<Selector> {
         let old = self.left.iter().filter_map(|old| {
             let (source, goal) = match (old.from, old.to) {
                 ends if ends == (from, to) => (old.opener, old.acceptor),
@@ -89,32 +92,35 @@ impl LocalFilter {
             four_numbers(source, goal, family)
         });
         let matches = self.opened(from, to).into_iter().chain(self.answered(from, to));
-        let matches = matches.chain(self.between_ports(from, to)).chain(old);
-        let link = self.link(from, to);
-        matches.map(|rule| format!("{rule} {}", drop(&link))).collect()
+        matches.chain(self.between_ports(from, to)).chain(old).collect()
     }
 
     /// The whole content of our chain.
-    pub fn chain(&self, links: &BTreeSet<Link>, family: Family) -> String {
-        let cut = self.pairs().filter(|(from, to)| links.contains(&self.link(*from, *to)));
-        let drops = cut.flat_map(|(from, to)| self.drops(from, to, family));
-        chain(&self.marks().into_iter().chain(drops).collect::<Vec<_>>())
+    pub fn chain(&self, blocked: &Ruleset, family: Family) -> String {
+        let of_pair = |(from, to): (usize, usize)| {
+            let selectors = self.selectors(from, to, family).into_iter();
+            selectors.map(move |selector| (self.link(from, to), selector))
+        };
+        let selectors: Vec<_> = self.pairs().flat_map(of_pair).collect();
+        chain(&[self.marks(), blocked.rules(&selectors, family)].concat())
     }
 }
 
+fn on_loopback(protocol: Protocol, matches: &str) -> Selector {
+    let protocol = protocol.name();
+    Selector { text: format!("-o lo -p {protocol} {matches}"), protocol: Some(protocol) }
+}
+
 /// A match of one connection in one direction; `None` if it is of the other family.
-fn four_numbers(source: End, goal: End, family: Family) -> Option<String> {
+fn four_numbers(source: End, goal: End, family: Family) -> Option<Selector> {
     let (source_ip, goal_ip) = (source.ip?, goal.ip?);
     let fits = match family {
         Family::Ipv4 => matches!(source_ip, IpAddr::V4(_)),
         Family::Ipv6 => matches!(source_ip, IpAddr::V6(_)),
     };
     let (source_port, goal_port) = (source.port?, goal.port?);
-    fits.then(|| {
-        format!(
-            "-o lo -p tcp -s {source_ip} -d {goal_ip} --sport {source_port} --dport {goal_port}"
-        )
-    })
+    let ends = format!("-s {source_ip} -d {goal_ip} --sport {source_port} --dport {goal_port}");
+    fits.then(|| on_loopback(Protocol::Tcp, &ends))
 }
 
 /// A word as `iptables-restore` reads it back.
