@@ -7,14 +7,14 @@ use std::{env, fs, io};
 
 use clap::{Command, CommandFactory};
 use clap_complete::Shell;
-use splitbrain::cli::Cli;
+use splitbrain::cli::CommandLine;
 
 fn main() -> io::Result<()> {
     let Some(folder) = env::args_os().nth(1).map(PathBuf::from) else {
         return Err(io::Error::other("usage: manual DIRECTORY"));
     };
     fs::create_dir_all(&folder)?;
-    let program = Cli::command();
+    let program = CommandLine::command();
     clap_mangen::generate_to(program.clone(), &folder)?;
     // Hidden commands are internal and get no completions.
     let shown = program.get_subcommands().filter(|command| !command.is_hide_set());

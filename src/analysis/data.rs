@@ -85,6 +85,13 @@ impl RunData {
         self.faults.is_empty() || !window::classified(&self.partitions, &self.faults).is_empty()
     }
 
+    /// Whether the final reads found each key on one node only.
+    pub(crate) fn is_sharded(&self) -> bool {
+        self.convergence.as_ref().is_some_and(|replicas| {
+            !replicas.keys.is_empty() && replicas.keys.iter().all(|key| key.cells.len() == 1)
+        })
+    }
+
     /// Whether any link was cut.
     pub fn is_cut(&self) -> bool {
         self.partitions.iter().any(|stretch| !stretch.cut.is_empty())

@@ -68,7 +68,7 @@ pub use diagnosis::{Diagnosis, LeaderSpan, RowKind, SevereLines};
 pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
-pub use outcome::{Outcome, Reason, Source, Status};
+pub use outcome::{Excused, Outcome, Reason, Source, Status};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};

@@ -217,10 +217,7 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
         expected = vec![kind];
     }
     // A sharded store has the expected verdict although it has no replicas to compare.
-    let is_sharded = data.convergence.as_ref().is_some_and(|replicas| {
-        !replicas.keys.is_empty() && replicas.keys.iter().all(|key| key.cells.len() == 1)
-    });
-    let is_moot = finding.check == "convergent" && !is_violated && is_sharded;
+    let is_moot = finding.check == "convergent" && !is_violated && data.is_sharded();
     let implies_it = |expected: &Kind| match expected {
         Kind::AP | Kind::Mixed | Kind::Neither => true,
         Kind::Inconclusive => kind == Kind::Inconclusive && !is_violated,

@@ -8,6 +8,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{ChildStderr, Command, Stdio};
 use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget};
 use nix::errno::Errno;
@@ -52,11 +53,37 @@ pub fn play(
     interrupt: &Interrupt,
     ended: &(dyn Fn(&ChildRun, &Outcome) + Sync),
 ) -> Vec<Option<Outcome>> {
+    play_timed(runs, at_once, interrupt, None, &|position, outcome, _| {
+        ended(&runs[position], outcome)
+    })
+}
+
+/// A line above the bars of the runs.
+pub struct Status<'a> {
+    pub bar: &'a ProgressBar,
+    /// Its message, which is renewed whenever a run has ended.
+    pub text: &'a (dyn Fn() -> String + Sync),
+}
+
+/// [`play`] with a status line. `ended` gets the position of the run and its duration.
+pub fn play_timed(
+    runs: &[ChildRun],
+    at_once: usize,
+    interrupt: &Interrupt,
+    status: Option<Status<'_>>,
+    ended: &(dyn Fn(usize, &Outcome, Duration) + Sync),
+) -> Vec<Option<Outcome>> {
     let bars = MultiProgress::new();
     if !shows_progress() {
         bars.set_draw_target(ProgressDrawTarget::hidden());
     }
-    let all_fit = runs.len() <= SCREENFUL;
+    let show_status = || status.iter().for_each(|status| status.bar.set_message((status.text)()));
+    if let Some(status) = &status {
+        bars.add(status.bar.clone()).enable_steady_tick(Duration::from_secs(1));
+    }
+    show_status();
+    // With a status line, `ended` prints the results, so finished bars would repeat them.
+    let all_fit = runs.len() <= SCREENFUL && status.is_none();
     let waiting = runs.iter().enumerate();
     let waiting: Mutex<VecDeque<(usize, &ChildRun, Option<ProgressBar>)>> =
         Mutex::new(waiting.map(|(at, run)| (at, run, all_fit.then(|| bar(&bars, run)))).collect());
@@ -65,6 +92,7 @@ pub fn play(
         let mut outcomes = Vec::new();
         while let Some((position, run, its_bar)) = next() {
             let bar = its_bar.unwrap_or_else(|| bar(&bars, run));
+            let started = Instant::now();
             let outcome = run.play(&bar, interrupt);
             match &outcome {
                 _ if !all_fit => bar.finish_and_clear(),
@@ -73,7 +101,8 @@ pub fn play(
                 None => bar.finish_with_message("interrupted"),
             }
             if let Some(outcome) = &outcome {
-                bars.suspend(|| ended(run, outcome));
+                bars.suspend(|| ended(position, outcome, started.elapsed()));
+                show_status();
             }
             outcomes.push((position, outcome));
         }
@@ -84,6 +113,7 @@ pub fn play(
             (0..at_once.clamp(1, runs.len().max(1))).map(|_| scope.spawn(worker)).collect();
         workers.into_iter().flat_map(|worker| worker.join().unwrap_or_default()).collect()
     });
+    status.iter().for_each(|status| status.bar.finish_and_clear());
     if shows_progress() {
         // Nothing is lost if the bars stay.
         let _ = bars.clear();

@@ -1,5 +1,6 @@
 //! Commands that make many runs, each in a child process, and what they share.
 
+pub mod audit;
 pub mod child_runs;
 pub mod hunt;
 pub mod interrupt;

@@ -1,80 +1,33 @@
 //! The command line. One declaration gives the parser, the defaults, `--help` and the man pages.
 
+mod audit;
 mod check;
 pub mod commands;
 mod cost;
+mod dispatch;
 mod hunt;
+mod line;
 mod planning;
 
-use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::error::{ContextKind, ContextValue};
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 
 use crate::campaign::matrix::Part;
+#[doc(hidden)]
+pub use crate::compat::cli::Cli;
 use crate::plan::Kind;
 use crate::support::duration;
-use crate::support::screen::COLUMNS;
+pub use audit::AuditArguments;
 pub use check::CheckArguments;
 pub use cost::CostArguments;
 pub use hunt::HuntArguments;
+pub(crate) use line::parse;
+pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
 
-/// Fault injection testing for distributed databases
-///
-/// splitbrain runs a workload against a cluster while it injects faults: network partitions,
-/// crashes, pauses, power cuts, clock skew, slow links, and CPU or memory pressure. It then checks
-/// the recorded history for consistency violations and data loss, and classifies the behaviour
-/// under partitions as CP, AP or neither.
-#[derive(Debug, Parser)]
-#[command(name = "splitbrain", version, max_term_width = COLUMNS, after_help = AFTER_HELP)]
-pub struct Cli {
-    /// Log to standard error (-v: events, -vv: everything)
-    #[arg(short, long, action = clap::ArgAction::Count, global = true)]
-    pub verbose: u8,
-    #[command(subcommand)]
-    pub command: Command,
-}
-
-impl Cli {
-    /// Parses the command line. The error has a tip for common mistakes.
-    pub fn read(
-        arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
-    ) -> Result<Cli, clap::Error> {
-        Cli::try_parse_from(arguments).map_err(|mut error| {
-            let written = |kind| match error.get(kind) {
-                Some(ContextValue::String(word)) => Some(word.clone()),
-                _ => None,
-            };
-            let target = written(ContextKind::InvalidArg)
-                .filter(|word| splitbrain_targets::target(word).is_some());
-            let tip = match (written(ContextKind::InvalidSubcommand).as_deref(), target) {
-                (Some("install"), _) => "use `splitbrain targets install NAME`".to_string(),
-                (None, Some(name)) => format!("to choose a target, use `--target {name}`"),
-                _ => return error,
-            };
-            error.remove(ContextKind::SuggestedSubcommand);
-            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-            error
-        })
-    }
-}
-
-const AFTER_HELP: &str = "\
-Examples:
-  splitbrain demo
-  splitbrain run register --target etcd --expect CP
-  splitbrain run kill --target my-store.yaml
-
-Exit codes:
-  0    pass
-  1    fail
-  2    unknown: not enough evidence for a pass or a failure
-  254  invalid arguments or files; nothing was started
-  255  the harness failed, or the cluster did not start";
-
+// Released as an exhaustive enum. New commands go into `AnyCommand`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Compare replication designs under partitions; no database is needed
@@ -104,6 +57,8 @@ pub enum Command {
     /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
     Check(CheckArguments),
     /// Check a recorded run again and regenerate its reports
+    ///
+    /// For the directory of an audit, prints its scorecard again.
     Report(ReportArguments),
     /// Show the differences between two recorded runs
     ///
@@ -403,22 +358,4 @@ pub struct ShellArguments {
 /// Parses a duration argument.
 fn duration(text: &str) -> Result<Duration, String> {
     duration::parse(text).map_err(|error| format!("{error}; expected {}", error.accepted()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_stands_in_the_wrong_place_leads_to_the_right_one() {
-        for (line, meant) in [
-            ("splitbrain run register etcd", "tip: to choose a target, use `--target etcd`"),
-            ("splitbrain install etcd", "tip: use `splitbrain targets install NAME`"),
-            ("splitbrain chek x", "'check'"),
-        ] {
-            let error = Cli::read(line.split(' ')).expect_err(line).to_string();
-            assert!(error.contains(meant), "{line}: {error}");
-            assert_eq!(error.matches("tip:").count(), 1, "{error}");
-        }
-    }
 }

@@ -11,7 +11,7 @@ use crate::workload::TYPES;
 /// The workloads that come with the program: name and YAML text.
 pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     let of_types = TYPES.iter().map(|data_type| (data_type.name, data_type.workload));
-    of_types.chain(VARIANTS.iter().chain(OTHERS).copied()).collect()
+    of_types.chain(VARIANTS.iter().chain(OTHERS).chain(AUDIT).copied()).collect()
 });
 
 /// Fixed variants of `register` and `demo`, which recipes and scripts refer to by name. They are neither
@@ -79,7 +79,25 @@ const OTHERS: &[(&str, &str)] = &[
     ("findings/unclean-election", include_str!("../../workloads/findings/unclean-election.yaml")),
 ];
 
-/// The built-in workloads that do not name a target themselves: those in a folder do.
+/// The schedules of `splitbrain audit`, in the order of its scorecard.
+const AUDIT: &[(&str, &str)] = &[
+    ("audit/clean-partitions", include_str!("../../workloads/audit/clean-partitions.yaml")),
+    ("audit/partial-partition", include_str!("../../workloads/audit/partial-partition.yaml")),
+    ("audit/one-way-partitions", include_str!("../../workloads/audit/one-way-partitions.yaml")),
+    ("audit/slow-election", include_str!("../../workloads/audit/slow-election.yaml")),
+    ("audit/late-packets", include_str!("../../workloads/audit/late-packets.yaml")),
+    ("audit/pause-leader", include_str!("../../workloads/audit/pause-leader.yaml")),
+    ("audit/kill-leader", include_str!("../../workloads/audit/kill-leader.yaml")),
+    ("audit/kill-all", include_str!("../../workloads/audit/kill-all.yaml")),
+    ("audit/clock-skew", include_str!("../../workloads/audit/clock-skew.yaml")),
+    ("audit/clock-jump", include_str!("../../workloads/audit/clock-jump.yaml")),
+    ("audit/power-cut", include_str!("../../workloads/audit/power-cut.yaml")),
+    ("audit/leadership-transfer", include_str!("../../workloads/audit/leadership-transfer.yaml")),
+    ("audit/membership-change", include_str!("../../workloads/audit/membership-change.yaml")),
+    ("audit/rolling-restart", include_str!("../../workloads/audit/rolling-restart.yaml")),
+];
+
+/// The general workloads: neither findings, which name their target, nor audit schedules.
 pub fn for_any_target() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     WORKLOADS.iter().filter(|(name, _)| !name.contains('/'))
 }

@@ -16,7 +16,9 @@ use super::opened::{Opened, Read, open, open_recipe, read_recipe};
 use super::recipe::Recipe;
 use super::registry::Registry;
 use super::request::Request;
-use super::{adapt, admin, draw, enough, expect, fitting, gentle, other_faults, scale, workload};
+use super::{
+    adapt, admin, audit, draw, enough, expect, fitting, gentle, other_faults, scale, workload,
+};
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
 pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
@@ -87,6 +89,9 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
         }
         adapt::durability(draft, is_built_in, !arguments.fault.is_empty());
         admin::fill_in_nodes(&mut draft.workload, &cluster);
+        if is_built_in && request.workload.starts_with(audit::AUDIT_PREFIX) {
+            audit::fit_phases(&mut draft.workload, &cluster);
+        }
         let written_phases = draft.workload.phases.clone();
         if let Some(nodes) = cluster.nodes.as_ref().filter(|_| is_attached) {
             gentle::make_gentle(&mut draft.workload, nodes.len(), cluster.failover_allowance);

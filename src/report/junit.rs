@@ -99,7 +99,7 @@ fn limit(data: &RunData, view: &LimitView) -> TestCase {
 }
 
 /// A success without a reason; `failure` is the JUnit type of a failure.
-fn status(reason: Option<&Reason>, failure: &str) -> TestCaseStatus {
+pub(crate) fn status(reason: Option<&Reason>, failure: &str) -> TestCaseStatus {
     match reason {
         None => TestCaseStatus::success(),
         Some(reason) if reason.status == Status::Fail => {

@@ -133,7 +133,15 @@ fn notes(data: &RunData) -> Vec<String> {
         others.filter(|it| ![Source::Check, Source::Limit, Source::Verdict].contains(&it.source));
     let warnings = doubts.map(|reason| reason.message.clone()).chain(baseline::of(data).warning());
     let warnings = warnings.map(|warning| format!("Warning: {warning}"));
-    warnings.chain(weaker_model(data)).chain(isolation(data)).collect()
+    warnings.chain(weaker_model(data)).chain(isolation(data)).chain(audit(data)).collect()
+}
+
+/// Clean partitions miss most stale reads of systems that behave CP in them.
+fn audit(data: &RunData) -> Option<String> {
+    let is_due = data.outcome.cap == Some(Kind::CP) && !data.plan.is_audit_schedule();
+    is_due.then(|| {
+        "CP in this run only. `splitbrain audit` tests it with harder fault schedules.".into()
+    })
 }
 
 /// What is left of consistency where linearizability is violated.

@@ -57,10 +57,19 @@ impl Screen {
         };
         self.paint(code, text)
     }
+
+    pub(crate) fn status(self, status: Status, text: &str) -> String {
+        let code = match status {
+            Status::Pass => "1;32",
+            Status::Unknown => "1;33",
+            Status::Fail => "1;31",
+        };
+        self.paint(code, text)
+    }
 }
 
 /// Text beside a head, in at most `limit` lines.
-fn paragraph(head: &str, words: &str, limit: usize, screen: Screen) -> Vec<String> {
+pub(crate) fn paragraph(head: &str, words: &str, limit: usize, screen: Screen) -> Vec<String> {
     let indent = text::columns(head);
     let width = screen.columns.saturating_sub(indent).max(8);
     let lines = text::wrap_within(&text::plain(words), width, limit).into_iter().enumerate();
@@ -79,12 +88,7 @@ pub(super) fn header(overview: &Overview, screen: Screen) -> Vec<String> {
     let subject = text::fit(&overview.subject, 2 * screen.columns / 3 + 20);
     let headline = format!("{subject}: {}", overview.headline);
     let mut lines = paragraph(&text::left(&status, width), &headline, SENTENCE + 1, screen);
-    let code = match overview.status {
-        Status::Pass => "1;32",
-        Status::Unknown => "1;33",
-        Status::Fail => "1;31",
-    };
-    lines[0] = lines[0].replacen(&status, &screen.paint(code, &status), 1);
+    lines[0] = lines[0].replacen(&status, &screen.status(overview.status, &status), 1);
     if overview.verdict.is_some() {
         lines.extend(paragraph(&text::left(label, width), &verdict, SENTENCE, screen));
     }
@@ -192,20 +196,22 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     [title].into_iter().chain(table).chain(explanation).collect()
 }
 
-/// The path of the page, and the command that reproduces the run. Both stay whole, to be copied: a
-/// long command continues over several lines as in a shell.
+/// The path of the page, and the command that reproduces the run. Both stay whole, to be copied.
 pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
-    let report = format!("{}/report.html", text::plain(&data.scope.folder));
-    let mut lines = vec![format!("report     {report}")];
-    let command = text::plain(&data.scope.command);
-    let mut command = wrap_beside("reproduce  ", 11, &command, screen.columns - 2);
+    let report = format!("report     {}/report.html", text::plain(&data.scope.folder));
+    [report].into_iter().chain(reproduce(&data.scope.command, screen)).collect()
+}
+
+/// A long command continues over several lines as in a shell.
+pub(crate) fn reproduce(command: &str, screen: Screen) -> Vec<String> {
+    let command = text::plain(command);
+    let mut lines = wrap_beside("reproduce  ", 11, &command, screen.columns - 2);
     // A line break inside quotes would change the command.
-    if command.iter().any(|line| line.matches('\'').count() % 2 == 1) {
-        command = vec![format!("reproduce  {}", text::plain(&data.scope.command))];
+    if lines.iter().any(|line| line.matches('\'').count() % 2 == 1) {
+        lines = vec![format!("reproduce  {command}")];
     }
-    let last = command.pop();
-    lines.extend(command.into_iter().map(|line| line + " \\").chain(last));
-    lines
+    let last = lines.pop();
+    lines.into_iter().map(|line| line + " \\").chain(last).collect()
 }
 
 #[cfg(test)]

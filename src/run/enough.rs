@@ -43,6 +43,9 @@ struct Cell {
     slices: Vec<Answered>,
     /// Answers since somebody asked last, and how many of them were slow.
     recent: (usize, usize),
+    /// When the latest operation with a response was due, and the latest without one.
+    last_answered: Option<Time>,
+    last_failed: Option<Time>,
 }
 
 /// What is known of a cut when it has begun.
@@ -74,6 +77,14 @@ impl Seen {
             baseline::at_last(cell.first(slices).iter().enumerate().map(|(i, &n)| (due(i), n)))
         };
         !counts.cells.iter().any(|cell| baseline::is_shaky(at_last(cell)))
+    }
+
+    /// Whether every node serves again what it has ever served: its latest operation of each class was
+    /// due after `healed` and got a response.
+    pub fn has_recovered(&self, healed: Time) -> bool {
+        self.counts().cells.iter().all(|cell| {
+            cell.last_answered.is_none_or(|due| due >= healed && Some(due) > cell.last_failed)
+        })
     }
 
     /// A cut has begun: from here on only what can be judged in it counts.
@@ -120,9 +131,13 @@ impl Counts {
         let place = self.cells.iter().position(|cell| cell.class == class && cell.node == *node);
         let place = place.unwrap_or_else(|| {
             let (slices, recent) = (Vec::new(), (0, 0));
-            self.cells.push(Cell { node: node.clone(), class, slices, recent });
+            let (node, last_answered, last_failed) = (node.clone(), None, None);
+            self.cells.push(Cell { node, class, slices, recent, last_answered, last_failed });
             self.cells.len() - 1
         });
+        let cell = &mut self.cells[place];
+        let last = if answer.is_some() { &mut cell.last_answered } else { &mut cell.last_failed };
+        *last = (*last).max(Some(due));
         if let Some(took) = answer {
             let (answers, slow) = &mut self.cells[place].recent;
             *answers += 1;

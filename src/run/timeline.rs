@@ -21,6 +21,8 @@ use crate::support::progress::{INTERVAL, Progress, Update};
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);
+/// How long an audit waits for recovery after an episode, beyond twice the failover allowance.
+const RECOVERED_WITHIN: Duration = Duration::from_secs(30);
 /// How often the pace of the clients is set.
 const PACE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -34,6 +36,8 @@ pub struct Timeline<'a> {
     total: Duration,
     session: &'a Session,
     began: Instant,
+    /// How much longer a healthy phase after a fault may wait for the cluster to recover.
+    recovery: Duration,
     /// How fast the clients begin operations, and since when.
     pace: (Pace, Time),
 }
@@ -53,6 +57,10 @@ impl<'a> Timeline<'a> {
             total: plan.workload.phases.iter().map(Phase::length).sum(),
             session,
             began: Instant::now(),
+            recovery: match plan.is_audit_schedule() {
+                true => 2 * plan.target.failover_allowance + RECOVERED_WITHIN,
+                false => Duration::ZERO,
+            },
             pace: (Pace::default(), Time::default()),
         }
     }
@@ -71,13 +79,19 @@ impl<'a> Timeline<'a> {
                 Phase::Healthy { length } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
+                    let is_after_fault = first_cut.is_some_and(|first| first < number);
                     let more = match first_cut == Some(number + 1) {
                         true => WELL_WITHIN,
+                        false if is_after_fault => self.recovery,
                         false => Duration::ZERO,
                     };
                     let stretch = Stretch { name: "healthy", least: *length, most: *length + more };
                     let timeout = self.session.shared.workload.timeout;
-                    let is_well = |seen: &Seen, now| seen.is_well(timeout, now);
+                    let healed = self.session.shared.clock.now();
+                    let is_well = |seen: &Seen, now| match is_after_fault {
+                        true => seen.has_recovered(healed),
+                        false => seen.is_well(timeout, now),
+                    };
                     self.wait(stretch, is_well, progress, &stop).await?;
                 }
                 Phase::Faults { .. } => {

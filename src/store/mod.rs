@@ -16,6 +16,9 @@
 //! - `log`: what the harness did
 //! - `nodes/<node>/`: configuration, log, exit status
 //! - `driver/`: what the programs of an external driver said on standard error
+//!
+//! An audit has `results/audit-<target>/<time>/` with `audit.json`, `audit.html` and `junit.xml`. Its runs
+//! are inside that directory, in the same layout.
 
 pub(crate) mod exits;
 pub(crate) mod node_data;
@@ -45,6 +48,8 @@ pub const FINDINGS: &str = "findings.json";
 pub const COST: &str = "cost.json";
 /// The file that describes the kept data directories.
 pub(crate) const KEPT_DATA: &str = "data.json";
+/// The scorecard of an audit.
+pub(crate) const AUDIT: &str = "audit.json";
 const EXITS: &str = "exits.json";
 const LEADERS: &str = "leaders.jsonl";
 
@@ -125,13 +130,21 @@ impl Machine {
 impl RunFolder {
     /// Creates the folder of a new run, with its plan.
     pub fn create(results: &Path, plan: &Plan) -> io::Result<RunFolder> {
-        let target = plan.target.name.replace('/', "-");
-        let family = results.join(format!("{}-{target}", plan.workload.name));
-        fs::create_dir_all(&family)?;
+        let family = family(results, &plan.workload.name, &plan.target.name);
         let folder = RunFolder { path: create_unique(&family)? };
         let yaml = stored::to_yaml(plan).map_err(io::Error::other)?;
         folder.write(PLAN, yaml.as_bytes())?;
         Ok(folder)
+    }
+
+    /// Creates the directory of a new audit. It has no plan.
+    pub(crate) fn create_for_audit(results: &Path, target: &str) -> io::Result<RunFolder> {
+        Ok(RunFolder { path: create_unique(&family(results, "audit", target))? })
+    }
+
+    /// The newest run of this plan's workload and target.
+    pub(crate) fn latest(results: &Path, plan: &Plan) -> io::Result<RunFolder> {
+        RunFolder::open(&family(results, &plan.workload.name, &plan.target.name).join("latest"))
     }
 
     /// Points `latest` at this run: from now on it is one, whatever comes of it. A run that is refused
@@ -296,10 +309,19 @@ impl RunFolder {
 
     /// Writes a file in one step: readers find the old content or the new, never half of it.
     pub fn write(&self, name: &str, content: &[u8]) -> io::Result<()> {
-        let fresh = self.path.join(format!(".{name}"));
-        fs::write(&fresh, content)?;
-        fs::rename(&fresh, self.path.join(name))
+        write_atomically(&self.path, name, content)
     }
+}
+
+pub(crate) fn write_atomically(directory: &Path, name: &str, content: &[u8]) -> io::Result<()> {
+    let fresh = directory.join(format!(".{name}"));
+    fs::write(&fresh, content)?;
+    fs::rename(&fresh, directory.join(name))
+}
+
+/// The directory with all runs of a workload against a target.
+fn family(results: &Path, workload: &str, target: &str) -> PathBuf {
+    results.join(format!("{workload}-{}", target.replace('/', "-")))
 }
 
 /// Every run below a folder (or the folder itself) that has been concluded, in the order of their
@@ -329,6 +351,7 @@ pub fn finished_runs(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// A folder named after the present second, with a number behind it if that is taken.
 fn create_unique(family: &Path) -> io::Result<PathBuf> {
+    fs::create_dir_all(family)?;
     let now = chrono::Local::now().format("%Y%m%dT%H%M%S").to_string();
     for attempt in 1.. {
         let name = if attempt == 1 { now.clone() } else { format!("{now}-{attempt}") };

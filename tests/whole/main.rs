@@ -3,6 +3,7 @@
 //! One binary, so that `--test-threads=1` keeps clusters from sharing the cores.
 
 mod advice;
+mod audit;
 mod brokers;
 mod browser;
 mod bugs;

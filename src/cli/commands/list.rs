@@ -9,7 +9,7 @@ use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
 use crate::install::is_found;
 use crate::plan::expect::{FIGURES, Figure, Takes};
-use crate::plan::{CHECKS, CUTS, WORKLOADS, for_any_target, is_listed};
+use crate::plan::{AUDIT_PREFIX, CHECKS, CUTS, WORKLOADS, for_any_target, is_listed};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, wrap, wrap_beside};
 use crate::workload::TYPES;
@@ -60,6 +60,10 @@ const ANY_TARGET: Kind = Kind {
 const OWN_TARGET: Kind = Kind {
     value: "published findings, each at its own target; `--control` runs what passes",
     heading: "reproductions of published bugs (`--control` runs the passing configuration)",
+};
+const AUDIT_SCHEDULE: Kind = Kind {
+    value: "schedules of `splitbrain audit`",
+    heading: "schedules of `splitbrain audit` (each also runs alone, with `--target NAME`)",
 };
 
 /// Kinds of checkers.
@@ -219,7 +223,11 @@ fn targets() -> Vec<Entry> {
 
 /// What is run at any target, or brings its own.
 fn workload((name, text): &(&str, &str)) -> Entry {
-    let kind = if for_any_target().any(|(any, _)| any == name) { ANY_TARGET } else { OWN_TARGET };
+    let kind = match for_any_target().any(|(any, _)| any == name) {
+        true => ANY_TARGET,
+        false if name.starts_with(AUDIT_PREFIX) => AUDIT_SCHEDULE,
+        false => OWN_TARGET,
+    };
     Entry { kind: Some(kind), ..entry(name, &first_comment(text)) }
 }
 

@@ -162,21 +162,10 @@ pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
 /// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
 /// outside of the sandbox is returned.
 pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
+    if let Some(reason) = host_rejection(plan) {
+        return Err(refuse(reason));
+    }
     let needs = plan.workload.needs();
-    if needs.clock
-        && let Some(reason) = clock::refusal()
-    {
-        return Err(refuse(format!("cannot inject clock skew on this host: {reason}")));
-    }
-    if needs.disk
-        && let Err(error) = disk::is_allowed()
-    {
-        return Err(refuse(format!(
-            "power cuts and disk faults require /dev/fuse, which this user cannot open: \
-             {error}\nRun `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the \
-             container with `--device /dev/fuse`"
-        )));
-    }
     let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
     groups.transpose().map_err(|reason| {
         refuse(format!(
@@ -185,6 +174,22 @@ pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
              container, /sys/fs/cgroup must be writable"
         ))
     })
+}
+
+/// Why this host cannot inject the plan's clock or disk faults, if it cannot.
+pub fn host_rejection(plan: &Plan) -> Option<String> {
+    let needs = plan.workload.needs();
+    if needs.clock
+        && let Some(reason) = clock::refusal()
+    {
+        return Some(format!("cannot inject clock skew on this host: {reason}"));
+    }
+    let error = needs.disk.then(disk::is_allowed)?.err()?;
+    Some(format!(
+        "power cuts and disk faults require /dev/fuse, which this user cannot open: {error}\nRun \
+         `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the container with `--device \
+         /dev/fuse`"
+    ))
 }
 
 /// What the target needs and this machine does not have.

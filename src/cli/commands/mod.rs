@@ -1,6 +1,7 @@
 //! One file per command of the command line.
 
 mod again;
+pub mod audit;
 pub mod check;
 pub mod clock;
 pub mod compare;

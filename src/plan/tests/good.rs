@@ -202,7 +202,7 @@ fn every_built_in_workload_loads() {
         let target = match name {
             "single" => with(TARGET, "nodes: 3", "nodes: 1"),
             "register-without-cas" => with(TARGET, "write, cas]", "write]"),
-            // These have targets of their own.
+            // Findings have targets of their own, and the audit tests its schedules.
             name if name.contains('/') => continue,
             "bank" | "transfer" | "list-append" | "rw-register" | "isolation" => with(
                 &with(TARGET, "driver: http", "driver: sql"),
@@ -241,6 +241,7 @@ fn every_workload_of_the_repository_is_built_in() {
     let mut files: Vec<String> = files(folder.to_string())
         .chain(files(format!("{folder}/scenarios")))
         .chain(files(format!("{folder}/findings")).map(|name| format!("findings/{name}")))
+        .chain(files(format!("{folder}/audit")).map(|name| format!("audit/{name}")))
         .filter(|name| name.ends_with(".yaml"))
         .collect();
     files.sort();

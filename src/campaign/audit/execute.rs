@@ -1,0 +1,210 @@
+//! Runs the schedules of an audit, each as a child process, and keeps the scorecard up to date.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use indicatif::{ProgressBar, ProgressStyle};
+
+use super::battery::Schedule;
+use super::remaining::{self, Remaining};
+use super::report;
+use super::result::{Cause, Finding, ScheduleResult};
+use super::scorecard::{Scorecard, Subject};
+use crate::analysis::judge_run;
+use crate::campaign::child_runs::{self, ChildRun, Outcome};
+use crate::campaign::interrupt::Interrupt;
+use crate::plan::{Plan, Request};
+use crate::report::conclude::conclude;
+use crate::store::RunFolder;
+use crate::support::screen::say;
+use crate::support::text;
+
+/// A selected schedule with its plan, or with the reason why it cannot run on this target.
+pub type Planned = (&'static Schedule, Result<Plan, String>);
+
+pub struct Audit<'a> {
+    pub subject: Subject,
+    pub schedules: &'a [Planned],
+    pub folder: &'a RunFolder,
+    /// How many clusters run in parallel.
+    pub at_once: usize,
+    pub interrupt: &'a Interrupt,
+}
+
+/// A schedule that can run.
+#[derive(Clone, Copy)]
+struct Job<'a> {
+    /// Its position among the selected schedules.
+    position: usize,
+    schedule: &'static Schedule,
+    plan: &'a Plan,
+}
+
+struct Execution<'a> {
+    audit: &'a Audit<'a>,
+    started: Instant,
+    state: Mutex<State>,
+}
+
+struct State {
+    subject: Subject,
+    results: Vec<ScheduleResult>,
+    remaining: Remaining,
+}
+
+impl Audit<'_> {
+    /// Runs until every schedule has a result or an interrupt comes. The files of the scorecard are
+    /// rewritten after each run, so they survive a kill.
+    pub fn run(&self) -> Scorecard {
+        let (mut jobs, mut results) = (Vec::new(), Vec::new());
+        for (position, (schedule, plan)) in self.schedules.iter().enumerate() {
+            jobs.extend(plan.iter().map(|plan| Job { position, schedule, plan }));
+            results.push(match plan {
+                Ok(_) => ScheduleResult::not_tested(
+                    schedule,
+                    Cause::Interrupted,
+                    "the audit ended early",
+                ),
+                Err(why) => ScheduleResult::not_tested(schedule, Cause::Unsupported, why),
+            });
+        }
+        let state =
+            State { subject: self.subject.clone(), results, remaining: Remaining::default() };
+        let execution =
+            Execution { audit: self, started: Instant::now(), state: Mutex::new(state) };
+        execution.run(jobs);
+        execution.scorecard()
+    }
+}
+
+impl Execution<'_> {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn scorecard(&self) -> Scorecard {
+        let state = self.state();
+        let seconds = self.started.elapsed().as_secs();
+        Scorecard::new(state.subject.clone(), state.results.clone(), seconds)
+    }
+
+    fn run(&self, jobs: Vec<Job<'_>>) {
+        jobs.iter().for_each(|job| self.state().remaining.add(remaining::guess(job.plan)));
+        let count = text::count(jobs.len(), "schedule", "schedules");
+        say(format!("splitbrain: auditing {}: {count}{}", self.audit.subject.name(), self.left()));
+        // A second cluster on the same CPUs could distort the measurement of availability.
+        let (first, mut others): (Vec<Job<'_>>, Vec<Job<'_>>) =
+            jobs.into_iter().partition(|job| job.schedule.measures_availability());
+        self.attempt_twice(&first, 1);
+        // A cluster that does not start would fail every schedule in the same way.
+        if first.iter().any(|job| self.cause(job) == Some(Cause::Error)) {
+            return;
+        }
+        // With the longest first, the parallel runs end at about the same time.
+        others.sort_by_key(|job| std::cmp::Reverse(remaining::guess(job.plan)));
+        self.attempt_twice(&others, self.audit.at_once);
+    }
+
+    fn cause(&self, job: &Job<'_>) -> Option<Cause> {
+        self.state().results[job.position].gap().map(|(cause, _)| cause)
+    }
+
+    /// Schedules without a result are retried one at a time, as the machine may have been overloaded.
+    /// A violation is never retried.
+    fn attempt_twice(&self, jobs: &[Job<'_>], at_once: usize) {
+        self.attempt(jobs, at_once, 0);
+        let is_open =
+            |job: &Job<'_>| matches!(self.cause(job), Some(Cause::Undecided | Cause::Error));
+        let again: Vec<Job<'_>> = jobs.iter().copied().filter(is_open).collect();
+        if again.is_empty() || self.audit.interrupt.came() {
+            return;
+        }
+        let names: Vec<&str> = again.iter().map(|job| job.schedule.name).collect();
+        say(format!("splitbrain: retrying {}", text::list(&names)));
+        again.iter().for_each(|job| self.state().remaining.add(remaining::guess(job.plan)));
+        self.attempt(&again, 1, 1);
+    }
+
+    fn attempt(&self, jobs: &[Job<'_>], at_once: usize, retries: u64) {
+        let child = |job: &Job<'_>| ChildRun {
+            name: job.schedule.name.into(),
+            request: Request {
+                seed: Some(job.plan.seed.wrapping_add(retries)),
+                ..job.plan.request.clone()
+            },
+            expect: Vec::new(),
+            results: self.audit.folder.path().to_path_buf(),
+        };
+        let runs: Vec<ChildRun> = jobs.iter().map(child).collect();
+        let style = ProgressStyle::with_template("{elapsed} elapsed{msg}")
+            .unwrap_or_else(|_| ProgressStyle::default_spinner());
+        let bar = ProgressBar::hidden().with_style(style).with_elapsed(self.started.elapsed());
+        let ended = |number: usize, outcome: &Outcome, took: Duration| {
+            let job = &jobs[number];
+            let result = self.result(job, outcome);
+            let finding = text::plain(&report::in_words(&result));
+            self.state().remaining.finish(remaining::guess(job.plan), took);
+            self.keep(job, result);
+            say(format!("{}: {finding} ({} s{})", job.schedule.name, took.as_secs(), self.left()));
+        };
+        let status = child_runs::Status { bar: &bar, text: &|| self.left() };
+        let outcomes =
+            child_runs::play_timed(&runs, at_once, self.audit.interrupt, Some(status), &ended);
+        let interrupted = jobs.iter().zip(outcomes).filter(|(_, outcome)| outcome.is_none());
+        for (job, _) in interrupted {
+            self.violation(job).into_iter().for_each(|result| self.keep(job, result));
+        }
+    }
+
+    /// `, about 3 min left`.
+    fn left(&self) -> String {
+        let left = self.state().remaining.estimate(self.audit.at_once);
+        left.map(|left| format!(", {}", remaining::in_words(left))).unwrap_or_default()
+    }
+
+    fn keep(&self, job: &Job<'_>, result: ScheduleResult) {
+        self.state().results[job.position] = result;
+        // The command writes the files once more at the end, and reports a failure then.
+        let _ = report::write(&self.scorecard(), self.audit.folder.path());
+    }
+
+    fn result(&self, job: &Job<'_>, outcome: &Outcome) -> ScheduleResult {
+        let error = |why: &str| ScheduleResult::not_tested(job.schedule, Cause::Error, why);
+        match outcome {
+            Ok(_) => self.judge(job).unwrap_or_else(|why| error(&format!("{why:#}"))),
+            Err(stderr) => self.violation(job).unwrap_or_else(|| error(&errors(stderr))),
+        }
+    }
+
+    /// The result of a run that ended early, if its history already has a counterexample.
+    fn violation(&self, job: &Job<'_>) -> Option<ScheduleResult> {
+        let result = self.judge(job).ok();
+        result.filter(|result| matches!(result.finding, Finding::Violated { .. }))
+    }
+
+    /// Judges the schedule's latest run. The summary that the child prints lacks the history.
+    fn judge(&self, job: &Job<'_>) -> anyhow::Result<ScheduleResult> {
+        let directory = self.audit.folder.path();
+        let run = RunFolder::latest(directory, job.plan)?;
+        anyhow::ensure!(run.has_history(), "nothing was recorded");
+        let report = run.report();
+        let data = match report.is_file() {
+            true => judge_run(&run, run.plan()?)?.0,
+            false => conclude(&run, run.plan()?)?.data,
+        };
+        if data.scope.version.is_some() {
+            self.state().subject.version.clone_from(&data.scope.version);
+        }
+        Ok(ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?))
+    }
+}
+
+/// The standard error of a failed run, without the notes that it printed before it started.
+fn errors(stderr: &str) -> String {
+    let lines = stderr.lines().map(|line| line.strip_prefix("splitbrain: ").unwrap_or(line));
+    let is_preamble = |line: &&str| {
+        ["note: ", "warning: ", "this run affects ", "  "].iter().any(|it| line.starts_with(it))
+    };
+    let lines: Vec<&str> = lines.skip_while(is_preamble).collect();
+    if lines.is_empty() { "the run ended without a result".into() } else { lines.join("\n") }
+}

@@ -1,0 +1,191 @@
+//! The outcome of an audit, from the outcomes of its runs. The rules are those of a single run.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use splitbrain_checkers::verdict::Kind;
+
+use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
+use super::result::{Anomaly, Cause, ScheduleResult, describe};
+use crate::analysis::{Excused, Outcome, Reason, Source, Status};
+use crate::support::text;
+
+/// The `name` of the reason that is about the CAP verdict. All others are named after their schedule.
+pub const VERDICT: &str = "verdict";
+/// The headline counts the schedules with an anomaly if there are more than this.
+const NAMED: usize = 3;
+
+/// The CAP verdict or `Inconclusive`, with the reason.
+///
+/// Availability comes from the clean partitions. Any network schedule can violate consistency, and a
+/// consistent verdict requires all that the target supports.
+pub fn cap(results: &[ScheduleResult]) -> (Kind, String) {
+    let Some(clean) = results.iter().find(|result| result.name == CLEAN_PARTITIONS) else {
+        return (Kind::Inconclusive, "the network class was not selected".into());
+    };
+    let measured = clean.run.as_ref().and_then(|run| Some((run.outcome.cap?, &run.cap_reason)));
+    let Some((kind, reason)) = measured else {
+        let reason = clean.run.as_ref().map(|run| &*run.cap_reason);
+        let reason = reason.or(clean.gap().map(|(_, reason)| reason));
+        return (Kind::Inconclusive, reason.unwrap_or_default().into());
+    };
+    if !matches!(kind, Kind::CP | Kind::CHalts | Kind::SingleCopy) {
+        return (kind, reason.clone());
+    }
+    let network = || results.iter().filter(|result| result.class == FaultClass::Network);
+    let is_inconsistent =
+        |it: &&ScheduleResult| it.anomalies().iter().any(|it| it.is_inconsistency());
+    let violated = names(network().filter(is_inconsistent));
+    // A crash ends a run before its checks are decided.
+    let is_undecided = |it: &&ScheduleResult| it.is_open() || it.anomalies() == [Anomaly::Crash];
+    let undecided = names(network().filter(is_undecided));
+    match (violated.is_empty(), undecided.is_empty()) {
+        (false, _) => (
+            Kind::Neither,
+            format!("{kind} with clean partitions, but {violated} violated consistency"),
+        ),
+        (_, false) => (
+            Kind::Inconclusive,
+            format!("{kind} with clean partitions, but {undecided} did not finish with a result"),
+        ),
+        _ => (kind, reason.clone()),
+    }
+}
+
+fn names<'r>(results: impl Iterator<Item = &'r ScheduleResult>) -> String {
+    text::list(&results.map(|result| &result.name).collect::<Vec<_>>())
+}
+
+/// `expected` has the verdicts of `--expect`.
+pub fn decide(results: &[ScheduleResult], expected: &[Kind]) -> Outcome {
+    let (kind, why) = cap(results);
+    let matching = if expected.contains(&kind) { &[kind][..] } else { expected };
+    let (mut reasons, mut excused) = (Vec::new(), Vec::<Excused>::new());
+    for result in results {
+        for reason in reasons_of(result) {
+            match matching.iter().find(|expected| excuses(**expected, kind, &reason)) {
+                Some(_) if excused.last().is_some_and(|last| last.check == result.name) => {}
+                Some(expected) => {
+                    let why = format!("{expected} was expected");
+                    excused.push(Excused { check: result.name.clone(), why });
+                }
+                None => {
+                    let message = describe(&reason);
+                    reasons.push(Reason { name: result.name.clone(), message, ..reason });
+                }
+            }
+        }
+    }
+    reasons.extend(of_verdict(results, kind, &why, expected));
+    reasons.sort_by_key(|reason| Reverse(reason.status));
+    let status = reasons.first().map_or(Status::Pass, |reason| reason.status);
+    let cap = (kind != Kind::Inconclusive).then_some(kind);
+    let worst = results.iter().flat_map(ScheduleResult::anomalies).min();
+    let label = match (status, worst) {
+        (Status::Fail, Some(anomaly)) => anomaly.as_str().into(),
+        (Status::Pass, _) => cap.map(|cap| cap.to_string()).unwrap_or_default(),
+        _ => String::new(),
+    };
+    let headline = headline(results, cap, expected, &reasons);
+    Outcome { status, label, headline, cap, reasons, excused }
+}
+
+/// The reasons of its run, except those about the run's own CAP verdict.
+fn reasons_of(result: &ScheduleResult) -> Vec<Reason> {
+    match (&result.run, result.gap()) {
+        (Some(run), _) => {
+            run.outcome.reasons.iter().filter(|it| it.source != Source::Verdict).cloned().collect()
+        }
+        (None, None | Some((Cause::Unsupported, _))) => Vec::new(),
+        (None, Some((_, why))) => vec![Reason {
+            source: Source::Incomplete,
+            name: result.name.clone(),
+            status: Status::Unknown,
+            message: why.into(),
+        }],
+    }
+}
+
+/// No expected verdict excuses a crash, a logged error, a violation of `durable`, a limit or an
+/// unverified fault.
+fn excuses(expected: Kind, observed: Kind, reason: &Reason) -> bool {
+    let implies_it = match expected {
+        Kind::AP | Kind::Mixed | Kind::Neither => true,
+        Kind::Inconclusive => observed == expected && reason.status == Status::Unknown,
+        Kind::CP | Kind::CHalts | Kind::SingleCopy => false,
+    };
+    let is_loss = (&*reason.name, reason.status) == ("durable", Status::Fail);
+    implies_it && !is_loss && reason.source == Source::Check && !reason.is_of_server()
+}
+
+fn of_verdict(
+    results: &[ScheduleResult],
+    kind: Kind,
+    why: &str,
+    expected: &[Kind],
+) -> Option<Reason> {
+    let is_attempted = |it: &ScheduleResult| !matches!(it.gap(), Some((Cause::Unsupported, _)));
+    let is_wanted = !expected.is_empty()
+        || results.iter().any(|result| result.name == CLEAN_PARTITIONS && is_attempted(result));
+    let (status, message) = match kind {
+        _ if expected.contains(&kind) => return None,
+        Kind::Inconclusive if is_wanted => (Status::Unknown, format!("no CAP verdict: {why}")),
+        _ if expected.is_empty() => return None,
+        _ => (Status::Fail, format!("expected {}, observed {kind}", alternatives(expected))),
+    };
+    Some(Reason { source: Source::Verdict, name: VERDICT.into(), status, message })
+}
+
+fn alternatives(expected: &[Kind]) -> String {
+    expected.iter().map(|kind| kind.as_str()).collect::<Vec<_>>().join(" or ")
+}
+
+/// `CP under network faults; stale reads after a leadership transfer`.
+fn headline(
+    results: &[ScheduleResult],
+    cap: Option<Kind>,
+    expected: &[Kind],
+    reasons: &[Reason],
+) -> String {
+    let verdict = cap.map(|cap| {
+        let name = if cap == Kind::Neither { "neither CP nor AP" } else { cap.as_str() };
+        let expectation = match expected {
+            [] => String::new(),
+            _ if expected.contains(&cap) => ", as expected".into(),
+            _ => format!(" (expected {})", alternatives(expected)),
+        };
+        format!("{name} under network faults{expectation}")
+    });
+    let mut parts: Vec<String> = verdict.into_iter().collect();
+    let limit = reasons.iter().find(|reason| reason.source == Source::Limit);
+    let mut findings = anomalies(results);
+    findings.extend(limit.map(|limit| format!("{} in {}", limit.message, limit.name)));
+    let untested = results.iter().filter(|result| result.gap().is_some()).count();
+    let schedules = |count| text::count(count, "schedule", "schedules");
+    match results.len() - untested {
+        0 => parts.push("no schedule was tested".into()),
+        tested if findings.is_empty() => {
+            let rest =
+                if untested > 0 { format!(", {untested} not tested") } else { String::new() };
+            parts.push(format!("no violations in {}{rest}", schedules(tested)));
+        }
+        _ => parts.extend(findings),
+    }
+    parts.join("; ")
+}
+
+/// A phrase for each kind of anomaly that is the worst of some schedule.
+fn anomalies(results: &[ScheduleResult]) -> Vec<String> {
+    let mut occasions: BTreeMap<Anomaly, Vec<&str>> = BTreeMap::new();
+    for result in results {
+        if let Some(worst) = result.anomalies().first() {
+            let when = Schedule::named(&result.name).map_or(&*result.name, |it| it.when);
+            occasions.entry(*worst).or_default().push(when);
+        }
+    }
+    let phrase = |(anomaly, when): (Anomaly, Vec<&str>)| match when.len() {
+        ..=NAMED => format!("{} {}", anomaly.as_str(), text::list(&when)),
+        count => format!("{} in {count} schedules", anomaly.as_str()),
+    };
+    occasions.into_iter().map(phrase).collect()
+}

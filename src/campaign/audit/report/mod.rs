@@ -1,0 +1,120 @@
+//! The outputs of an audit. They render the scorecard and decide nothing.
+
+mod junit;
+mod page;
+mod terminal;
+
+use std::path::Path;
+
+use splitbrain_checkers::verdict::Kind;
+
+use super::result::{Cause, Effort, Finding, ScheduleResult, Score};
+use super::scorecard::Scorecard;
+use crate::analysis::{Held, Source};
+use crate::report::downtime;
+use crate::report::labels::State;
+use crate::store::{AUDIT, write_atomically};
+use crate::support::text;
+pub(super) use junit::junit;
+pub(super) use page::page;
+pub use terminal::terminal;
+
+/// The page of an audit, in its directory.
+pub const PAGE: &str = "audit.html";
+
+/// Writes the JSON file, the page and the JUnit file into the directory of the audit.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn write(card: &Scorecard, directory: &Path) -> anyhow::Result<()> {
+    let json = serde_json::to_string_pretty(card)? + "\n";
+    for (name, text) in [(AUDIT, json), (PAGE, page(card)?), ("junit.xml", junit(card)?)] {
+        write_atomically(directory, name, text.as_bytes())?;
+    }
+    Ok(())
+}
+
+/// `no violations`, `lost writes and stale reads`, or `not tested: ` with the first line of the reason.
+pub(super) fn in_words(result: &ScheduleResult) -> String {
+    match &result.finding {
+        Finding::Clean => "no violations".into(),
+        Finding::Violated { anomalies } => {
+            text::list(&anomalies.iter().map(|it| it.as_str()).collect::<Vec<_>>())
+        }
+        Finding::NotTested { reason, .. } => {
+            format!("not tested: {}", reason.lines().next().unwrap_or_default())
+        }
+    }
+}
+
+fn state(result: &ScheduleResult) -> State {
+    match result.finding {
+        Finding::Clean => State::Valid,
+        Finding::Violated { .. } => State::Refuted,
+        Finding::NotTested { cause: Cause::Unsupported, .. } => State::NotExercised,
+        Finding::NotTested { .. } => State::Unknown,
+    }
+}
+
+/// The headings of [`cells`].
+const COLUMNS: [&str; 4] = ["linearizable", "lost writes", "longest outage", "episodes"];
+
+/// The cells of a row, each with its state if it has one.
+fn cells(score: &Score) -> [(String, Option<State>); 4] {
+    let linearizable = match score.linearizable {
+        Held::Valid => ("yes".into(), Some(State::Valid)),
+        Held::Invalid => ("no".into(), Some(State::Refuted)),
+        Held::Unknown => ("unknown".into(), Some(State::Unknown)),
+    };
+    let lost = match score.lost_writes {
+        Some(0) => ("0".into(), Some(State::Valid)),
+        Some(lost) => (text::thousands(lost as u64), Some(State::Refuted)),
+        None => ("unknown".into(), Some(State::Unknown)),
+    };
+    let outage = score.longest_outage.map(|it| downtime::length(it.length(), it.is_lower_bound));
+    let outage = outage.unwrap_or_else(|| "unknown".into());
+    [linearizable, lost, (outage, None), (score.effort.episodes.to_string(), None)]
+}
+
+/// `CP: linearizable; the minority side was unavailable`.
+fn verdict(card: &Scorecard) -> String {
+    let name = match card.outcome.cap {
+        None => "not determined",
+        Some(Kind::Neither) => "neither CP nor AP",
+        Some(cap) => cap.as_str(),
+    };
+    format!("{name}: {}", card.cap_reason.lines().next().unwrap_or_default())
+}
+
+/// `41 episodes, 27 leader changes and 31,200 operations in 3 min 10 s`.
+fn effort(card: &Scorecard) -> String {
+    let Effort { episodes, leader_changes, operations } = card.effort;
+    let counts = [
+        text::count(episodes, "episode", "episodes"),
+        text::count(leader_changes, "leader change", "leader changes"),
+        text::count(operations, "operation", "operations"),
+    ];
+    match (card.seconds / 60, card.seconds % 60) {
+        (0, seconds) => format!("{} in {seconds} s", text::list(&counts)),
+        (minutes, seconds) => format!("{} in {minutes} min {seconds} s", text::list(&counts)),
+    }
+}
+
+/// What a reader needs to know beside the cells: the violation with its counterexample, why the
+/// schedule was not tested, and limits that do not hold.
+fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
+    let mut details: Vec<String> = result.gap().map(|(_, why)| why.into()).into_iter().collect();
+    if let Some(run) = result.run.as_ref().filter(|_| !result.anomalies().is_empty()) {
+        let proof = run.counterexample.as_ref().unwrap_or(&run.outcome.headline);
+        details.push(format!("{}: {proof}", in_words(result)));
+    }
+    let reasons = card.outcome.reasons.iter().filter(|reason| reason.name == result.name);
+    let is_shown = |source| source == Source::Check && result.gap().is_none();
+    let others = reasons.filter(|reason| !is_shown(reason.source));
+    for reason in others {
+        if !details.contains(&reason.message) {
+            details.push(reason.message.clone());
+        }
+    }
+    details
+}

@@ -1,0 +1,108 @@
+//! `audit.html`: the scorecard, with a link to the report of each run.
+
+use askama::Template;
+
+use super::{COLUMNS, cells, details, effort, state, verdict};
+use crate::analysis::Status;
+use crate::campaign::audit::result::{ScheduleResult, Score};
+use crate::campaign::audit::scorecard::{ClassResult, Scorecard};
+use crate::report::html::{STYLE, state_style};
+use crate::report::labels::State;
+use crate::support::text;
+
+#[derive(Template)]
+#[template(path = "audit.html", config = "src/report/askama.toml")]
+struct Page<'c> {
+    style: &'static str,
+    card: &'c Scorecard,
+    subject: String,
+    status: String,
+    status_style: &'static str,
+    verdict: String,
+    effort: String,
+    settings: String,
+    columns: Vec<&'static str>,
+    classes: Vec<ClassRows<'c>>,
+}
+
+struct ClassRows<'c> {
+    name: &'static str,
+    /// Empty if nothing was tested.
+    cells: Vec<Cell>,
+    schedules: Vec<ScheduleRow<'c>>,
+}
+
+struct ScheduleRow<'c> {
+    name: &'c str,
+    mark: &'static str,
+    style: &'static str,
+    cells: Vec<Cell>,
+    /// The address and the text of the link to the run's report.
+    link: Option<(String, &'static str)>,
+    details: Vec<String>,
+    /// Shown with a violation.
+    command: Option<&'c str>,
+}
+
+struct Cell {
+    text: String,
+    style: &'static str,
+}
+
+pub fn page(card: &Scorecard) -> askama::Result<String> {
+    let class = |class: &ClassResult| ClassRows {
+        name: class.class.as_str(),
+        cells: row(class.score),
+        schedules: card.of_class(class.class).map(|result| schedule(card, result)).collect(),
+    };
+    let settings = card.subject.settings.iter().map(|(name, value)| format!("{name}={value}"));
+    let page = Page {
+        style: STYLE,
+        card,
+        subject: card.subject.name(),
+        status: card.outcome.status.as_str().to_uppercase(),
+        status_style: state_style(match card.outcome.status {
+            Status::Pass => State::Valid,
+            Status::Unknown => State::Unknown,
+            Status::Fail => State::Refuted,
+        }),
+        verdict: verdict(card),
+        effort: effort(card),
+        settings: settings.collect::<Vec<_>>().join(", "),
+        columns: COLUMNS.into_iter().chain(["leader changes", "operations"]).collect(),
+        classes: card.classes.iter().map(class).collect(),
+    };
+    page.render()
+}
+
+fn row(score: Option<Score>) -> Vec<Cell> {
+    let Some(score) = score else { return Vec::new() };
+    let counts = [score.effort.leader_changes, score.effort.operations];
+    let counts = counts.map(|count| (text::thousands(count as u64), None));
+    let cell = |(text, state): (String, Option<State>)| Cell {
+        text,
+        style: state.map_or("", state_style),
+    };
+    cells(&score).into_iter().chain(counts).map(cell).collect()
+}
+
+fn schedule<'c>(card: &Scorecard, result: &'c ScheduleResult) -> ScheduleRow<'c> {
+    let is_violated = !result.anomalies().is_empty();
+    let link = result.run.as_ref().map(|run| {
+        // A target is named after its file, which may have any of these characters.
+        let path = run.report.replace('%', "%25").replace('#', "%23").replace('?', "%3F");
+        match is_violated {
+            true => (format!("./{path}#why"), "counterexample"),
+            false => (format!("./{path}"), "report"),
+        }
+    });
+    ScheduleRow {
+        name: &result.name,
+        mark: state(result).mark(),
+        style: state_style(state(result)),
+        cells: row(result.score()),
+        link,
+        details: details(card, result).iter().map(|detail| text::plain(detail)).collect(),
+        command: result.run.as_ref().filter(|_| is_violated).map(|run| &*run.command),
+    }
+}

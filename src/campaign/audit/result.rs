@@ -1,0 +1,285 @@
+//! The result of one schedule, read from its judged run.
+
+use std::iter::Sum;
+use std::path::Path;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::availability::{Class, Outages};
+use splitbrain_checkers::finding::Validity;
+
+use super::battery::{FaultClass, Schedule};
+use crate::analysis::{CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ScheduleResult {
+    pub name: String,
+    pub class: FaultClass,
+    #[serde(flatten)]
+    pub finding: Finding,
+    /// `None` unless a run was judged.
+    pub run: Option<Run>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "result", rename_all = "kebab-case")]
+pub enum Finding {
+    /// Every fault was verified and every check holds.
+    Clean,
+    /// The most severe anomaly comes first.
+    Violated {
+        anomalies: Vec<Anomaly>,
+    },
+    NotTested {
+        cause: Cause,
+        reason: String,
+    },
+}
+
+/// Why a schedule was not tested.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cause {
+    /// The target or the host cannot run it. This is the only cause that allows a pass.
+    Unsupported,
+    /// The outcome of its run is unknown.
+    Undecided,
+    /// The harness failed, or the cluster did not start.
+    Error,
+    /// The audit ended before it had run.
+    Interrupted,
+}
+
+/// Ordered by severity, the worst first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Anomaly {
+    LostWrites,
+    StaleReads,
+    /// A violation of linearizability without a provably stale read.
+    NotLinearizable,
+    NotConvergent,
+    Crash,
+    LoggedError,
+}
+
+impl Anomaly {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Anomaly::LostWrites => "lost writes",
+            Anomaly::StaleReads => "stale reads",
+            Anomaly::NotLinearizable => "not linearizable",
+            Anomaly::NotConvergent => "not convergent",
+            Anomaly::Crash => "a crash",
+            Anomaly::LoggedError => "a logged error",
+        }
+    }
+
+    /// Whether it contradicts the C of CAP.
+    pub fn is_inconsistency(self) -> bool {
+        matches!(self, Anomaly::LostWrites | Anomaly::StaleReads | Anomaly::NotLinearizable)
+    }
+}
+
+/// The run that a result comes from.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Run {
+    pub outcome: Outcome,
+    /// Why the run has its CAP verdict, or none.
+    pub cap_reason: String,
+    #[serde(flatten)]
+    pub score: Score,
+    /// The proof of the worst violation, in words.
+    pub counterexample: Option<String>,
+    /// The run's page, relative to the audit's directory.
+    pub report: String,
+    /// The command that runs this schedule again.
+    pub command: String,
+}
+
+/// The cells of a row of the scorecard.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Score {
+    pub linearizable: Held,
+    /// `None` if unknown.
+    pub lost_writes: Option<usize>,
+    /// The most time in one episode in which no node served reads, or none served writes.
+    pub longest_outage: Option<Outage>,
+    #[serde(flatten)]
+    pub effort: Effort,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Outage {
+    pub milliseconds: u64,
+    /// It had not ended when the clients stopped.
+    pub is_lower_bound: bool,
+}
+
+/// How hard the system was tried.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Effort {
+    /// Fault phases that ran.
+    pub episodes: usize,
+    pub leader_changes: usize,
+    /// Operations of the workload that got a response.
+    pub operations: usize,
+}
+
+impl Sum for Effort {
+    fn sum<I: Iterator<Item = Effort>>(all: I) -> Effort {
+        all.fold(Effort::default(), |sum, one| Effort {
+            episodes: sum.episodes + one.episodes,
+            leader_changes: sum.leader_changes + one.leader_changes,
+            operations: sum.operations + one.operations,
+        })
+    }
+}
+
+impl Outage {
+    pub fn length(self) -> Duration {
+        Duration::from_millis(self.milliseconds)
+    }
+}
+
+impl ScheduleResult {
+    pub fn not_tested(schedule: &Schedule, cause: Cause, reason: &str) -> ScheduleResult {
+        let finding = Finding::NotTested { cause, reason: reason.into() };
+        ScheduleResult { name: schedule.name.into(), class: schedule.class, finding, run: None }
+    }
+
+    /// `report` is the run's page, relative to the audit's directory.
+    pub fn of(schedule: &Schedule, data: &RunData, report: &Path) -> ScheduleResult {
+        let mut outcome = data.outcome.clone();
+        outcome.reasons.retain(|reason| !is_moot(data, reason));
+        // A limit is the user's expectation. It says nothing on whether the schedule was tested.
+        let own = || outcome.reasons.iter().filter(|reason| reason.source != Source::Limit);
+        let violations = own().filter(|reason| reason.status == Status::Fail);
+        let mut anomalies: Vec<Anomaly> = violations.map(|it| anomaly(data, it)).collect();
+        anomalies.sort();
+        anomalies.dedup();
+        let finding = match own().next() {
+            _ if !anomalies.is_empty() => Finding::Violated { anomalies },
+            Some(doubt) => Finding::NotTested { cause: Cause::Undecided, reason: describe(doubt) },
+            None => Finding::Clean,
+        };
+        let run = Run {
+            cap_reason: data.verdict.reason.clone(),
+            score: score(data),
+            counterexample: counterexample(data),
+            report: report.to_string_lossy().into_owned(),
+            command: data.scope.command.clone(),
+            outcome,
+        };
+        ScheduleResult {
+            name: schedule.name.into(),
+            class: schedule.class,
+            finding,
+            run: Some(run),
+        }
+    }
+
+    pub fn anomalies(&self) -> &[Anomaly] {
+        match &self.finding {
+            Finding::Violated { anomalies } => anomalies,
+            _ => &[],
+        }
+    }
+
+    /// Why it was not tested, if it was not.
+    pub fn gap(&self) -> Option<(Cause, &str)> {
+        match &self.finding {
+            Finding::NotTested { cause, reason } => Some((*cause, reason)),
+            _ => None,
+        }
+    }
+
+    /// Whether it could have been tested but was not.
+    pub fn is_open(&self) -> bool {
+        self.gap().is_some_and(|(cause, _)| cause != Cause::Unsupported)
+    }
+
+    /// `None` if it was not tested, whatever its run has measured.
+    pub fn score(&self) -> Option<Score> {
+        self.run.as_ref().filter(|_| self.gap().is_none()).map(|run| run.score)
+    }
+}
+
+/// The message of a reason, with the name of the check or limit where the message lacks it.
+pub fn describe(Reason { source, name, status, message }: &Reason) -> String {
+    match (source, status) {
+        (Source::Check, Status::Unknown) => format!("{name} is unknown: {message}"),
+        (Source::Limit, Status::Fail) => format!("limit {name} violated: {message}"),
+        (Source::Limit, _) => format!("limit {name}: {message}"),
+        _ => message.clone(),
+    }
+}
+
+/// A sharded store has no replicas to compare, so `convergent` is unknown in every run.
+fn is_moot(data: &RunData, reason: &Reason) -> bool {
+    (&*reason.name, reason.status) == ("convergent", Status::Unknown) && data.is_sharded()
+}
+
+fn lost(data: &RunData) -> usize {
+    data.convergence.as_ref().map_or(0, |replicas| replicas.lost.len())
+}
+
+fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
+    let staleness = data.promises.as_ref().and_then(|promises| promises.measured());
+    match reason.name.as_str() {
+        CRASH_FREE => Anomaly::Crash,
+        _ if reason.is_of_server() => Anomaly::LoggedError,
+        "linearizable" if staleness.is_some_and(|reads| reads.stale > 0) => Anomaly::StaleReads,
+        "linearizable" => Anomaly::NotLinearizable,
+        _ if lost(data) > 0 => Anomaly::LostWrites,
+        _ => Anomaly::NotConvergent,
+    }
+}
+
+/// A violation of `available` is informational.
+fn counterexample(data: &RunData) -> Option<String> {
+    let worst = data.refuted().into_iter().find(|finding| finding.check != "available")?;
+    Some(worst.validity.witness()?.sentence.clone())
+}
+
+fn score(data: &RunData) -> Score {
+    let held = |check: &str| {
+        let finding = data.findings.iter().find(|finding| finding.check == check)?;
+        Some(match finding.validity {
+            Validity::Invalid { .. } => Held::Invalid,
+            Validity::Valid if data.outcome.doubts().next().is_none() => Held::Valid,
+            _ => Held::Unknown,
+        })
+    };
+    let nothing_is_lost = held("durable").or_else(|| held("convergent")) == Some(Held::Valid);
+    let outages = Outages::of(&data.history, &data.availability);
+    let outages = [Class::Read, Class::Write].into_iter().flat_map(|class| outages.cluster(class));
+    let outages = outages
+        .map(|it| Outage { milliseconds: it.total.as_millis() as u64, is_lower_bound: it.ongoing });
+    let planned = data.plan.workload.phases.iter().filter(|phase| phase.is_fault()).count();
+    let operations = data.history.operations.iter();
+    Score {
+        linearizable: held("linearizable").unwrap_or(Held::Unknown),
+        lost_writes: Some(lost(data)).filter(|lost| *lost > 0 || nothing_is_lost),
+        longest_outage: outages.max(),
+        effort: Effort {
+            // A rolling fault has a window for each node.
+            episodes: planned.min(data.partitions.len()),
+            leader_changes: leader_changes(&data.diagnosis.leaders),
+            operations: operations.filter(|it| it.answered() && Class::of(&it.f).is_some()).count(),
+        },
+    }
+}
+
+/// A deposed leader may still claim to lead. Its claim is no change, because its successor outlasts it.
+pub(super) fn leader_changes(spans: &[LeaderSpan]) -> usize {
+    let Some(mut leader) = spans.first() else { return 0 };
+    let mut changes = 0;
+    for span in spans {
+        if span.to > leader.to {
+            changes += usize::from(span.node != leader.node);
+            leader = span;
+        }
+    }
+    changes
+}

@@ -1,0 +1,224 @@
+//! Scorecards of synthetic runs.
+
+use std::path::Path;
+
+use quick_junit::Report;
+use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::history::Time;
+use splitbrain_checkers::verdict::Kind;
+
+use super::report::{self, junit, page, terminal};
+use super::result::{Anomaly, Cause, Finding, ScheduleResult, leader_changes};
+use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject};
+use crate::analysis::{CRASH_FREE, Held, LeaderSpan, LimitView, RunData, synthetic};
+use crate::support::exit::Exit;
+use crate::support::screen::Screen;
+use crate::support::text;
+
+/// The run as an audit makes it: without an expected verdict.
+fn result(name: &str, mut data: RunData) -> ScheduleResult {
+    data.plan.workload.expect.clear();
+    let report = format!("{name}-etcd/1/report.html");
+    let schedule = Schedule::named(name).unwrap();
+    ScheduleResult::of(schedule, &synthetic::decided(data), Path::new(&report))
+}
+
+fn not_tested(name: &str, cause: Cause) -> ScheduleResult {
+    ScheduleResult::not_tested(Schedule::named(name).unwrap(), cause, "the reason")
+}
+
+fn changed(change: impl FnOnce(&mut RunData)) -> RunData {
+    let mut data = synthetic::consistent();
+    change(&mut data);
+    data
+}
+
+/// An audit in which all other schedules are clean.
+fn card(results: &[ScheduleResult], expected: &[Kind]) -> Scorecard {
+    let clean = result("kill-all", synthetic::consistent());
+    let of = |schedule: &Schedule| {
+        let given = results.iter().find(|result| result.name == schedule.name).cloned();
+        let (name, class) = (schedule.name.into(), schedule.class);
+        given.unwrap_or(ScheduleResult { name, class, ..clean.clone() })
+    };
+    let subject = Subject {
+        target: "etcd".into(),
+        expected: expected.to_vec(),
+        command: "splitbrain audit --target etcd --seed 1".into(),
+        ..Subject::default()
+    };
+    Scorecard::new(subject, BATTERY.iter().map(of).collect(), 190)
+}
+
+fn cells(card: &Scorecard, class: FaultClass) -> Option<(Held, Option<usize>)> {
+    let score = card.classes.iter().find(|row| row.class == class).unwrap().score?;
+    Some((score.linearizable, score.lost_writes))
+}
+
+/// Failures, errors and skipped cases.
+fn junit_counts(card: &Scorecard) -> (usize, usize, usize) {
+    let report = Report::deserialize_from_str(&junit(card).unwrap()).unwrap();
+    let suite = &report.test_suites[0];
+    assert_eq!(suite.tests, card.schedules.len() + 1);
+    (suite.failures, suite.errors, suite.disabled)
+}
+
+#[test]
+fn a_pass_states_how_hard_it_tried() {
+    let card = card(&[], &[Kind::CP]);
+    assert_eq!((card.exit(), card.outcome.cap), (Exit::Valid, Some(Kind::CP)));
+    let headline = "CP under network faults, as expected; no violations in 14 schedules";
+    assert_eq!(card.outcome.headline, headline);
+    assert_eq!(cells(&card, FaultClass::Disk), Some((Held::Valid, Some(0))));
+    assert_eq!(junit_counts(&card), (0, 0, 0));
+    let text = terminal(&card, Path::new("results"), Screen::PLAIN);
+    assert!(text.contains("\ntested     28 episodes, "), "{text}");
+    assert!(card.effort.operations > 1000, "{text}");
+}
+
+#[test]
+fn any_network_schedule_can_refute_cp() {
+    let stale = [result("slow-election", synthetic::stale_reads())];
+    let failed = card(&stale, &[]);
+    assert_eq!((failed.exit(), failed.outcome.cap), (Exit::Invalid, Some(Kind::Neither)));
+    let headline = "neither CP nor AP under network faults; stale reads after a slow election";
+    assert_eq!(failed.outcome.headline, headline);
+    assert_eq!(cells(&failed, FaultClass::Network).unwrap().0, Held::Invalid);
+    assert_eq!(cells(&failed, FaultClass::Process).unwrap().0, Held::Valid);
+    assert_eq!(junit_counts(&card(&stale, &[Kind::CP])), (2, 0, 0));
+    let expected = card(&stale, &[Kind::CP, Kind::Neither]);
+    assert_eq!((expected.exit(), junit_counts(&expected)), (Exit::Valid, (0, 0, 1)));
+}
+
+#[test]
+fn other_classes_fail_the_audit_but_keep_the_verdict() {
+    let stale = [result("leadership-transfer", synthetic::stale_reads())];
+    for expected in [&[][..], &[Kind::CP], &[Kind::CP, Kind::Neither]] {
+        let card = card(&stale, expected);
+        assert_eq!((card.exit(), card.outcome.cap), (Exit::Invalid, Some(Kind::CP)));
+    }
+    let card = card(&stale, &[]);
+    let headline = "CP under network faults; stale reads after a leadership transfer";
+    assert_eq!(card.outcome.headline, headline);
+    let link = "href=\"./leadership-transfer-etcd/1/report.html#why\">counterexample";
+    assert!(page(&card).unwrap().contains(link));
+}
+
+#[test]
+fn lost_writes_are_counted_and_named_first() {
+    let lossy = result("power-cut", synthetic::lost_writes());
+    assert_eq!(lossy.anomalies(), [Anomaly::LostWrites, Anomaly::StaleReads]);
+    let card = card(&[lossy], &[]);
+    assert!(card.outcome.headline.ends_with("; lost writes after a power cut"));
+    assert_eq!(cells(&card, FaultClass::Disk), Some((Held::Invalid, Some(3))));
+}
+
+#[test]
+fn a_run_without_evidence_is_not_tested_and_prevents_a_pass() {
+    let unknown = Validity::Unknown { reason: "too few responses".into() };
+    for data in [
+        changed(|data| data.unverified.push("the trigger never fired".into())),
+        changed(|data| data.incomplete = Some("the run was killed".into())),
+        changed(|data| data.findings[0].validity = unknown),
+    ] {
+        let undecided = result("kill-leader", data);
+        assert_eq!(undecided.gap().map(|(cause, _)| cause), Some(Cause::Undecided));
+        assert_eq!(undecided.score(), None);
+        let card = card(&[undecided], &[Kind::CP]);
+        assert_eq!((card.exit(), junit_counts(&card)), (Exit::Unknown, (0, 1, 0)));
+        assert_eq!(cells(&card, FaultClass::Process), Some((Held::Unknown, None)));
+        assert_eq!(card.effort.episodes, 26);
+        assert!(card.outcome.headline.ends_with("in 13 schedules, 1 not tested"));
+    }
+}
+
+#[test]
+fn cp_requires_every_supported_network_schedule() {
+    for (cause, exit, cap) in [
+        (Cause::Unsupported, Exit::Valid, Some(Kind::CP)),
+        (Cause::Interrupted, Exit::Unknown, None),
+        (Cause::Error, Exit::HarnessFault, None),
+    ] {
+        let card = card(&[not_tested("late-packets", cause)], &[]);
+        assert_eq!((card.exit(), card.outcome.cap), (exit, cap), "{cause:?}");
+    }
+    let inconclusive = changed(|data| data.verdict.kind = Kind::Inconclusive);
+    let card = card(&[result("clean-partitions", inconclusive)], &[]);
+    assert_eq!((card.exit(), card.outcome.cap), (Exit::Unknown, None));
+}
+
+#[test]
+fn an_unsupported_class_has_no_cells() {
+    let card = card(&[not_tested("power-cut", Cause::Unsupported)], &[]);
+    assert_eq!(cells(&card, FaultClass::Disk), None);
+    assert_eq!((card.exit(), junit_counts(&card)), (Exit::Valid, (0, 0, 1)));
+    let text = terminal(&card, Path::new("results"), Screen::PLAIN);
+    assert!(text.contains("\n– power-cut\n  the reason\n"), "{text}");
+}
+
+#[test]
+fn a_counterexample_outweighs_missing_evidence() {
+    let mut data = synthetic::stale_reads();
+    data.incomplete = Some("the run was interrupted".into());
+    let card =
+        card(&[result("late-packets", data), not_tested("slow-election", Cause::Error)], &[]);
+    assert_eq!((card.exit(), card.outcome.cap), (Exit::Invalid, Some(Kind::Neither)));
+}
+
+#[test]
+fn an_expected_verdict_excuses_neither_crashes_nor_limits_nor_unverified_faults() {
+    let ap = || result("clean-partitions", synthetic::lost_writes());
+    let exit = |data| card(&[ap(), result("kill-all", data)], &[Kind::AP]).exit();
+    assert_eq!(exit(synthetic::lost_writes()), Exit::Valid);
+    let mut crashed = synthetic::stale_reads();
+    crashed.findings[0].check = CRASH_FREE.into();
+    assert_eq!(result("kill-all", crashed.clone()).anomalies(), [Anomaly::Crash]);
+    assert_eq!(exit(crashed), Exit::Invalid);
+    let limit =
+        LimitView { limit: "outage<1s".into(), result: Held::Invalid, measured: "2 s".into() };
+    let slow = changed(|data| data.limits.push(limit));
+    assert_eq!(result("kill-all", slow.clone()).finding, Finding::Clean);
+    assert_eq!(exit(slow), Exit::Invalid);
+    assert_eq!(exit(changed(|data| data.unverified.push("no effect".into()))), Exit::Unknown);
+    assert_eq!(card(&[], &[Kind::AP]).exit(), Exit::Invalid);
+}
+
+#[test]
+fn without_the_network_class_there_is_no_verdict_and_none_is_needed() {
+    let disk = vec![result("power-cut", synthetic::consistent())];
+    let card = Scorecard::new(Subject::default(), disk, 9);
+    assert_eq!((card.exit(), card.outcome.cap), (Exit::Valid, None));
+    assert_eq!(card.outcome.headline, "no violations in 1 schedule");
+}
+
+#[test]
+fn the_outputs_fit_and_escape_and_the_scorecard_reads_back() {
+    let mut results: Vec<ScheduleResult> =
+        BATTERY[..5].iter().map(|it| result(it.name, synthetic::hostile())).collect();
+    let hostile = format!("<script>\u{1b}[31m{}\nlog", "x".repeat(200));
+    results.push(ScheduleResult::not_tested(&BATTERY[5], Cause::Error, &hostile));
+    let card = card(&results, &[]);
+    for columns in [32, 50, 80] {
+        let text = terminal(&card, Path::new("r"), Screen { columns, ..Screen::PLAIN });
+        assert!(text.lines().all(|line| text::columns(line) <= columns), "{text}");
+        assert!(!text.contains('\u{1b}') && text.contains("2 more counterexamples"), "{text}");
+    }
+    assert!(!page(&card).unwrap().contains("<script>"));
+    assert_eq!(junit_counts(&card), (5, 1, 0));
+    let directory = tempfile::tempdir().unwrap();
+    assert_eq!(Scorecard::read(directory.path()).unwrap(), None);
+    report::write(&card, directory.path()).unwrap();
+    assert_eq!(Scorecard::read(directory.path()).unwrap(), Some(card));
+}
+
+#[test]
+fn the_claim_of_a_deposed_leader_is_no_leader_change() {
+    let span = |(node, from, to): (&str, u64, u64)| LeaderSpan {
+        node: node.into(),
+        from: Time(from),
+        to: Time(to),
+    };
+    let spans = [("n1", 0, 10), ("n2", 15, 40), ("n1", 20, 22), ("n2", 41, 50), ("n3", 55, 60)];
+    assert_eq!(leader_changes(&spans.map(span)), 2);
+    assert_eq!(leader_changes(&[]), 0);
+}

@@ -1,0 +1,52 @@
+//! The options of `splitbrain audit`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use crate::campaign::audit::FaultClass;
+
+/// The arguments of `splitbrain audit`.
+#[derive(Debug, Args)]
+#[command(after_help = EXIT_CODES)]
+#[non_exhaustive]
+pub struct AuditArguments {
+    /// Built-in target (see `splitbrain list targets`) or target file
+    #[arg(long, short)]
+    pub target: String,
+    /// Choose a setting of the target (repeatable)
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
+    /// Run only the schedules of this fault class (repeatable) [default: all]
+    #[arg(long, value_enum, value_name = "CLASS", value_delimiter = ',')]
+    pub only: Vec<FaultClass>,
+    /// Fail unless the audit has this CAP verdict, such as CP, or meets this limit, such as
+    /// 'lost=0' (see `splitbrain list figures`). If repeated, any verdict may match and all limits
+    /// must hold
+    #[arg(long, value_name = "VERDICT|LIMIT")]
+    pub expect: Vec<String>,
+    /// Seed for all random choices [default: random]
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Number of clusters to run in parallel [default: one per CPU, at most 4; 1 for an existing
+    /// cluster]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub at_once: Option<u16>,
+    /// Directory for the results
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
+    /// Skip the confirmation before the first run on an existing cluster
+    #[arg(long)]
+    pub yes: bool,
+    /// Print the scorecard as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+const EXIT_CODES: &str = "\
+Exit codes:
+  0    pass: every schedule that the target supports ran, and none failed
+  1    fail: a violation, or a verdict or limit that is not as expected
+  2    unknown: a schedule had no result, or the audit was interrupted
+  254  invalid arguments or files; nothing was started
+  255  the harness failed, or the cluster did not start";

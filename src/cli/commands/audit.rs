@@ -1,0 +1,283 @@
+//! `splitbrain audit`: plans the battery for a target, runs it and prints the scorecard.
+
+use std::path::Path;
+
+use splitbrain_checkers::verdict::Kind;
+
+use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
+use super::{consent, fault, now, refuse};
+use crate::campaign::audit::{Audit, BATTERY, Planned, Schedule, Scorecard, Subject, report};
+use crate::campaign::interrupt::Interrupt;
+use crate::cli::AuditArguments;
+use crate::plan::expect::{self, Expectation};
+use crate::plan::{Mistakes, Plan, Request, Target, command, load, quoted};
+use crate::store::RunFolder;
+use crate::support::exit::Exit;
+use crate::support::screen::{Screen, say};
+use crate::support::text;
+
+/// More clusters than this are not started by default, whatever the number of CPUs: each needs memory.
+const MOST_AT_ONCE: usize = 4;
+
+pub fn audit(arguments: &AuditArguments) -> Exit {
+    audited(arguments).unwrap_or_else(|exit| exit)
+}
+
+fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
+    let target = loading::target(&arguments.target, &arguments.set)?;
+    let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
+    let mut schedules = plans(arguments, seed)?;
+    let expected = expectations(&arguments.expect, &mut schedules)?;
+    let at_once = at_once(arguments, &target)?;
+    programs_present(&target, &arguments.target)?;
+    for (_, plan) in &mut schedules {
+        if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, arguments)) {
+            *plan = Err(why);
+        }
+    }
+    consent::ask(&combined(&schedules)?, arguments.yes)?;
+    let folder = RunFolder::create_for_audit(&arguments.results, &target.name)
+        .and_then(|folder| folder.become_latest().map(|()| folder))
+        .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
+    let subject = Subject {
+        target: target.name,
+        version: None,
+        set: arguments.set.clone(),
+        settings: target.settings,
+        expected,
+        seed,
+        date: now(),
+        command: command(&words(arguments, seed)),
+    };
+    let interrupt = Interrupt::listen().map_err(fault)?;
+    let audit =
+        Audit { subject, schedules: &schedules, folder: &folder, at_once, interrupt: &interrupt };
+    Ok(conclude(&audit.run(), folder.path(), arguments.json))
+}
+
+/// Writes the files of the scorecard and prints it.
+pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
+    let written = report::write(card, directory);
+    if json {
+        match serde_json::to_string_pretty(card) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+    } else {
+        let here = std::env::current_dir().unwrap_or_default();
+        let shown = directory.strip_prefix(here).unwrap_or(directory);
+        print!("{}", report::terminal(card, shown, Screen::stdout()));
+    }
+    match written {
+        Ok(()) => card.exit(),
+        Err(error) => fault(format!("{}: {error:#}", directory.display())),
+    }
+}
+
+/// The selected schedules. The target is known to be valid, so whatever the planner rejects is a
+/// schedule that the target does not support.
+fn plans(arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
+    let is_selected =
+        |it: &&Schedule| arguments.only.is_empty() || arguments.only.contains(&it.class);
+    with_registry(|registry| {
+        let plan = |schedule: &'static Schedule| {
+            let request = Request {
+                workload: schedule.workload(),
+                target: arguments.target.clone(),
+                set: arguments.set.clone(),
+                seed: Some(seed),
+                ..Request::default()
+            };
+            (schedule, load(&request, registry).map_err(|errors| rejection(schedule, &errors)))
+        };
+        Ok(BATTERY.iter().filter(is_selected).map(plan).collect())
+    })
+}
+
+/// The planner's reasons, without its advice to use another workload.
+fn rejection(schedule: &Schedule, errors: &Mistakes) -> String {
+    let prefix = format!("cannot run `{}`: ", schedule.name);
+    let mut reasons: Vec<&str> = Vec::new();
+    for error in errors.iter() {
+        let reason = error.message.strip_prefix(&prefix).unwrap_or(&error.message);
+        if !reasons.contains(&reason) {
+            reasons.push(reason);
+        }
+    }
+    reasons.join("; ")
+}
+
+/// What this host lacks for one schedule, such as FUSE or the program that changes membership.
+fn missing_here(plan: &Plan, arguments: &AuditArguments) -> Option<String> {
+    let missing = missing_programs(&plan.target).first().map(|need| {
+        let target = quoted(&arguments.target);
+        format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
+    });
+    missing.or_else(|| host_rejection(plan))
+}
+
+/// Adds each limit to the requests of the schedules that measure it, and returns the verdicts.
+fn expectations(written: &[String], schedules: &mut [Planned]) -> Result<Vec<Kind>, Exit> {
+    let mut all = combined(schedules)?;
+    let (verdicts, limits): (Vec<String>, Vec<String>) =
+        written.iter().cloned().partition(|text| text.parse::<Kind>().is_ok());
+    with_registry(|_| expect::add_to_plan(&mut all, &limits))?;
+    let verdicts: Vec<Kind> = verdicts.iter().filter_map(|text| text.parse().ok()).collect();
+    let has_cap = schedules.iter().any(|(it, plan)| it.measures_availability() && plan.is_ok());
+    if let Some(kind) = verdicts.iter().find(|kind| !has_cap && **kind != Kind::Inconclusive) {
+        return Err(refuse(format!(
+            "cannot expect `{kind}`: the CAP verdict requires the class `network` and a target \
+             that can be partitioned"
+        )));
+    }
+    for expectation in &all.workload.expect {
+        let Expectation::Limit(limit) = expectation else { continue };
+        let text = [limit.to_string()];
+        let mut is_measured = false;
+        for (schedule, plan) in schedules.iter_mut() {
+            if let Ok(plan) = plan
+                && schedule.measures(limit)
+                && expect::add_to_plan(&mut plan.clone(), &text).is_ok()
+            {
+                plan.request.expect.extend_from_slice(&text);
+                is_measured = true;
+            }
+        }
+        if !is_measured {
+            return Err(refuse(format!(
+                "no selected schedule measures `{limit}`. Add `--only network`, or remove the limit"
+            )));
+        }
+    }
+    Ok(verdicts)
+}
+
+/// One plan with the phases of all schedules that can run, at the highest load of any. It is only for
+/// validation and for the announcement on an existing cluster.
+fn combined(schedules: &[Planned]) -> Result<Plan, Exit> {
+    let plans = || schedules.iter().filter_map(|(_, plan)| plan.as_ref().ok());
+    let load = |plan: &Plan| plan.workload.rate.unwrap_or(0.0) * plan.workload.clients as f64;
+    let Some(heaviest) = plans().max_by(|a, b| load(a).total_cmp(&load(b))) else {
+        say("splitbrain: no schedule can run on this target:");
+        for (schedule, plan) in schedules {
+            let why = plan.as_ref().err().map(|why| text::plain(why)).unwrap_or_default();
+            say(format!("  {:19}  {why}", schedule.name));
+        }
+        return Err(Exit::BadArguments);
+    };
+    let mut all = heaviest.clone();
+    all.workload.phases = plans().flat_map(|plan| plan.workload.phases.clone()).collect();
+    Ok(all)
+}
+
+fn at_once(arguments: &AuditArguments, target: &Target) -> Result<usize, Exit> {
+    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
+    match (arguments.at_once, target.is_attached()) {
+        (Some(2..), true) => Err(refuse(
+            "schedules cannot run in parallel on an existing cluster. Remove `--at-once`",
+        )),
+        (_, true) => Ok(1),
+        (at_once, false) => Ok(at_once.map_or(cpus.min(MOST_AT_ONCE), usize::from)),
+    }
+}
+
+/// The arguments that repeat the audit.
+fn words(arguments: &AuditArguments, seed: u64) -> Vec<String> {
+    let mut words = vec!["audit".to_string()];
+    let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
+    option("--target", &arguments.target);
+    arguments.set.iter().for_each(|setting| option("--set", setting));
+    arguments.only.iter().for_each(|class| option("--only", class.as_str()));
+    option("--seed", &seed.to_string());
+    arguments.expect.iter().for_each(|expected| option("--expect", expected));
+    words
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::{AnyCommand, CommandLine};
+    use crate::plan::{AUDIT_PREFIX, WORKLOADS, enough};
+
+    fn planned(options: &str) -> Vec<Planned> {
+        let line = CommandLine::read(format!("splitbrain audit {options}").split(' ')).unwrap();
+        let AnyCommand::Audit(arguments) = line.command else { panic!("{options}") };
+        plans(&arguments, 1).unwrap()
+    }
+
+    fn unsupported(options: &str) -> Vec<(&'static str, String)> {
+        let rejected = |(schedule, plan): Planned| Some((schedule.name, plan.err()?));
+        planned(options).into_iter().filter_map(rejected).collect()
+    }
+
+    #[test]
+    fn the_battery_is_the_built_in_audit_workloads() {
+        let built_in = WORKLOADS.iter().filter_map(|(name, _)| name.strip_prefix(AUDIT_PREFIX));
+        let battery: Vec<&str> = BATTERY.iter().map(|schedule| schedule.name).collect();
+        assert_eq!(built_in.collect::<Vec<_>>(), battery);
+    }
+
+    /// An error in a schedule's file would otherwise show only as "not tested".
+    #[test]
+    fn a_target_with_every_capability_runs_every_schedule() {
+        assert_eq!(unsupported("-t reference"), []);
+        assert_eq!(unsupported("-t etcd"), []);
+    }
+
+    #[test]
+    fn only_schedules_that_need_a_missing_capability_are_left_out() {
+        let names = |options| unsupported(options).into_iter().map(|it| it.0).collect::<Vec<_>>();
+        let leaderless = "-t reference --set mode=quorum";
+        assert_eq!(names(leaderless), ["leadership-transfer", "membership-change"]);
+        let (_, reason) = &unsupported(leaderless)[1];
+        assert!(reason.ends_with("does not support membership changes"), "{reason}");
+        assert!(!reason.contains("cannot run"), "{reason}");
+        assert!(names("-t reference --set mode=single").contains(&"clean-partitions"));
+    }
+
+    #[cfg(feature = "memcached")]
+    #[test]
+    fn a_store_without_persistence_is_not_killed() {
+        let all = unsupported("-t memcached");
+        for name in ["kill-leader", "kill-all", "power-cut", "rolling-restart"] {
+            let reason = all.iter().find(|it| it.0 == name).map(|it| &it.1);
+            assert!(reason.is_some_and(|it| it.contains("only in memory")), "{name}: {all:?}");
+        }
+    }
+
+    #[cfg(feature = "postgres")]
+    #[test]
+    fn phases_follow_the_failover_allowance() {
+        let longest = |target: &str, name: &str| {
+            let all = planned(&format!("-t {target} --only network"));
+            let plan = all.into_iter().find(|it| it.0.name == name).unwrap().1.unwrap();
+            assert_eq!(enough::warning(&plan), None);
+            let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
+            faults.map(|phase| phase.length().as_secs()).max().unwrap()
+        };
+        for name in ["clean-partitions", "slow-election"] {
+            assert!(longest("etcd", name) < 20, "{name}");
+            assert!(longest("patroni", name) > 45, "{name}");
+        }
+    }
+
+    #[test]
+    fn limits_go_to_the_schedules_that_measure_them() {
+        let written = ["CP", "lost=0", "available(majority)>=99%"].map(String::from);
+        let mut all = planned("-t etcd");
+        assert_eq!(expectations(&written, &mut all), Ok(vec![Kind::CP]));
+        for (schedule, plan) in all {
+            let limits = if schedule.measures_availability() { 2 } else { 1 };
+            assert_eq!(plan.unwrap().request.expect, written[1..=limits], "{}", schedule.name);
+        }
+    }
+
+    #[test]
+    fn what_cannot_be_measured_cannot_be_expected() {
+        for written in ["CP", "p99<1s", "lost", "outage(n9)<1s"] {
+            let mut disk = planned("-t etcd --only disk");
+            let result = expectations(&[written.to_string()], &mut disk);
+            assert_eq!(result, Err(Exit::BadArguments), "{written}");
+        }
+    }
+}

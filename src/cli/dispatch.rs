@@ -1,0 +1,66 @@
+//! From a parsed command line to its command.
+
+use nix::sys::signal::{SigHandler, Signal, signal};
+
+use super::{AnyCommand, Command, CommandLine, TargetsCommand, commands};
+use crate::support::exit::Exit;
+
+impl CommandLine {
+    /// Runs the command. No thread may have been started, because `run` has yet to enter its sandbox.
+    pub fn execute(self) -> Exit {
+        match self.command {
+            AnyCommand::Basic(command) => basic(*command, self.verbose),
+            AnyCommand::Audit(arguments) => commands::audit::audit(&arguments),
+        }
+    }
+}
+
+fn basic(command: Command, verbose: u8) -> Exit {
+    if only_prints(&command) {
+        end_with_the_reader();
+    }
+    match command {
+        Command::Demo(arguments) => commands::demo::demo(&arguments),
+        Command::Run(arguments) => commands::run::run(&arguments, verbose),
+        Command::Check(arguments) => commands::check::check(&arguments),
+        Command::Report(arguments) => commands::report::report(&arguments),
+        Command::Compare(arguments) => commands::compare::compare(&arguments),
+        Command::Plan(arguments) => commands::plan::plan(&arguments),
+        Command::Matrix(arguments) => commands::matrix::matrix(&arguments),
+        Command::Cost(arguments) => commands::cost::cost(&arguments, verbose),
+        Command::Hunt(arguments) => commands::hunt::hunt(&arguments),
+        Command::List(arguments) => commands::list::list(&arguments),
+        Command::Schema { kind } => commands::schema::schema(kind),
+        Command::Targets { command: TargetsCommand::Install(arguments) } => {
+            commands::targets::install(&arguments)
+        }
+        Command::Doctor(arguments) => commands::doctor::doctor(&arguments),
+        Command::DriverTest(arguments) => commands::driver_test::driver_test(&arguments),
+        Command::Heal(arguments) => commands::heal::heal(&arguments),
+        Command::Shell(arguments) => commands::shell::shell(&arguments),
+        Command::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
+        Command::ReferenceMember(arguments) => commands::reference_node::change(&arguments),
+        Command::Disk { folder, behind } => commands::disk::serve(&folder, &behind),
+        Command::Clock => commands::clock::clock(),
+        Command::TakeMemory { bytes } => commands::memory::take(bytes),
+        Command::Unmark { ports } => commands::heal::unmark(&ports),
+        Command::Sweep { run } => commands::heal::sweep(&run),
+    }
+}
+
+/// Whether a command leaves nothing behind when it ends at once.
+fn only_prints(command: &Command) -> bool {
+    match command {
+        Command::Plan(_) | Command::List(_) | Command::Check(_) => true,
+        Command::Compare(_) | Command::Schema { .. } => true,
+        Command::Matrix(arguments) => arguments.planning.plan.is_some(),
+        Command::Hunt(arguments) => arguments.planning.plan.is_some(),
+        _ => false,
+    }
+}
+
+/// Lets the program end when nobody reads on, as in `splitbrain plan ... | head`.
+fn end_with_the_reader() {
+    // SAFETY: the default action runs none of our code. It cannot fail for this signal.
+    let _ = unsafe { signal(Signal::SIGPIPE, SigHandler::SigDfl) };
+}

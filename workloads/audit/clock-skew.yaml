@@ -1,0 +1,22 @@
+# yaml-language-server: $schema=../schema.json
+# Sets the clock of one node back, and then forward. Finds stores in which the
+# write with the highest timestamp wins.
+
+type: register
+operations: { read: 3, write: 1 }
+keys: 2
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - clock: { node: replica, jump: -1s }
+    for: 3s
+  - healthy: 1s
+  - clock: { node: primary, jump: 1s }
+    for: 3s
+  - healthy: 2s
+  - settle: 60s
+
+check: [linearizable, convergent]

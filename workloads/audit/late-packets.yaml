@@ -1,0 +1,34 @@
+# yaml-language-server: $schema=../schema.json
+# Drops what the leader sends and delays what it receives. Finds a leader that
+# old packets keep in office after its successor was elected.
+
+type: register
+operations: { read: 3, write: 1 }
+keys: 2
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - repeat: 3
+    phases:
+      - faults:
+          - { link: { to: primary, delay: 1500ms }, until: others-end }
+          - partition: { one-way: { from: [primary], to: [replicas] } }
+            from: 500ms
+            until: { event: write-elsewhere, plus: 1s }
+        roles: fixed
+        for: 90s
+      - healthy: 1s
+  - faults:
+      - { link: { to: primary, delay: 9s }, until: others-end }
+      - partition: { one-way: { from: [primary], to: [replicas] } }
+        from: 500ms
+        until: { event: write-elsewhere, plus: 1s }
+    roles: fixed
+    for: 90s
+  - healthy: 1s
+  - settle: 60s
+
+check: [linearizable, convergent]

@@ -1,0 +1,24 @@
+# yaml-language-server: $schema=../schema.json
+# A leader with slow links hands over. Finds reads that it confirms with
+# responses which left its followers before the election.
+
+type: register
+operations: { read: 2, write: 1 }
+keys: 1
+clients: 3
+rate: 30/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - repeat: 5
+    phases:
+      - faults:
+          - { link: { node: primary, delay: 200ms } }
+          - { admin: transfer-leader, from: 1s }
+        roles: fixed
+        for: 3s
+      - healthy: 1s
+  - settle: 60s
+
+check: [linearizable, convergent]

@@ -1,0 +1,20 @@
+# yaml-language-server: $schema=../schema.json
+# Removes a follower from the cluster and adds it back without its data. Finds
+# a new member that serves reads before it has caught up.
+
+type: register
+operations: { read: 1, write: 1 }
+keys: 20
+writes-per-key: auto
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - member: { remove: replica }
+    for: 3s
+  - healthy: 2s
+  - settle: 60s
+
+check: [linearizable, convergent]

@@ -1,0 +1,26 @@
+# yaml-language-server: $schema=../schema.json
+# Drops what the leader sends, and then what it receives. Finds a leader that
+# takes traffic in one direction as proof that it still leads.
+
+type: register
+operations: { read: 3, write: 1 }
+keys: 2
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - faults:
+      - partition: { one-way: { from: [primary], to: [replicas] } }
+        until: { event: write-elsewhere, plus: 2s }
+    for: 90s
+  - healthy: 1s
+  - faults:
+      - partition: { one-way: { from: [replicas], to: [primary] } }
+        until: { event: write-elsewhere, plus: 2s }
+    for: 90s
+  - healthy: 1s
+  - settle: 60s
+
+check: [linearizable, convergent]

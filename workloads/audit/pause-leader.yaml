@@ -1,0 +1,24 @@
+# yaml-language-server: $schema=../schema.json
+# Pauses the leader until its successor has acknowledged a write, and resumes it
+# in isolation. Finds a deposed leader that serves reads without a majority.
+
+type: register
+operations: { read: 3, write: 1 }
+keys: 2
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - repeat: 3
+    phases:
+      - faults:
+          - { pause: primary, until: { event: write-elsewhere, plus: 500ms } }
+          - { partition: { isolate: primary }, until: { event: others-end, plus: 1500ms } }
+        roles: fixed
+        for: 90s
+      - healthy: 1s
+  - settle: 60s
+
+check: [linearizable, convergent]

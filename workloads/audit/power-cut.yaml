@@ -1,0 +1,20 @@
+# yaml-language-server: $schema=../schema.json
+# Cuts the power to all nodes at once. Finds writes that were acknowledged
+# before they were synced to disk.
+
+type: register
+operations: { read: 1, write: 1 }
+keys: 20
+writes-per-key: auto
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 3s
+  - power-cut: all
+    for: 1s
+  - healthy: 2s
+  - settle: 60s
+
+check: [linearizable, convergent, durable]

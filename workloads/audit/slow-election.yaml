@@ -1,0 +1,24 @@
+# yaml-language-server: $schema=../schema.json
+# Isolates the leader while all links are slow. Finds a new leader that serves
+# reads before it has applied the last acknowledged writes.
+
+type: register
+operations: { read: 3, write: 1 }
+keys: 2
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 2s
+  - repeat: 5
+    phases:
+      - faults:
+          - { partition: { isolate: primary }, until: write-elsewhere }
+          - { link: { delay: 100ms }, until: others-end }
+        roles: fixed
+        for: 90s
+      - healthy: 1s
+  - settle: 60s
+
+check: [linearizable, convergent]
