@@ -5,7 +5,6 @@ use splitbrain_checkers::history::Name;
 
 use super::link::LINK;
 use super::{Choice, FaultSpec, FaultTarget};
-use crate::plan::Plan;
 use crate::sandbox::hosts::{CLIENTS, is_clients};
 
 impl FaultSpec {
@@ -21,15 +20,6 @@ impl FaultSpec {
         };
         let is_named = is_named || self.options.iter().any(|(_, value)| mentions_clients(value));
         is_named && is_clients(CLIENTS, cluster)
-    }
-}
-
-impl Plan {
-    /// Whether any fault [names the clients](FaultSpec::names_clients).
-    pub(crate) fn names_clients(&self) -> bool {
-        let nodes = self.target.node_names();
-        let mut faults = self.workload.phases.iter().flat_map(|phase| phase.faults());
-        faults.any(|fault| fault.names_clients(&nodes))
     }
 }
 

@@ -58,6 +58,12 @@ impl Request {
 }
 
 impl Plan {
+    /// Whether any fault names the clients as one end of a link.
+    pub(crate) fn names_clients(&self) -> bool {
+        let nodes = self.target.node_names();
+        self.workload.faults().any(|fault| fault.names_clients(&nodes))
+    }
+
     /// The command that runs it again, whatever the folder it is given in. Where files were named,
     /// which may change, it names the folder of the run.
     pub fn again(&self, folder: &Path) -> String {
