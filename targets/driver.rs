@@ -214,6 +214,11 @@ pub trait Driver: Send + Sync {
     /// The database has no leader by design, or the nodes could not be queried.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String>;
 
+    /// The TCP port that clients connect to on a node that has no [port](Node::port) of its own.
+    fn client_port(&self) -> Option<u16> {
+        None
+    }
+
     /// Whether [`Driver::primary`] is supported.
     fn knows_primary(&self) -> bool {
         true

@@ -120,6 +120,10 @@ impl CassandraDriver {
 
 #[async_trait]
 impl Driver for CassandraDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let (session, levels) = (self.session(cluster, node), self.levels);
         if self.in_twins {

@@ -49,6 +49,10 @@ impl DnsDriver {
 
 #[async_trait]
 impl Driver for DnsDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(DnsClient {

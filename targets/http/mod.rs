@@ -251,6 +251,10 @@ impl HttpDriver {
 
 #[async_trait]
 impl Driver for HttpDriver {
+    fn client_port(&self) -> Option<u16> {
+        self.described.port
+    }
+
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(self.client(&self.described.registers, cluster, node))
     }

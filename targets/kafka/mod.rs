@@ -86,6 +86,10 @@ impl KafkaDriver {
 
 #[async_trait]
 impl Driver for KafkaDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Connections are opened on demand.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(KafkaClient::new(self.clone(), cluster.clone(), node.name.clone())))

@@ -43,6 +43,10 @@ impl MemcachedDriver {
 
 #[async_trait]
 impl Driver for MemcachedDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(MemcachedClient {

@@ -102,6 +102,10 @@ impl MongodbDriver {
 
 #[async_trait]
 impl Driver for MongodbDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(view::PORT)
+    }
+
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let view = self.view(cluster, Some(&node.name))?;
         Ok(Box::new(MongodbClient {

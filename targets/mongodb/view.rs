@@ -21,7 +21,7 @@ use crate::section::Mistake;
 pub const DATABASE: &str = "splitbrain";
 pub const COLLECTION: &str = "registers";
 /// Where a node listens unless it says otherwise.
-const PORT: u16 = 27017;
+pub(super) const PORT: u16 = 27017;
 /// The shortest interval that the protocol allows.
 const HEARTBEAT: Duration = Duration::from_millis(500);
 /// More than there are requests in flight: one that hangs holds up no other.

@@ -10,7 +10,7 @@ use crate::section::{Mistake, Section};
 use crate::transaction::MAX_CONNECTIONS;
 
 /// Where a node listens unless it says otherwise.
-const PORT: u16 = 3306;
+pub(super) const PORT: u16 = 3306;
 /// The longest message that is sent, in bytes; given so that no connection has to ask for it.
 const MESSAGE_MAX: usize = 1 << 20;
 /// Idle seconds after which a server closes a connection, as servers have it by default.

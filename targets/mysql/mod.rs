@@ -108,6 +108,10 @@ impl MysqlDriver {
 
 #[async_trait]
 impl Driver for MysqlDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(account::PORT)
+    }
+
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(self.client(cluster, node)))

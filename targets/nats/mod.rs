@@ -87,6 +87,10 @@ impl NatsDriver {
 
 #[async_trait]
 impl Driver for NatsDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// The connection is opened when a request needs it.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(self.client(cluster, node)))

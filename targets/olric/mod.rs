@@ -41,6 +41,10 @@ impl OlricDriver {
 
 #[async_trait]
 impl Driver for OlricDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// A connection is opened when a request needs it.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let address = node.address(PORT).to_string();

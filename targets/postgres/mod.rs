@@ -207,6 +207,10 @@ fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Ac
 
 #[async_trait]
 impl Driver for PostgresDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Creates the table if it is not there; the client's connections are those of its node.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let pools = self.pools(cluster, node);

@@ -90,6 +90,10 @@ impl RabbitmqDriver {
 
 #[async_trait]
 impl Driver for RabbitmqDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(if self.login.tls.is_some() { PORT_OF_TLS } else { PORT })
+    }
+
     /// The connection is opened when a request needs it.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let usual = if self.login.tls.is_some() { PORT_OF_TLS } else { PORT };

@@ -95,6 +95,10 @@ impl RedisDriver {
 
 #[async_trait]
 impl Driver for RedisDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         Ok(Box::new(self.client(cluster, node, None)))

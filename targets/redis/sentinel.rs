@@ -56,6 +56,10 @@ impl SentinelDriver {
 
 #[async_trait]
 impl Driver for SentinelDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());

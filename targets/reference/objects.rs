@@ -75,6 +75,10 @@ impl ReferenceDriver {
 
 #[async_trait]
 impl Driver for ReferenceDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(super::PORT)
+    }
+
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         self.registers.connect(cluster, node).await
     }

@@ -79,6 +79,10 @@ impl ZooKeeperDriver {
 
 #[async_trait]
 impl Driver for ZooKeeperDriver {
+    fn client_port(&self) -> Option<u16> {
+        Some(PORT)
+    }
+
     /// A session is opened when a request needs it.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
