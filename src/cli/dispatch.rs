@@ -11,6 +11,10 @@ impl CommandLine {
         match self.command {
             AnyCommand::Basic(command) => basic(*command, self.verbose),
             AnyCommand::Audit(arguments) => commands::audit::audit(&arguments),
+            AnyCommand::Up(arguments) => commands::up::up(&arguments, self.verbose),
+            AnyCommand::Inject(arguments) => commands::control::inject(&arguments),
+            AnyCommand::Status(arguments) => commands::control::status(&arguments),
+            AnyCommand::Revert(arguments) => commands::control::revert(&arguments),
         }
     }
 }

@@ -5,7 +5,9 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 
-use super::{AuditArguments, Command};
+use super::{
+    AuditArguments, Command, ControlArguments, InjectArguments, RevertArguments, UpArguments,
+};
 use crate::support::screen::COLUMNS;
 
 /// Fault injection testing for distributed databases
@@ -37,6 +39,22 @@ pub enum AnyCommand {
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
     #[command(display_order = 2)]
     Audit(Box<AuditArguments>),
+    /// Start a cluster and keep it up, to inject faults by hand
+    ///
+    /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
+    /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
+    /// report and a workload that replays the faults.
+    #[command(display_order = 4)]
+    Up(Box<UpArguments>),
+    /// Inject a fault into the cluster of `up`
+    #[command(display_order = 4)]
+    Inject(InjectArguments),
+    /// Show the nodes, the leader and the faults of the cluster of `up`
+    #[command(display_order = 4)]
+    Status(ControlArguments),
+    /// Heal one or all faults of the cluster of `up`
+    #[command(display_order = 4)]
+    Revert(RevertArguments),
 }
 
 impl CommandLine {

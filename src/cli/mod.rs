@@ -8,6 +8,7 @@ mod dispatch;
 mod hunt;
 mod line;
 mod planning;
+mod up;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -26,6 +27,7 @@ pub use hunt::HuntArguments;
 pub(crate) use line::parse;
 pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
+pub use up::{ControlArguments, InjectArguments, RevertArguments, UpArguments};
 
 // Released as an exhaustive enum. New commands go into `AnyCommand`.
 #[derive(Debug, Subcommand)]

@@ -14,7 +14,7 @@ pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     of_types.chain(VARIANTS.iter().chain(OTHERS).chain(AUDIT).copied()).collect()
 });
 
-/// Fixed variants of `register` and `demo`, which recipes and scripts refer to by name. They are neither
+/// Fixed variants of `register` and `demo`, which commands, recipes and scripts refer to by name. They are neither
 /// listed nor suggested, because built-in workloads adapt to the target.
 const VARIANTS: &[(&str, &str)] = &[
     ("register-without-cas", include_str!("../../workloads/register-without-cas.yaml")),
@@ -26,6 +26,7 @@ const VARIANTS: &[(&str, &str)] = &[
     ("register-replica-first", include_str!("../../workloads/register-replica-first.yaml")),
     ("register-light", include_str!("../../workloads/register-light.yaml")),
     ("register-many-keys", include_str!("../../workloads/register-many-keys.yaml")),
+    ("up", include_str!("../../workloads/up.yaml")),
     ("demo-without-cas", include_str!("../../workloads/demo-without-cas.yaml")),
 ];
 

@@ -4,6 +4,7 @@
 //! Everything is recorded as it happens. Nothing is judged here.
 
 pub mod clients;
+pub(crate) mod console;
 pub(crate) mod driver_test;
 mod enough;
 mod feed;
@@ -47,6 +48,7 @@ use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
+use console::Console;
 use feed::Feed;
 use leaders::LeaderSampler;
 use log_follower::LogFollower;
@@ -69,6 +71,18 @@ pub async fn run(
     progress: &Progress,
     stop: watch::Receiver<bool>,
 ) -> Result<Ending, HarnessFault> {
+    run_with(inside, plan, folder, progress, stop, None).await
+}
+
+/// As [`run`]. A `console` takes the place of the timeline.
+pub(crate) async fn run_with(
+    inside: Option<&Inside>,
+    plan: &Plan,
+    folder: &RunFolder,
+    progress: &Progress,
+    stop: watch::Receiver<bool>,
+    console: Option<&Console>,
+) -> Result<Ending, HarnessFault> {
     let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };
     progress.show(&Update {
@@ -82,7 +96,16 @@ pub async fn run(
     let sweeper = sweeper.transpose().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
     let monitor = Arc::new(Monitor::new(folder.clone()));
     let stop = or_crash(stop, Arc::clone(&monitor));
-    let run = Run { plan, folder, driver, sweeper: sweeper.map(Arc::new), progress, stop, monitor };
+    let run = Run {
+        plan,
+        folder,
+        driver,
+        sweeper: sweeper.map(Arc::new),
+        progress,
+        stop,
+        monitor,
+        console,
+    };
     let ending = run.on_backend(inside).await?;
     progress.finish();
     Ok(ending)
@@ -112,6 +135,7 @@ struct Run<'a> {
     progress: &'a Progress,
     stop: watch::Receiver<bool>,
     monitor: Arc<Monitor>,
+    console: Option<&'a Console>,
 }
 
 type Faulted = mpsc::UnboundedReceiver<HarnessFault>;
@@ -150,6 +174,7 @@ impl Run<'_> {
         let session = async {
             let handles = backend.open(clock).await?;
             let (shared, clients) = self.clients(clock, faults, &*backend).await?;
+            self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
             Ok(Session::new(plan, folder, handles, Arc::clone(&self.monitor), shared, clients))
         };
         let played = self.play(session, clock, &mut faulted).await;
@@ -196,7 +221,10 @@ impl Run<'_> {
                 .map_err(no_thread)?;
             let _follower = self.follow_logs(feed, clock)?;
             let mut timeline = Timeline::new(self.plan, &session);
-            let played = timeline.play(self.progress, self.stop.clone()).await;
+            let played = match self.console {
+                Some(console) => console.play(self, &session).await,
+                None => timeline.play(self.progress, self.stop.clone()).await,
+            };
             if played.is_err() && self.monitor.first_crash().is_some() {
                 timeline.end().await?;
             }

@@ -10,6 +10,7 @@ use nix::sys::signal::{self as signals, SaFlags, SigAction, SigHandler, SigSet};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
+use super::console::Console;
 use crate::backend::cluster::command;
 use crate::plan::Plan;
 use crate::plan::drivers;
@@ -28,9 +29,10 @@ pub fn record(
     inside: Option<&Inside>,
     folder: &RunFolder,
     progress_json: bool,
+    console: Option<&Console>,
     verbose: u8,
 ) -> Exit {
-    match try_to_record(inside, folder, progress_json, verbose) {
+    match try_to_record(inside, folder, progress_json, console, verbose) {
         Ok(Ok(())) => Exit::Valid,
         Ok(Err(fault)) => {
             say(format!("splitbrain: {fault}"));
@@ -47,6 +49,7 @@ fn try_to_record(
     inside: Option<&Inside>,
     folder: &RunFolder,
     progress_json: bool,
+    console: Option<&Console>,
     verbose: u8,
 ) -> io::Result<Result<(), HarnessFault>> {
     logging::start(&folder.log(), verbose)?;
@@ -61,7 +64,7 @@ fn try_to_record(
     // One worker: the clients have threads of their own.
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    runtime.block_on(play(inside, &plan, folder, progress_json))
+    runtime.block_on(play(inside, &plan, folder, progress_json, console))
 }
 
 /// Runs, and keeps in `run.json` how that ended.
@@ -70,6 +73,7 @@ async fn play(
     plan: &Plan,
     folder: &RunFolder,
     progress_json: bool,
+    console: Option<&Console>,
 ) -> io::Result<Result<(), HarnessFault>> {
     let mut record = RunRecord {
         splitbrain: env!("CARGO_PKG_VERSION").into(),
@@ -88,7 +92,7 @@ async fn play(
     let attached = plan.target.is_attached().then(|| plan.request.target.clone());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
-    let result = run::run(inside, plan, folder, &progress, stopped).await;
+    let result = run::run_with(inside, plan, folder, &progress, stopped, console).await;
     let ending = (result.clone())
         .unwrap_or_else(|fault| Ending::Fault { message: fault.to_string(), log: fault.log() });
     progress.finish();

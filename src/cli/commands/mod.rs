@@ -6,6 +6,7 @@ pub mod check;
 pub mod clock;
 pub mod compare;
 mod consent;
+pub mod control;
 pub mod cost;
 pub mod demo;
 pub mod disk;
@@ -25,6 +26,7 @@ pub mod run;
 pub mod schema;
 pub mod shell;
 pub mod targets;
+pub mod up;
 
 use std::fmt::Display;
 

@@ -10,6 +10,7 @@ use crate::cli::RunArguments;
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
+use crate::run::console::Console;
 use crate::run::recording;
 use crate::sandbox::{self, Running, Side};
 use crate::store::RunFolder;
@@ -35,10 +36,20 @@ pub(super) fn played_for(
     purpose: Purpose,
     verbose: u8,
 ) -> Result<Conclusion, Exit> {
-    let Planned { plan, cut_before } = planned(&arguments.plan)?;
+    play(planned(&arguments.plan)?, arguments, purpose, None, verbose)
+}
+
+/// Records and judges a planned run. A `console` takes the place of its timeline.
+pub(super) fn play(
+    Planned { plan, cut_before }: Planned,
+    arguments: &RunArguments,
+    purpose: Purpose,
+    console: Option<Console>,
+    verbose: u8,
+) -> Result<Conclusion, Exit> {
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
-    for told in outlook(&plan) {
+    for told in outlook(&plan).into_iter().filter(|_| console.is_none()) {
         screen::say(format!("splitbrain: {told}"));
     }
     consent::ask(&plan, arguments.yes)?;
@@ -49,7 +60,8 @@ pub(super) fn played_for(
     }
     let node_data = (!plan.target.is_attached()).then(NodeData::new).transpose().map_err(fault)?;
     let exit_code = if plan.target.is_attached() {
-        let exit = recording::record(None, &folder, arguments.progress_json, verbose);
+        let exit =
+            recording::record(None, &folder, arguments.progress_json, console.as_ref(), verbose);
         recording::end_by_interrupts_again();
         exit as i32
     } else {
@@ -58,8 +70,13 @@ pub(super) fn played_for(
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);
                 }
-                let exit =
-                    recording::record(Some(&inside), &folder, arguments.progress_json, verbose);
+                let exit = recording::record(
+                    Some(&inside),
+                    &folder,
+                    arguments.progress_json,
+                    console.as_ref(),
+                    verbose,
+                );
                 // If this fails, the supervisor reports it when it needs the data.
                 let _ = node_data.as_ref().map(|data| data.share(&plan.target.node_names()));
                 std::process::exit(exit as i32);
@@ -75,6 +92,8 @@ pub(super) fn played_for(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
+    // The console has rewritten the plan with the faults that were injected.
+    let plan = console.map_or(Ok(plan), |_| folder.plan().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
         screen::say(format!("splitbrain: {why}"));
         return Err(without_verdict(arguments, &folder, exit, &why));
@@ -127,7 +146,7 @@ fn without_verdict(arguments: &RunArguments, folder: &RunFolder, exit: Exit, why
     exit
 }
 
-fn say(arguments: &RunArguments, conclusion: &Conclusion) -> Exit {
+pub(super) fn say(arguments: &RunArguments, conclusion: &Conclusion) -> Exit {
     if arguments.json {
         match serde_json::to_string_pretty(&conclusion.summary) {
             Ok(text) => println!("{text}"),

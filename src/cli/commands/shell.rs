@@ -25,8 +25,9 @@ pub fn shell(arguments: &ShellArguments) -> Exit {
 fn newest(results: &Path, node: &str) -> Option<PathBuf> {
     let has_node = |running: &Running| running.nodes.iter().any(|name| &**name == node);
     let started = |run: &Path| Running::path(run).metadata().and_then(|data| data.modified()).ok();
-    runs_that_are_up(results, DEEPEST)
+    run_directories(results)
         .into_iter()
+        .filter_map(|run| Running::read(&run).ok().map(|running| (run, running)))
         .max_by_key(|(run, running)| (has_node(running), started(run)))
         .map(|(run, _)| run)
 }
@@ -34,18 +35,23 @@ fn newest(results: &Path, node: &str) -> Option<PathBuf> {
 /// How many folders are between `results` and a run at most: a demo has `demo/MODE/WORKLOAD-TARGET`.
 const DEEPEST: usize = 4;
 
-fn runs_that_are_up(folder: &Path, depth: usize) -> Vec<(PathBuf, Running)> {
-    if let Ok(running) = Running::read(folder) {
-        return vec![(folder.to_path_buf(), running)];
+/// The runs under a directory, or the directory itself if it is one.
+pub(super) fn run_directories(root: &Path) -> Vec<PathBuf> {
+    runs_under(root, DEEPEST)
+}
+
+fn runs_under(folder: &Path, depth: usize) -> Vec<PathBuf> {
+    if folder.join(PLAN).exists() || Running::path(folder).exists() {
+        return vec![folder.to_path_buf()];
     }
-    if depth == 0 || folder.join(PLAN).exists() {
+    if depth == 0 {
         return Vec::new();
     }
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     entries
         .map(|entry| entry.path())
         .filter(|path| path.is_dir() && !path.is_symlink())
-        .flat_map(|path| runs_that_are_up(&path, depth - 1))
+        .flat_map(|path| runs_under(&path, depth - 1))
         .collect()
 }
 

@@ -77,6 +77,11 @@ impl ActivePartitions {
         Ok(removed.map(|(_, block)| block).zip(findings))
     }
 
+    /// The links between nodes on which all traffic is blocked.
+    pub fn links(&self) -> BTreeSet<Link> {
+        self.wanted().combined().1.map(|cut| cut.links).unwrap_or_default()
+    }
+
     async fn apply(&self) -> Result<(), HarnessFault> {
         // Partitions that start or end at the same moment make one change.
         tokio::task::yield_now().await;

@@ -8,13 +8,13 @@ mod partitions;
 mod roles;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time, Value};
-use splitbrain_checkers::partition::Pulse;
+use splitbrain_checkers::partition::{Link, Pulse};
 use tokio::task::JoinHandle;
 
 use super::clients::{NodeClients, Shared};
@@ -199,6 +199,15 @@ impl Session {
     /// The faults that are in effect, oldest first: `isolate n1 (primary)`.
     pub fn labels(&self) -> Vec<String> {
         self.active.borrow().values().map(|fault| fault.record.label(&self.nodes)).collect()
+    }
+
+    pub fn label(&self, id: FaultId) -> Option<String> {
+        self.active.borrow().get(&id).map(|fault| fault.record.label(&self.nodes))
+    }
+
+    /// The links between nodes that partitions block.
+    pub fn blocked_links(&self) -> BTreeSet<Link> {
+        self.partitions.links()
     }
 
     /// The nodes that a fault affects and when it took effect, unless its heal has started.

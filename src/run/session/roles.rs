@@ -40,7 +40,7 @@ impl Session {
     }
 
     /// Asks once, in the background, so that the fault is not delayed.
-    pub(super) fn look_up_leader(&self) -> JoinHandle<Option<Name>> {
+    pub fn look_up_leader(&self) -> JoinHandle<Option<Name>> {
         let shared = Arc::clone(&self.shared);
         tokio::spawn(async move {
             timeout(LEADER_WITHIN, shared.driver.primary(&shared.cluster)).await.ok()?.ok()?

@@ -1,0 +1,122 @@
+//! `splitbrain inject`, `status` and `revert`: the clients of the control socket of `up`.
+
+use std::io;
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+
+use serde_json::json;
+
+use super::shell::run_directories;
+use super::{fault, refuse};
+use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
+use crate::run::console::protocol::{
+    self, CONTROL, NodeCondition, NodeStatus, Request, Response, Status,
+};
+use crate::support::exit::Exit;
+use crate::support::screen::{self, Screen};
+use crate::support::text;
+
+pub fn inject(arguments: &InjectArguments) -> Exit {
+    send(&arguments.control, &Request::Inject { fault: arguments.fault.clone() })
+}
+
+pub fn revert(arguments: &RevertArguments) -> Exit {
+    send(&arguments.control, &Request::Revert { id: arguments.id })
+}
+
+pub fn status(arguments: &ControlArguments) -> Exit {
+    send(arguments, &Request::Status)
+}
+
+fn send(arguments: &ControlArguments, request: &Request) -> Exit {
+    let root = arguments.run.as_deref().unwrap_or(Path::new("results"));
+    let response = match connect(root) {
+        Ok(stream) => protocol::call(stream, request)
+            .unwrap_or_else(|error| Response::Failed(format!("no response from `up`: {error}"))),
+        Err(reason) => Response::Rejected(reason),
+    };
+    let (value, lines) = match &response {
+        Response::Rejected(error) | Response::Failed(error) => {
+            if arguments.json {
+                println!("{}", json!({ "error": error }));
+            }
+            return match response {
+                // The planner's errors are laid out already. Their last line speaks of starting a run.
+                Response::Rejected(_) if error.trim().contains('\n') => {
+                    eprintln!(
+                        "{}",
+                        error.trim_end().rsplit_once("\n\n").map_or(&**error, |it| it.0)
+                    );
+                    Exit::BadArguments
+                }
+                Response::Rejected(_) => refuse(error),
+                _ => fault(error),
+            };
+        }
+        Response::Status(status) => (json!(status), table(status)),
+        Response::Injected(it) if it.active => (json!(it), format!("{}  {}\n", it.id, it.label)),
+        Response::Injected(it) => (json!(it), format!("{}  {} (done)\n", it.id, it.label)),
+        Response::Reverted(faults) => {
+            let line = |it: &protocol::FaultStatus| format!("reverted {}  {}\n", it.id, it.label);
+            let lines = match faults.is_empty() {
+                true => "no fault is in effect\n".into(),
+                false => faults.iter().map(line).collect(),
+            };
+            (json!({ "reverted": faults }), lines)
+        }
+    };
+    match arguments.json {
+        true => println!("{value:#}"),
+        false => print!("{lines}"),
+    }
+    Exit::Valid
+}
+
+/// Connects to the cluster under `root` that came up last.
+fn connect(root: &Path) -> Result<UnixStream, String> {
+    let ready = |run: &Path| run.join(CONTROL).metadata().and_then(|data| data.modified()).ok();
+    let mut runs = run_directories(root);
+    runs.sort_by_key(|run| std::cmp::Reverse(ready(run)));
+    let mut denied = None;
+    for run in runs {
+        match protocol::connect(&run) {
+            Ok(stream) => return Ok(stream),
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+                denied = Some(format!("cannot control the cluster of {}: {error}", run.display()));
+            }
+            Err(_) => {}
+        }
+    }
+    Err(denied.unwrap_or_else(|| {
+        format!(
+            "no cluster is up under {}. Start one with `splitbrain up`, or specify its directory \
+             with --run DIR",
+            root.display()
+        )
+    }))
+}
+
+/// The nodes and the faults in effect.
+pub(super) fn table(status: &Status) -> String {
+    let width = status.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
+    let row = |node: &NodeStatus| {
+        let address = node.address.map(|address| address.to_string()).unwrap_or_default();
+        let state = match node.state {
+            NodeCondition::Up => "up",
+            NodeCondition::Paused => "paused",
+            NodeCondition::Down => "down",
+            NodeCondition::Removed => "removed",
+        };
+        let role = if status.leader.as_ref() == Some(&node.name) { ", leader" } else { "" };
+        format!("  {:width$}  {address:21}  {state}{role}", node.name.as_str())
+    };
+    let mut lines = vec![format!("{} is up", status.target)];
+    lines.extend(status.nodes.iter().map(row));
+    if let Some(note) = &status.note {
+        lines.extend(screen::wrap(note, Screen::stdout().columns));
+    }
+    lines.push(if status.faults.is_empty() { "No faults" } else { "Faults" }.into());
+    let faults = status.faults.iter();
+    lines.extend(faults.map(|fault| format!("  {}  {}", fault.id, text::plain(&fault.label))));
+    lines.join("\n") + "\n"
+}

@@ -1,0 +1,122 @@
+//! `splitbrain up`: a cluster to inject faults into by hand.
+
+use std::sync::Arc;
+
+use splitbrain_injectors::{clock, disk};
+
+use super::loading::{Planned, with_registry};
+use super::run::{play, say};
+use super::{control, refuse};
+use crate::analysis::Purpose;
+use crate::cli::{PlanArguments, RunArguments, UpArguments};
+use crate::plan::{Mistakes, Plan, Request, load, quoted};
+use crate::run::console::protocol::Status;
+use crate::run::console::{Console, Planner, WORKLOAD_FILE};
+use crate::support::exit::Exit;
+use crate::support::screen::{self, Screen};
+
+const WORKLOAD: &str = "up";
+const TARGET: &str = "reference";
+/// Needs no preparation, and every cluster supports it.
+const ANY_FAULT: &str = "pause: one";
+const ADMIN: [&str; 4] = ["transfer-leader", "snapshot", "compact", "defragment"];
+
+pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
+    session(arguments, verbose).unwrap_or_else(|exit| exit)
+}
+
+fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
+    let default_target = if arguments.workload.is_none() { TARGET } else { "" };
+    let request = Request {
+        workload: arguments.workload.clone().unwrap_or_else(|| WORKLOAD.into()),
+        target: arguments.target.clone().unwrap_or_else(|| default_target.into()),
+        set: arguments.set.clone(),
+        seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
+        ..Request::default()
+    };
+    let plan = prepared(&request, arguments)?;
+    let run = run_arguments(&request, arguments);
+    let planner: Planner = Arc::new(move |faults, seed| {
+        let request = Request { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
+        try_load(&request).map_err(|mistakes| mistakes.render(Screen::PLAIN))
+    });
+    let is_json = arguments.json;
+    let announce = Box::new(move |status: &Status| announce(status, is_json));
+    let console = Console::open(&plan, arguments.port, planner, announce).map_err(refuse)?;
+    let planned = Planned { plan, cut_before: Vec::new() };
+    let conclusion = play(planned, &run, Purpose::Test, Some(console), verbose)?;
+    let exit = say(&run, &conclusion);
+    let file = format!("{}/{WORKLOAD_FILE}", conclusion.data.scope.folder);
+    screen::say(format!("To replay the faults: splitbrain run {}", quoted(&file)));
+    Ok(exit)
+}
+
+/// A plan with an example of every fault that the target and this host support, so that the cluster is
+/// started with all that they need.
+fn prepared(request: &Request, arguments: &UpArguments) -> Result<Plan, Exit> {
+    let mut request = request.clone();
+    request.fault = match arguments.allow.is_empty() {
+        true => vec![ANY_FAULT.into()],
+        false => arguments.allow.clone(),
+    };
+    let mut plan = with_registry(|registry| load(&request, registry))?;
+    let mut examples = vec!["link: { delay: 1ms }".to_string(), "member: { remove: one }".into()];
+    // Client hosts would break an external driver that connects to 127.0.0.1.
+    if plan.target.driver != "external" {
+        examples.push("link: { delay: 1ms, to: clients }".into());
+    }
+    examples.extend(ADMIN.map(|operation| format!("admin: {operation}")));
+    if !arguments.native {
+        examples.extend(clock::refusal().is_none().then(|| "clock: { jump: 1s }".into()));
+        examples.extend(disk::is_allowed().is_ok().then(|| "disk: { slow: 1ms }".into()));
+    }
+    for example in examples {
+        request.fault.push(example);
+        // A membership change may need programs that are not installed.
+        match try_load(&request).ok().filter(|more| missing(more) <= missing(&plan)) {
+            Some(more) => plan = more,
+            None => drop(request.fault.pop()),
+        }
+    }
+    Ok(plan)
+}
+
+fn missing(plan: &Plan) -> usize {
+    super::loading::missing_programs(&plan.target).len()
+}
+
+fn try_load(request: &Request) -> Result<Plan, Mistakes> {
+    with_registry(|registry| Ok(load(request, registry))).expect("the closure does not fail")
+}
+
+fn run_arguments(request: &Request, arguments: &UpArguments) -> RunArguments {
+    RunArguments {
+        plan: PlanArguments {
+            workload: request.workload.clone(),
+            target: arguments.target.clone(),
+            set: request.set.clone(),
+            control: false,
+            fault: Vec::new(),
+            seed: request.seed,
+            time: None,
+            expect: Vec::new(),
+        },
+        results: arguments.results.clone(),
+        yes: arguments.yes,
+        cuts_per_year: None,
+        json: arguments.json,
+        progress_json: false,
+    }
+}
+
+fn announce(status: &Status, is_json: bool) {
+    if is_json {
+        return println!("{}", serde_json::to_string(status).unwrap_or_default());
+    }
+    println!("{}", control::table(status));
+    println!("In another terminal, in this directory:");
+    println!("  splitbrain inject 'partition: {{ isolate: one }}'");
+    println!("  splitbrain status");
+    println!("  splitbrain revert");
+    println!("Press Ctrl-C to heal all faults, check the history and write the report.");
+}

@@ -1,0 +1,75 @@
+//! The arguments of `up` and of the commands that control it.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct UpArguments {
+    /// Built-in workload or workload file for the clients; its faults are ignored [default: a light
+    /// register workload]
+    pub workload: Option<String>,
+    /// Built-in target (see `splitbrain list targets`) or target file [default: the workload's
+    /// `target`, or reference]
+    #[arg(long, short)]
+    pub target: Option<String>,
+    /// Choose a setting of the target (repeatable)
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
+    /// Forward this and the following loopback ports to the nodes [default: free ports]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    pub port: Option<u16>,
+    /// Also prepare for this fault (repeatable): memory pressure, a restart with other settings, or
+    /// a kill on an existing cluster
+    #[arg(long, value_name = "FAULT")]
+    pub allow: Vec<String>,
+    /// Do not simulate disks and clocks. Servers run faster, but power cuts, disk faults and clock
+    /// skew are not available
+    #[arg(long)]
+    pub native: bool,
+    /// Seed for all random choices [default: random]
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Directory for the results
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
+    /// Skip the confirmation before the first run on an existing cluster
+    #[arg(long)]
+    pub yes: bool,
+    /// Print the status as one line of JSON when the cluster is ready, and the result as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Which `splitbrain up` a command controls, and how it prints.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct ControlArguments {
+    /// Run directory, or a results directory to search [default: the latest cluster that is up
+    /// under ./results]
+    #[arg(long, visible_alias = "results", value_name = "DIR")]
+    pub run: Option<PathBuf>,
+    /// Print as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct InjectArguments {
+    /// A fault as in a workload, such as 'kill: primary' (see `splitbrain list faults`). With `for`,
+    /// it is reverted after that time: '{ pause: n1, for: 5s }'
+    pub fault: String,
+    #[command(flatten)]
+    pub control: ControlArguments,
+}
+
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct RevertArguments {
+    /// The fault's ID, as `inject` and `status` print it [default: all faults]
+    pub id: Option<u64>,
+    #[command(flatten)]
+    pub control: ControlArguments,
+}

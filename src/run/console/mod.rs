@@ -1,0 +1,170 @@
+//! `splitbrain up`: a session that takes its faults from a control socket instead of a timeline.
+
+pub mod ports;
+mod prepared;
+pub mod protocol;
+mod replay;
+mod service;
+
+use std::io;
+use std::net::SocketAddr;
+use std::os::unix::net::UnixListener;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use splitbrain_checkers::history::Value;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::UnixStream;
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use super::clients::NodeClients;
+use super::session::Session;
+use super::timeline::Timeline;
+use super::{Run, no_thread, or_crash, stopped};
+use crate::backend::Backend;
+use crate::plan::{Phase, Plan, drivers};
+use crate::store::Ending;
+use crate::support::error::HarnessFault;
+use ports::Forward;
+use protocol::{CONTROL, Response, Status};
+use service::Service;
+pub use service::WORKLOAD_FILE;
+
+/// How long clients keep running after the last heal, so that the report shows the recovery.
+const RECOVERY: Duration = Duration::from_secs(2);
+const REQUEST_WITHIN: Duration = Duration::from_secs(5);
+const LONGEST_REQUEST: u64 = 1 << 20;
+
+/// Plans the run's workload with these faults at once and this seed. The error is text for people.
+pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<Plan, String> + Send + Sync>;
+
+/// The sockets of `splitbrain up`, bound on the host.
+pub struct Console {
+    listener: UnixListener,
+    socket_name: String,
+    /// Empty for an existing cluster.
+    forwards: Vec<Forward>,
+    /// Where a client on the host connects, in cluster order.
+    addresses: Vec<Option<SocketAddr>>,
+    planner: Planner,
+    /// Called once, when the cluster is ready.
+    announce: Box<dyn Fn(&Status)>,
+}
+
+impl Console {
+    /// Must be called before the sandbox is entered. The nodes get consecutive ports from `first_port`,
+    /// or free ones.
+    ///
+    /// # Errors
+    /// If a port is taken.
+    pub fn open(
+        plan: &Plan,
+        first_port: Option<u16>,
+        planner: Planner,
+        announce: Box<dyn Fn(&Status)>,
+    ) -> Result<Console, String> {
+        let usual = drivers::driver(&plan.target)?.client_port();
+        let (mut forwards, mut addresses) = (Vec::new(), Vec::new());
+        for (number, node) in plan.target.nodes.iter().enumerate() {
+            let mut address = node.port.or(usual).map(|port| SocketAddr::from((node.ip, port)));
+            if let Some(inside) = address.filter(|_| !plan.target.is_attached()) {
+                let port = first_port.map_or(Some(0), |first| first.checked_add(number as u16));
+                let port = port.ok_or("`--port` leaves no port for the last node")?;
+                let forward = Forward::bind(port, inside).map_err(|error| {
+                    format!("cannot listen on 127.0.0.1:{port}: {error}. Choose another `--port`")
+                })?;
+                address = Some(forward.address);
+                forwards.push(forward);
+            }
+            addresses.push(address);
+        }
+        let (listener, socket_name) = protocol::listen()
+            .map_err(|error| format!("cannot create the control socket: {error}"))?;
+        Ok(Console { listener, socket_name, forwards, addresses, planner, announce })
+    }
+
+    pub(super) fn forward(&self, plan: &Plan, backend: &dyn Backend) -> Result<(), HarnessFault> {
+        let nodes = plan.target.nodes.iter().zip(&self.addresses);
+        let nodes = nodes.filter(|(_, address)| address.is_some());
+        for ((node, _), forward) in nodes.zip(&self.forwards) {
+            forward.start(backend.client_entry(node)).map_err(no_thread)?;
+        }
+        Ok(())
+    }
+
+    /// Serves requests until the run is stopped. Then it heals all faults and ends like a timeline.
+    pub(super) async fn play(
+        &self,
+        run: &Run<'_>,
+        session: &Session,
+    ) -> Result<Ending, HarnessFault> {
+        session.mark("healthy", Value::Nil)?;
+        session.clients.iter().for_each(NodeClients::resume);
+        let service = Service::new(self, run.plan, session, &run.stop);
+        service.save()?;
+        run.folder.write(CONTROL, self.socket_name.as_bytes()).map_err(HarnessFault::unwritten)?;
+        run.progress.finish();
+        (self.announce)(&service.status().await);
+        let served = self.serve(&service, &run.stop).await;
+        // A file that stays names a socket that is gone.
+        let _ = std::fs::remove_file(run.folder.path().join(CONTROL));
+        served?;
+        service.revert_all().await?;
+        let mut ending = run.plan.clone();
+        ending.workload.phases.retain(Phase::is_settle);
+        ending.workload.phases.insert(0, Phase::Healthy { length: RECOVERY });
+        // Ctrl-C is the normal end here. Only a crash cuts the final reads short.
+        let has_crashed = run.monitor.first_crash().is_some();
+        let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));
+        Timeline::new(&ending, session).play(run.progress, crash).await
+    }
+
+    /// Returns when the run is stopped and the requests in progress are done.
+    async fn serve(
+        &self,
+        service: &Service<'_>,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<(), HarnessFault> {
+        let failed = |error: io::Error| HarnessFault::Sandbox(format!("control socket: {error}"));
+        let listener = self.listener.try_clone().and_then(tokio::net::UnixListener::from_std);
+        let listener = listener.map_err(failed)?;
+        let mut requests = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                () = stopped(stop) => break,
+                Some(done) = requests.next() => done?,
+                accepted = listener.accept() => {
+                    requests.push(respond(service, accepted.map_err(failed)?.0));
+                }
+            }
+        }
+        while let Some(done) = requests.next().await {
+            done?;
+        }
+        Ok(())
+    }
+}
+
+/// Handles one connection. For a fault with `for`, this includes its heal.
+async fn respond(service: &Service<'_>, mut stream: UnixStream) -> Result<(), HarnessFault> {
+    let mut line = String::new();
+    if protocol::is_same_user(&stream) {
+        let mut reader = BufReader::new((&mut stream).take(LONGEST_REQUEST));
+        let _ = timeout(REQUEST_WITHIN, reader.read_line(&mut line)).await;
+    }
+    // A client connects without a request to find out whether the cluster is up.
+    let Ok(request) = serde_json::from_str(&line) else { return Ok(()) };
+    let handled = service.handle(request).await;
+    let response = handled.clone().unwrap_or_else(|error| Response::Failed(error.to_string()));
+    let line = serde_json::to_string(&response).unwrap_or_default() + "\n";
+    // The client may have stopped waiting.
+    let _ = stream.write_all(line.as_bytes()).await;
+    drop(stream);
+    match handled? {
+        Response::Injected(fault) => service.expire(fault.id).await,
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,130 @@
+//! The control socket of `splitbrain up`: one JSON line from the client, and one in response.
+//!
+//! The socket has an abstract name, so it vanishes with its process. Such a socket has no file
+//! permissions. Instead each side checks that its peer is the same user.
+
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::SocketAddr;
+use std::os::fd::AsFd;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{self, UnixListener, UnixStream};
+use std::path::{Path, PathBuf};
+
+use nix::sys::socket::{getsockopt, sockopt};
+use nix::unistd::Uid;
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+
+/// The file in the run's directory that holds the socket's name while the cluster is up.
+pub const CONTROL: &str = "control";
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "command", rename_all = "kebab-case")]
+pub enum Request {
+    /// `fault` is written as for `--fault`.
+    Inject {
+        fault: String,
+    },
+    /// All faults if there is no `id`.
+    Revert {
+        id: Option<u64>,
+    },
+    Status,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Response {
+    Injected(FaultStatus),
+    Reverted(Vec<FaultStatus>),
+    Status(Status),
+    /// Nothing was changed.
+    Rejected(String),
+    /// The harness failed, and the cluster is being shut down.
+    Failed(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Status {
+    pub target: String,
+    /// The run's directory.
+    pub run: PathBuf,
+    pub leader: Option<Name>,
+    pub nodes: Vec<NodeStatus>,
+    pub faults: Vec<FaultStatus>,
+    /// The links that partitions block, each as `[from, to]`.
+    pub blocked: Vec<[Name; 2]>,
+    /// Why the addresses may not be enough for a client on the host.
+    pub note: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeStatus {
+    pub name: Name,
+    /// Where a client on the host connects. `None` if the driver does not know the port.
+    pub address: Option<SocketAddr>,
+    pub state: NodeCondition,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeCondition {
+    Up,
+    Paused,
+    Down,
+    Removed,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FaultStatus {
+    pub id: u64,
+    /// Its kind: `partition`.
+    pub fault: String,
+    /// With the nodes that it affects: `isolate n1 (primary)`.
+    pub label: String,
+    pub nodes: Vec<Name>,
+    /// When it took effect, in seconds on the run's clock.
+    pub since: f64,
+    /// False for a fault without a duration, such as `restart`.
+    pub active: bool,
+}
+
+/// Binds a socket with a random name, in the network namespace of the caller.
+pub fn listen() -> io::Result<(UnixListener, String)> {
+    let name = format!("splitbrain-{:032x}", rand::random::<u128>());
+    let listener = UnixListener::bind_addr(&net::SocketAddr::from_abstract_name(&name)?)?;
+    listener.set_nonblocking(true)?;
+    Ok((listener, name))
+}
+
+/// In a user namespace, the IDs of all other users map to one that is not ours.
+pub fn is_same_user(socket: &impl AsFd) -> bool {
+    let peer = getsockopt(socket, sockopt::PeerCredentials);
+    peer.is_ok_and(|peer| peer.uid() == Uid::effective().as_raw())
+}
+
+/// Connects to the `splitbrain up` that records in this directory.
+///
+/// # Errors
+/// If it is not up, or belongs to another user.
+pub fn connect(run: &Path) -> io::Result<UnixStream> {
+    let name = std::fs::read_to_string(run.join(CONTROL))?;
+    let stream = UnixStream::connect_addr(&net::SocketAddr::from_abstract_name(name.trim())?)?;
+    match is_same_user(&stream) {
+        true => Ok(stream),
+        false => Err(io::Error::new(io::ErrorKind::PermissionDenied, "it belongs to another user")),
+    }
+}
+
+/// Sends a request and waits for its response.
+///
+/// # Errors
+/// If the cluster is shut down first.
+pub fn call(mut stream: UnixStream, request: &Request) -> io::Result<Response> {
+    stream.write_all(format!("{}\n", serde_json::to_string(request)?).as_bytes())?;
+    let mut line = String::new();
+    match BufReader::new(stream).read_line(&mut line)? {
+        0 => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "it is shutting down")),
+        _ => Ok(serde_json::from_str(&line)?),
+    }
+}

@@ -1,0 +1,248 @@
+//! Carries out the requests of the control socket on a session.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use splitbrain_checkers::history::{Name, Time};
+use tokio::sync::{Mutex, watch};
+use tokio::time::sleep_until;
+
+use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response, Status};
+use super::replay::{self, Injected};
+use super::{Console, RECOVERY, ports, prepared};
+use crate::faults::{self, FaultId, FaultSpec, NodeState, Roles};
+use crate::plan::{self, Check, Phase, Plan, stored};
+use crate::run::session::Session;
+use crate::run::stopped;
+use crate::store::PLAN;
+use crate::support::error::HarnessFault;
+
+/// The workload that replays the session, in the run's directory.
+pub const WORKLOAD_FILE: &str = "workload.yaml";
+
+/// A shorter fault could not be verified.
+const SHORTEST: Duration = Duration::from_millis(200);
+
+pub struct Service<'a> {
+    console: &'a Console,
+    plan: &'a Plan,
+    session: &'a Session,
+    stop: &'a watch::Receiver<bool>,
+    start: Time,
+    faults: RefCell<BTreeMap<u64, Entry>>,
+    /// Gives each request its own random choices.
+    requests: Cell<u64>,
+    /// A fault is validated together with those in effect, so one is injected at a time.
+    injecting: Mutex<()>,
+}
+
+struct Entry {
+    text: String,
+    spec: FaultSpec,
+    status: FaultStatus,
+    from: Time,
+    /// `None` until its heal starts.
+    to: Option<Time>,
+}
+
+impl<'a> Service<'a> {
+    pub fn new(
+        console: &'a Console,
+        plan: &'a Plan,
+        session: &'a Session,
+        stop: &'a watch::Receiver<bool>,
+    ) -> Service<'a> {
+        let (start, (faults, requests, injecting)) =
+            (session.shared.clock.now(), Default::default());
+        Service { console, plan, session, stop, start, faults, requests, injecting }
+    }
+
+    /// # Errors
+    /// If a fault could not be injected or healed. The run must end.
+    pub async fn handle(&self, request: Request) -> Result<Response, HarnessFault> {
+        Ok(match request {
+            Request::Status => Response::Status(self.status().await),
+            Request::Inject { fault } => self.inject(fault).await?,
+            Request::Revert { id: None } => Response::Reverted(self.revert_all().await?),
+            Request::Revert { id: Some(id) } => match self.revert(id).await? {
+                Some(fault) => Response::Reverted(vec![fault]),
+                None => Response::Rejected(format!(
+                    "fault {id} is not in effect. `splitbrain status` lists those that are"
+                )),
+            },
+        })
+    }
+
+    pub async fn status(&self) -> Status {
+        let leader = match self.session.shared.driver.knows_primary() {
+            true => self.session.look_up_leader().await.unwrap_or_default(),
+            false => None,
+        };
+        let (target, faults) = (&self.plan.target, self.active());
+        let node = |(name, address): (&Name, &Option<_>)| {
+            let affecting = faults.iter().filter(|fault| fault.nodes.contains(name));
+            let state = affecting.map(condition).max().unwrap_or(NodeCondition::Up);
+            NodeStatus { name: name.clone(), address: *address, state }
+        };
+        let addresses = &self.console.addresses;
+        let has_ports = addresses.iter().all(Option::is_some);
+        let blocked = self.session.blocked_links().into_iter();
+        Status {
+            target: target.name.clone(),
+            run: self.session.folder.path().into(),
+            leader,
+            nodes: self.session.nodes.iter().zip(addresses).map(node).collect(),
+            faults,
+            blocked: blocked.map(|link| [link.from, link.to]).collect(),
+            note: ports::limit(&target.driver, has_ports).filter(|_| !target.is_attached()),
+        }
+    }
+
+    /// Heals a fault that has a `for` when its time is up.
+    pub async fn expire(&self, id: u64) -> Result<(), HarnessFault> {
+        let timing = self.faults.borrow().get(&id).map(|it| (it.from, it.spec.timing.lasts));
+        let Some((from, lasts)) = timing.filter(|(_, lasts)| !lasts.is_zero()) else {
+            return Ok(());
+        };
+        let end = self.session.shared.clock.instant(from + lasts);
+        tokio::select! {
+            () = stopped(self.stop) => Ok(()),
+            () = sleep_until(end.into()) => self.revert(id).await.map(drop),
+        }
+    }
+
+    pub async fn revert_all(&self) -> Result<Vec<FaultStatus>, HarnessFault> {
+        let latest_first = self.active().into_iter().rev().map(|fault| self.revert(fault.id));
+        let reverted = try_join_all(latest_first).await?;
+        self.save()?;
+        Ok(reverted.into_iter().flatten().rev().collect())
+    }
+
+    /// Rewrites the run's plan with the faults so far, and writes the workload that replays them.
+    pub fn save(&self) -> Result<(), HarnessFault> {
+        let (folder, now) = (&self.session.folder, self.session.shared.clock.now());
+        let injected = |entry: &Entry| Injected {
+            spec: entry.spec.clone(),
+            from: entry.from,
+            to: entry.to.unwrap_or(now),
+        };
+        let faults: Vec<Injected> = self.faults.borrow().values().map(injected).collect();
+        let mut plan = self.plan.clone();
+        let settle = self.plan.workload.phases.iter().filter(|phase| phase.is_settle()).cloned();
+        let workload = &mut plan.workload;
+        workload.phases = replay::phases(&faults, self.start, now + RECOVERY);
+        workload.phases.extend(settle);
+        workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
+        if workload.is_durable_by_default() {
+            workload.checks.push(Check::Durable);
+        }
+        plan.request.workload = folder.path().join(WORKLOAD_FILE).to_string_lossy().into();
+        plan.request.fault.clear();
+        let yaml =
+            stored::to_yaml(&plan).map_err(|error| HarnessFault::History(error.to_string()))?;
+        folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;
+        plan.workload.phases = plan::as_drawn(&plan.workload.phases, &self.session.nodes);
+        // A target file is named relative to the workload's directory.
+        let file = plan.target.folder.as_ref().and(std::path::absolute(&plan.request.target).ok());
+        let target = file.map_or(plan.request.target.clone(), |it| it.to_string_lossy().into());
+        let about =
+            "The faults of a `splitbrain up` session. Replay them with `splitbrain run FILE`.";
+        let text = plan::written(&plan.workload, &target, &plan.request.set, about);
+        folder.write(WORKLOAD_FILE, text.as_bytes()).map_err(HarnessFault::unwritten)
+    }
+
+    async fn inject(&self, text: String) -> Result<Response, HarnessFault> {
+        let _injecting = self.injecting.lock().await;
+        let (spec, roles) = match self.prepare(&text).await {
+            Ok(prepared) => prepared,
+            Err(reason) => return Ok(Response::Rejected(reason)),
+        };
+        let from = self.session.shared.clock.now();
+        let FaultId(id) = self.session.inject(&spec, &roles, 0).await?;
+        let (nodes, began) = self.session.affected(FaultId(id)).unwrap_or_default();
+        let mut status = FaultStatus {
+            id,
+            fault: spec.fault.clone(),
+            label: self.session.label(FaultId(id)).unwrap_or_default(),
+            nodes,
+            since: began.as_secs_f64(),
+            active: true,
+        };
+        let is_brief = spec.is_brief();
+        let entry = Entry { text, spec, status: status.clone(), from, to: None };
+        self.faults.borrow_mut().insert(id, entry);
+        if is_brief {
+            self.revert(id).await?;
+            status.active = false;
+        }
+        self.save()?;
+        Ok(Response::Injected(status))
+    }
+
+    /// Validates a fault as the planner would, and looks up the roles that it needs.
+    async fn prepare(&self, text: &str) -> Result<(FaultSpec, Roles), String> {
+        let wanted = self.planned(vec![text.into()]).await?;
+        let first = wanted.workload.phases.iter().flat_map(Phase::faults).next();
+        let spec = first.ok_or("the text names no fault")?;
+        if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
+            return Err(reason);
+        }
+        let in_effect = |entry: &Entry| entry.to.is_none().then(|| entry.text.clone());
+        let mut together: Vec<String> =
+            self.faults.borrow().values().filter_map(in_effect).collect();
+        if !together.is_empty() {
+            together.push(text.into());
+            self.planned(together).await?;
+        }
+        let mut roles = Roles::default();
+        if spec.needs_primary(&self.session.nodes) {
+            roles.primary = Some(self.session.primary().await.map_err(|error| error.to_string())?);
+        }
+        spec.resolve(&self.session.nodes, &roles, 0).map_err(|error| error.to_string())?;
+        Ok((spec, roles))
+    }
+
+    async fn planned(&self, faults: Vec<String>) -> Result<Plan, String> {
+        self.requests.set(self.requests.get() + 1);
+        let seed = self.plan.seed.wrapping_add(self.requests.get());
+        let planner = Arc::clone(&self.console.planner);
+        let planned = tokio::task::spawn_blocking(move || planner(&faults, seed)).await;
+        planned.map_err(|error| error.to_string())?
+    }
+
+    /// `None` if the fault is not in effect.
+    async fn revert(&self, id: u64) -> Result<Option<FaultStatus>, HarnessFault> {
+        let clock = self.session.shared.clock;
+        let held = self.faults.borrow().get(&id).filter(|it| !it.spec.is_brief()).map(|it| it.from);
+        if let Some(from) = held {
+            sleep_until(clock.instant(from + SHORTEST).into()).await;
+        }
+        let status = match self.faults.borrow_mut().get_mut(&id).filter(|it| it.to.is_none()) {
+            Some(entry) => {
+                entry.to = Some(clock.now());
+                FaultStatus { active: false, ..entry.status.clone() }
+            }
+            None => return Ok(None),
+        };
+        self.session.heal(FaultId(id)).await?;
+        self.save()?;
+        Ok(Some(status))
+    }
+
+    fn active(&self) -> Vec<FaultStatus> {
+        let faults = self.faults.borrow();
+        faults.values().filter(|entry| entry.to.is_none()).map(|it| it.status.clone()).collect()
+    }
+}
+
+fn condition(fault: &FaultStatus) -> NodeCondition {
+    match faults::fault(&fault.fault).map(|kind| kind.leaves) {
+        None | Some(NodeState::Up) => NodeCondition::Up,
+        Some(NodeState::Frozen) => NodeCondition::Paused,
+        Some(NodeState::Ended) => NodeCondition::Down,
+        Some(NodeState::Outside) => NodeCondition::Removed,
+    }
+}
