@@ -1,7 +1,8 @@
 //! Links between network namespaces of their own, on this machine's kernel, as an ordinary user has them:
 //! every test runs again in a user namespace, and does its work there.
 
-use std::net::{IpAddr, UdpSocket};
+use std::io::{ErrorKind, Read, Write};
+use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::fd::{AsFd, OwnedFd};
 use std::process::Command;
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::sched::{CloneFlags, setns, unshare};
-use splitbrain_injectors::links::{CHAIN, Counted, Link, Links, Quality, Receiver};
+use splitbrain_injectors::links::{CHAIN, Counted, Impairment, Link, Links, Quality, Receiver};
 use splitbrain_injectors::system_program;
 
 const MS: Duration = Duration::from_millis(1);
@@ -92,6 +93,16 @@ impl World {
         let links =
             Links::open([1, 2].map(receiver).to_vec(), [1, 2].map(link).to_vec(), 7).unwrap();
         World { nodes, links }
+    }
+
+    /// Both ends of a connection from a client on node 2 to a server on node 1.
+    fn connect(&self, ipv6: bool) -> [TcpStream; 2] {
+        let listener = within(&self.nodes[0], || TcpListener::bind((address(1, ipv6), 0))).unwrap();
+        let server = listener.local_addr().unwrap();
+        let client = within(&self.nodes[1], || TcpStream::connect(server)).unwrap();
+        let ends = [client, listener.accept().unwrap().0];
+        ends.iter().for_each(|end| end.set_read_timeout(Some(1_000 * MS)).unwrap());
+        ends
     }
 
     /// Sends datagrams to a node from the other one, one every `gap`; returns how long each that arrived was on
@@ -254,6 +265,82 @@ fn a_layer_may_begin_while_a_packet_is_taken() {
         });
         world.links.remove(below).unwrap();
         world.links.close().unwrap();
+    });
+}
+
+fn impairment(set: fn(&mut Impairment)) -> Impairment {
+    let mut impairment = Impairment::default();
+    set(&mut impairment);
+    impairment
+}
+
+fn read_byte(mut end: &TcpStream) -> Result<u8, ErrorKind> {
+    let mut byte = [0];
+    end.read_exact(&mut byte).map(|()| byte[0]).map_err(|error| error.kind())
+}
+
+#[test]
+fn held_packets_arrive_in_order_before_later_ones() {
+    in_a_sandbox("held_packets_arrive_in_order_before_later_ones", || {
+        let world = World::new();
+        let bind = |node: usize| {
+            within(&world.nodes[node - 1], || UdpSocket::bind((address(node, false), 0)))
+        };
+        let (sender, receiver) = (bind(1).unwrap(), bind(2).unwrap());
+        sender.connect(receiver.local_addr().unwrap()).unwrap();
+        receiver.set_read_timeout(Some(500 * MS)).unwrap();
+        let send = |number: u8| assert_eq!(sender.send(&[number]).unwrap(), 1);
+        let receive = || {
+            let mut number = [0];
+            receiver.recv(&mut number).ok().map(|_| number[0])
+        };
+        let layer = world.links.impair(&[(1, impairment(|it| it.hold = true))]).unwrap();
+        (0..50).for_each(send);
+        assert_eq!(receive(), None);
+        assert_eq!(world.links.heal(layer).unwrap().links[0].1.held, 50);
+        (50..60).for_each(send);
+        assert_eq!(std::iter::from_fn(receive).collect::<Vec<u8>>(), Vec::from_iter(0..60));
+    });
+}
+
+#[test]
+fn a_reset_reaches_both_ends() {
+    in_a_sandbox("a_reset_reaches_both_ends", || {
+        let world = World::new();
+        let layer = world.links.impair(&[(0, impairment(|it| it.reset = 1.0))]).unwrap();
+        for ipv6 in [false, true] {
+            let [mut client, server] = world.connect(ipv6);
+            client.write_all(&[1]).unwrap();
+            assert_eq!([&server, &client].map(read_byte), [Err(ErrorKind::ConnectionReset); 2]);
+        }
+        assert_eq!(world.links.heal(layer).unwrap().links[0].1.resets, 2);
+        let [mut client, server] = world.connect(false);
+        client.write_all(&[1]).unwrap();
+        assert_eq!(read_byte(&server), Ok(1));
+    });
+}
+
+#[test]
+fn a_lost_response_never_arrives() {
+    in_a_sandbox("a_lost_response_never_arrives", || {
+        let world = World::new();
+        for ipv6 in [false, true] {
+            let lossy = impairment(|it| it.lost_responses = 1.0);
+            let layer = world.links.impair(&[(1, lossy)]).unwrap();
+            let [mut client, mut server] = world.connect(ipv6);
+            for request in [1, 2] {
+                client.write_all(&[request]).unwrap();
+                assert_eq!(read_byte(&server), Ok(request));
+                server.write_all(&[request]).unwrap();
+            }
+            // Long enough for retransmissions, which start after 200 ms.
+            assert_eq!(read_byte(&client), Err(ErrorKind::WouldBlock));
+            assert_eq!(world.links.heal(layer).unwrap().links[0].1.lost_responses, 1);
+            assert_eq!([&client, &server].map(read_byte), [Err(ErrorKind::ConnectionReset); 2]);
+            let [client, mut server] = world.connect(ipv6);
+            server.write_all(&[3]).unwrap();
+            assert_eq!(read_byte(&client), Ok(3));
+        }
     });
 }
 

@@ -64,3 +64,41 @@ fn clients_wait_for_slow_links_as_long_as_they_last() {
     assert!(partitions.contains(r#""proof":"confirmed""#), "{partitions}");
     scene.assert_nothing_is_left();
 }
+
+/// Runs the reference cluster, which must pass, and returns the `seen` of each fault.
+fn evidence_of_a_pass(phases: &[&str]) -> Vec<String> {
+    let scene = Scene::new();
+    let workload = scene.workload(phases);
+    let mut run = scene.start(&["run", &workload, "--target", "reference"]);
+    assert_eq!(run.end(), 0, "{}{}", run.stdout(), run.stderr());
+    let faults = faults(&run.run());
+    scene.assert_nothing_is_left();
+    faults.iter().map(|fault| fault["seen"].as_str().unwrap().to_string()).collect()
+}
+
+#[test]
+fn overlapping_link_faults_are_verified() {
+    let seen = evidence_of_a_pass(&[
+        "healthy: 2s",
+        "{ faults: [{ link: { node: n1, flaky: { down: 9s, up: 1s } } }, \
+         { link: { to: n1, delay: 50ms, loss: 1% }, from: 200ms, for: 500ms }], for: 1s }",
+        "{ faults: [{ link: { to: primary, hold: true } }, \
+         { link: { delay: 40ms, jitter: 40ms } }], for: 1s }",
+        "healthy: 2s",
+        "settle: 10s",
+    ]);
+    assert!(seen[0].ends_with("another fault masked 2 of 2 links"), "{seen:?}");
+    assert!(seen.len() == 4 && seen.iter().any(|seen| seen.contains(" held")), "{seen:?}");
+}
+
+#[test]
+fn clients_that_do_not_retry_survive_lost_responses_and_resets() {
+    let seen = evidence_of_a_pass(&[
+        "healthy: 2s",
+        "{ link: { to: clients, lost-responses: 50% }, for: 2s }",
+        "{ link: { between: [clients, all], reset: 50% }, for: 2s }",
+        "healthy: 2s",
+        "settle: 10s",
+    ]);
+    assert!(seen[0].contains("lost as responses") && seen[1].contains("TCP reset"), "{seen:?}");
+}
