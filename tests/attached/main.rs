@@ -12,6 +12,7 @@ mod holder;
 mod hosts;
 mod leaves;
 mod namespace;
+mod partitions;
 mod pauses;
 mod random;
 mod scene;

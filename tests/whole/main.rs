@@ -27,6 +27,7 @@ mod members;
 mod names;
 mod nodes;
 mod package;
+mod partitions;
 mod paths;
 mod plan;
 mod processes;
