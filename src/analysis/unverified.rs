@@ -4,7 +4,6 @@ use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::verdict::{Exercise, Verdict};
 
 use super::{Recorded, triggers};
-use crate::faults::partition::PARTITION;
 use crate::store::Ending;
 
 /// One sentence for each. `verdict` has examined all partitions of the run.
@@ -35,24 +34,23 @@ fn unrecorded(recorded: &Recorded) -> Vec<String> {
     if recorded.record.ending != Some(Ending::Complete) {
         return Vec::new();
     }
+    let nodes = recorded.plan.target.node_names();
     let (mut partitions, mut others) = (0, 0);
     for (number, phase) in recorded.plan.workload.phases.iter().enumerate() {
         let mut has_partition = false;
         for (index, fault) in phase.faults().iter().enumerate() {
-            match fault.shape() {
+            match fault.is_cap_partition(&nodes) {
                 _ if fault.timing.when.is_some()
                     && !triggers::has_fired(recorded, number, index) => {}
-                Some(_) => has_partition = true,
-                None => others += fault.turns(phase.length()).len(),
+                true => has_partition = true,
+                false => others += fault.turns(phase.length()).len(),
             }
         }
         partitions += usize::from(has_partition);
     }
-    // Partitions of one port or of clients are in `faults.jsonl`.
-    let partial = recorded.faults.iter().filter(|fault| fault.fault == PARTITION.name).count();
     let counts = [
-        ("partitions", partitions, recorded.partitions.len() + partial),
-        ("faults", others, recorded.faults.len() - partial),
+        ("partitions", partitions, recorded.partitions.len()),
+        ("faults", others, recorded.faults.len()),
     ];
     let missing = counts.into_iter().filter(|(_, planned, recorded)| recorded < planned);
     let describe = |(kind, planned, recorded)| {

@@ -18,10 +18,12 @@ const SLACK: Duration = Duration::from_millis(500);
 /// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
-    let is_timed = |fault: &FaultSpec| fault.shape().is_some() && !spans_phase(fault);
+    // Port and client partitions are not in `partitions.jsonl`.
+    let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
+    let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);
     let phases = plan.workload.phases.iter_mut();
     let phases = phases.take_while(|phase| !phase.faults().iter().any(is_timed));
-    for (phase, cut) in phases.filter(|phase| phase.has_partition()).zip(cuts) {
+    for (phase, cut) in phases.filter(|phase| phase.faults().iter().any(is_recorded)).zip(cuts) {
         let lasted = cut.heal_commanded.since(cut.began);
         if phase.has_only_plain_partitions() && lasted > phase.length() + SLACK {
             let length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
@@ -30,6 +32,7 @@ pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
         let mut names = cut.name.split(" and ");
         phase.change_faults(|fault| {
             if let Some(shape) = fault.shape()
+                && is_recorded(fault)
                 && let Some(name) = names.next()
                 && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)
             {
