@@ -136,3 +136,25 @@ fn enumerate(items: &[&str]) -> String {
         _ => items.concat(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn without_a_leader_each_role_is_one_node_throughout_a_phase() {
+        let nodes = ["n1", "n2", "n3"].map(Name::from);
+        let (from, to) = (vec!["primary".into()], vec!["replicas".into()]);
+        let faults = [
+            FaultSpec::partition(Partition::OneWay { from, to }),
+            FaultSpec::on_nodes("pause", Choice::Primary),
+            FaultSpec::on_nodes("kill", Choice::Replica),
+        ];
+        let mut phase = Phase::of_faults(faults, Duration::from_secs(1));
+        without_leader(&mut phase, &nodes[1], &nodes);
+        let expected = "drop packets from n2 to n1 n3 and pause n2 and kill n1";
+        assert_eq!(phase.faults_in_words(), expected);
+    }
+}

@@ -1,4 +1,4 @@
-//! A recorded run as a plan: the same cuts, for as long as they lasted.
+//! A recorded run as a plan: the same partitions, for as long as they lasted.
 
 use std::time::Duration;
 
@@ -20,6 +20,8 @@ pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
     // Port and client partitions are not in `partitions.jsonl`.
     let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
+    // Port and client partitions are recorded with the other faults.
+    let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
     let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);
     let phases = plan.workload.phases.iter_mut();
     let phases = phases.take_while(|phase| !phase.faults().iter().any(is_timed));
@@ -31,7 +33,8 @@ pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
         }
         let mut names = cut.name.split(" and ");
         phase.change_faults(|fault| {
-            if let Some(shape) = fault.shape()
+            if is_recorded(fault)
+                && let Some(shape) = fault.shape()
                 && is_recorded(fault)
                 && let Some(name) = names.next()
                 && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)

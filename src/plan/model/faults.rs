@@ -58,7 +58,8 @@ pub(crate) fn cap_phases(phases: &[Phase]) -> Vec<usize> {
     judged.map(|(number, _)| number).collect()
 }
 
-/// Whether it is a partition of whole nodes, not of ports or clients.
+/// Whether it is a partition of whole nodes, not of ports or clients. The cluster may not be known yet, so
+/// `clients` always means the clients here.
 fn separates_nodes(fault: &FaultSpec) -> bool {
     fault.is_cap_partition(&[])
 }

@@ -11,6 +11,7 @@ mod recipes;
 mod refused;
 mod schedule;
 mod stored;
+mod timing;
 mod together;
 
 use std::collections::BTreeMap;

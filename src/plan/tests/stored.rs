@@ -1,5 +1,6 @@
 //! Plans of recorded runs. Those under `stored/` were written by splitbrain 0.1.0 at commit 70d6cc6:
 //! `splitbrain demo` (mode majority-local-reads), and a workload of eight seconds against etcd.
+//! `stored/mixed` is from commit 339dcce, and has a partition that overlaps a pause.
 
 use std::time::Duration;
 
@@ -90,4 +91,39 @@ fn the_plan_names_what_was_drawn() {
     let phase = &plan().workload.phases[1];
     let [fault] = &phase.faults()[..] else { panic!("one") };
     assert_eq!((fault.shape(), fault.drawn.len()), (Some(&Partition::IsolateReplica), 2));
+}
+
+#[test]
+fn a_released_plan_with_node_faults_is_read_and_repeated() {
+    let (mut plan, recorded) = read([
+        include_str!("stored/mixed/plan.yaml"),
+        include_str!("stored/mixed/partitions.jsonl"),
+    ]);
+    let words = "isolate a random follower and pause a random node after 500ms for 500ms";
+    assert_eq!(plan.workload.phases[1].faults_in_words(), words);
+    as_recorded(&mut plan, &recorded);
+    let drawn: Vec<String> = plan.workload.faults().map(|fault| fault.drawn.join(" ")).collect();
+    assert_eq!(drawn, ["n2 n1", "n3 n2 n1", "n2 n3"]);
+}
+
+#[test]
+fn records_are_not_given_to_the_wrong_phase() {
+    let (_, recorded) = read(ETCD);
+    let record = |name: &str| partition::Partition { name: name.into(), ..recorded[0].clone() };
+    let phases = "type: register
+phases:
+  - { partition: { isolate: one, port: 80 }, for: 8s }
+  - { partition: { isolate: one }, for: 8s }
+  - faults: [{ partition: { isolate: one } }, { partition: { isolate: one }, when: { log: x } }]
+    for: 8s
+  - { partition: { isolate: one }, for: 8s }
+  - settle: 5s";
+    let planned = good(phases, TARGET, &[], None);
+    for node in ["n1", "n2", "n3"] {
+        let mut plan = planned.clone();
+        as_recorded(&mut plan, &vec![record(&format!("isolate {node}")); 5]);
+        let mut expected = planned.workload.phases.clone();
+        expected[1].change_faults(|fault| fault.drawn = vec![node.into()]);
+        assert_eq!(plan.workload.phases, expected);
+    }
 }
