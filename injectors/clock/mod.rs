@@ -47,6 +47,7 @@ mod machine;
 mod notice;
 mod page;
 mod patch;
+mod skew;
 mod time;
 mod timer;
 mod tracee;
@@ -56,22 +57,20 @@ mod wait;
 use std::io::{self, ErrorKind};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
-use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::path::Path;
+use std::sync::Arc;
 
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, socketpair};
 use nix::unistd::{ForkResult, fork};
 
 pub use entry::Entry;
+pub use skew::Skew;
 pub use time::{Course, ahead};
 
 use keeper::Keeper;
-use notice::{receive, send};
+use notice::receive;
 use page::Page;
-use time::Shift;
+use skew::SharedClock;
 use vdso::Vdso;
 
 /// Returns the reason if clock skew is not possible on this machine. Forks a short-lived child.
@@ -143,8 +142,8 @@ impl Clocks {
     /// If the file cannot be created.
     pub fn create(&self, file: &Path) -> io::Result<Clock> {
         let page = Page::create(file, patch::code())?;
-        let hands = Arc::new(Hands { file: file.to_path_buf(), page, clocks: self.clone() });
-        Ok(Clock { hands, strobe: Mutex::default() })
+        let shared = Arc::new(SharedClock::new(file, page, self.clone()));
+        Ok(Clock { own: Skew::new(&shared), shared })
     }
 
     /// The programs whose clock could not be skewed since the last call, each with the reason.
@@ -170,8 +169,8 @@ impl Clocks {
 /// A wall clock that can be skewed.
 #[derive(Debug)]
 pub struct Clock {
-    hands: Arc<Hands>,
-    strobe: Mutex<Option<Strobe>>,
+    shared: Arc<SharedClock>,
+    own: Skew,
 }
 
 impl Clock {
@@ -179,19 +178,19 @@ impl Clock {
     pub fn entry(&self) -> Entry {
         Entry {
             filter: filter::filter().into(),
-            clock: self.hands.file.as_os_str().as_encoded_bytes().into(),
-            keeper: Arc::clone(&self.hands.clocks.keeper),
+            clock: self.shared.file.as_os_str().as_encoded_bytes().into(),
+            keeper: Arc::clone(&self.shared.clocks.keeper),
         }
     }
 
     /// The [`Clocks`] that created it.
     pub fn clocks(&self) -> &Clocks {
-        &self.hands.clocks
+        &self.shared.clocks
     }
 
     /// The current offset from the true clock in nanoseconds. Negative means behind.
     pub fn ahead(&self) -> i64 {
-        self.hands.page.shift().ahead(time::truth())
+        self.shared.page.shift().ahead(time::truth())
     }
 
     /// Sets the skew for all its processes.
@@ -199,61 +198,11 @@ impl Clock {
     /// # Errors
     /// If the keeper has exited, or the thread for a strobe cannot be spawned.
     pub fn set(&self, course: Course) -> io::Result<()> {
-        let mut strobe = self.strobe.lock().unwrap_or_else(PoisonError::into_inner);
-        // Ends the old one first.
-        *strobe = None;
-        let shift = Shift::of(course);
-        self.hands.set(shift)?;
-        if let Course::Strobe { every, .. } = course {
-            *strobe = Some(Strobe::start(Arc::clone(&self.hands), shift, every)?);
-        }
-        Ok(())
+        self.own.set(course)
     }
-}
 
-#[derive(Debug)]
-struct Hands {
-    file: PathBuf,
-    page: Page,
-    clocks: Clocks,
-}
-
-impl Hands {
-    fn set(&self, shift: Shift) -> io::Result<()> {
-        self.page.set(shift);
-        send(self.clocks.keeper.as_raw_fd(), self.file.as_os_str().as_encoded_bytes(), None, 0)
-    }
-}
-
-/// Lets a clock leap to and fro until it is dropped.
-#[derive(Debug)]
-struct Strobe {
-    /// Its end wakes the thread.
-    stop: Option<Sender<()>>,
-    thread: Option<JoinHandle<()>>,
-}
-
-impl Strobe {
-    fn start(hands: Arc<Hands>, shift: Shift, every: Duration) -> io::Result<Strobe> {
-        let (stop, stopped) = channel::<()>();
-        let leap = move || {
-            for shift in [Shift::default(), shift].into_iter().cycle() {
-                if stopped.recv_timeout(every) != Err(RecvTimeoutError::Timeout) {
-                    return;
-                }
-                // A keeper that has ended is complained of.
-                let _ = hands.set(shift);
-            }
-        };
-        let thread = thread::Builder::new().name("strobe".into()).spawn(leap)?;
-        Ok(Strobe { stop: Some(stop), thread: Some(thread) })
-    }
-}
-
-impl Drop for Strobe {
-    fn drop(&mut self) {
-        self.stop = None;
-        // It does not panic.
-        let _ = self.thread.take().map(JoinHandle::join);
+    /// Returns a further skew that is independent of [`set`](Self::set). The offsets of all skews add up.
+    pub fn add_skew(&self) -> Skew {
+        Skew::new(&self.shared)
     }
 }

@@ -5,7 +5,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
-use splitbrain_injectors::clock::{Clock, Course};
+use splitbrain_injectors::clock::{Clock, Course, Skew};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::watch;
@@ -18,9 +18,10 @@ const EXACT_NS: i64 = 1_000_000;
 /// How long the probe may take to measure the requested offset.
 const WITHIN: Duration = Duration::from_secs(5);
 
-/// A node's clock. The probe runs until this is dropped.
+/// One fault's access to a node's clock. The probe runs until this is dropped.
 pub struct NodeClock {
     clock: Arc<Clock>,
+    skew: Skew,
     readings: watch::Receiver<Reading>,
     /// Ended when this is dropped.
     _reader: Child,
@@ -55,15 +56,15 @@ impl NodeClock {
                 });
             }
         });
-        Ok(NodeClock { clock, readings, _reader: reader })
+        Ok(NodeClock { skew: clock.add_skew(), clock, readings, _reader: reader })
     }
 
-    /// Sets the skew for all processes of the node.
+    /// Sets the skew for all processes of the node. It adds to the skews of other faults.
     ///
     /// # Errors
     /// As for [`Clock::set`].
     pub fn set(&self, course: Course) -> io::Result<()> {
-        self.clock.set(course)
+        self.skew.set(course)
     }
 
     /// Waits until the probe measures the requested offset, to within a millisecond.
