@@ -163,7 +163,7 @@ struct Window<'r> {
     start: Time,
     end: Time,
     ends_nodes: bool,
-    /// Whether all data could vanish at one instant: most nodes restart, or a command runs.
+    /// Whether all data could vanish at one instant: most nodes restart, one is wiped, or a command runs.
     can_wipe: bool,
 }
 
@@ -185,7 +185,9 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
             start: fault.commanded,
             end: fault.heal_commanded,
             ends_nodes: ends_nodes(fault),
-            can_wipe: fault.fault == "run" || (ends_nodes(fault) && 2 * down.len() > nodes),
+            can_wipe: fault.fault == "run"
+                || faults::wipe::is_requested(&fault.options)
+                || (ends_nodes(fault) && 2 * down.len() > nodes),
         }
     });
     let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());

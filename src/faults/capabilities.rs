@@ -9,6 +9,8 @@ use super::{FaultSpec, RecoveredBy};
 pub(crate) enum Capability {
     /// The cluster vanishes with the controller, so a fault needs no other way to be reverted.
     Teardown,
+    /// Nodes are started from a recipe, which defines their processes, files and settings.
+    Recipe,
     /// Clients have addresses of their own, so a fault can select their packets.
     ClientHosts,
 }
@@ -19,7 +21,7 @@ pub(crate) struct Capabilities(&'static [Capability]);
 
 impl Capabilities {
     pub const SANDBOX: Capabilities =
-        Capabilities(&[Capability::Teardown, Capability::ClientHosts]);
+        Capabilities(&[Capability::Recipe, Capability::Teardown, Capability::ClientHosts]);
     pub const ATTACHED: Capabilities = Capabilities(&[]);
 
     /// Why the backend cannot inject this fault, if it cannot.
@@ -27,6 +29,10 @@ impl Capabilities {
         let missing =
             required(spec, cluster).into_iter().find(|required| !self.0.contains(required))?;
         Some(match missing {
+            Capability::Recipe => format!(
+                "`{}` is not supported on an existing cluster: it requires a recipe",
+                recipe_option(spec).unwrap_or_default()
+            ),
             Capability::Teardown => format!(
                 "`{}` is not supported on an existing cluster: nothing would revert it if \
                  splitbrain crashed",
@@ -39,8 +45,16 @@ impl Capabilities {
     }
 }
 
+/// The first option of the fault that refers to the recipe.
+fn recipe_option(spec: &FaultSpec) -> Option<&'static str> {
+    let is_set = |option: &&str| spec.options.value(option).is_some_and(|value| *value != false);
+    [super::wipe::WIPE.0, super::process::PROCESS.0, super::restart::SET.0].into_iter().find(is_set)
+}
+
 fn required(spec: &FaultSpec, cluster: &[Name]) -> Vec<Capability> {
     let is_unrecovered = spec.kind().is_some_and(|kind| kind.recovered_by() == RecoveredBy::Nobody);
     let client_hosts = spec.names_clients(cluster).then_some(Capability::ClientHosts);
-    is_unrecovered.then_some(Capability::Teardown).into_iter().chain(client_hosts).collect()
+    let recipe = recipe_option(spec).map(|_| Capability::Recipe);
+    let teardown = is_unrecovered.then_some(Capability::Teardown);
+    teardown.into_iter().chain(client_hosts).chain(recipe).collect()
 }

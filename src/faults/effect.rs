@@ -29,8 +29,9 @@ pub struct Effect {
 /// Why a fault that was injected without an error had no observable effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "reason", rename_all = "kebab-case")]
-#[expect(clippy::enum_variant_names, reason = "the names are the values of `reason`")]
 pub(super) enum Unverified {
+    NothingWiped,
+    CommandFailed { option: String },
     NoDiskCall { trouble: Trouble },
     NoPacket { option: String },
     NoLinkEvidence { detail: String },
@@ -114,6 +115,15 @@ impl Dropped {
 impl fmt::Display for Unverified {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Unverified::NothingWiped => f.write_str(
+                "the data directory had no data to wipe (keep the data in `{data}`, or omit `wipe` \
+                 for an in-memory store)",
+            ),
+            Unverified::CommandFailed { option } => write!(
+                f,
+                "`{option}` failed while another fault had the node paused or down (append `|| true` \
+                 if that is expected)"
+            ),
             Unverified::NoDiskCall { trouble } => f.write_str(match trouble {
                 Trouble::Full => "no write needed more space during the fault, so none failed",
                 Trouble::Slow(_) => {

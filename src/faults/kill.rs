@@ -5,14 +5,20 @@ use std::io;
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
-use super::{Evidence, Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
+use super::process::{self, PROCESS};
+use super::wipe::{self, WIPE, Wiped};
+use super::{
+    Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options,
+    RecoveredBy,
+};
 
 pub const KILL: Fault = Fault {
     name: "kill",
-    about: "kills the node (SIGKILL) and restarts it on the same data when the fault ends",
+    about: "kills the node or one `process` (SIGKILL) and restarts it when the fault ends, on the same \
+            data unless `wipe: true`",
     example: "primary",
     done: "down",
-    options: &[],
+    options: &[PROCESS, WIPE],
     subject: None,
     leaves: NodeState::Ended,
     injector: &Kill,
@@ -22,26 +28,54 @@ struct Kill;
 
 #[async_trait]
 impl Injector for Kill {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        [process::validate(options), wipe::validate(options)].concat()
+    }
+
     fn recovered_by(&self) -> RecoveredBy {
         RecoveredBy::Supervisor(Signal::SIGKILL)
     }
 
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        Some(format!("{} {}", wipe::verb(KILL.name, options), process::label(nodes, options)))
+    }
+
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let context = process::select(context)?;
         context.each(|server| server.kill()).await?;
-        Ok(Box::new(Down { context, seen: "all processes were killed" }))
+        let words = format!("{} were killed", process::affected(&context.options));
+        Ok(Box::new(Down::new(context, words).await?))
     }
 }
 
-/// Nodes whose processes have ended, until they are started again.
+/// Nodes that are down until the heal.
 pub struct Down {
     pub context: FaultContext,
-    pub seen: &'static str,
+    /// The evidence so far.
+    pub words: String,
+    effect: Effect,
+}
+
+impl Down {
+    /// Call when the processes have exited. Wipes the nodes if the options say so.
+    pub async fn new(context: FaultContext, words: String) -> io::Result<Down> {
+        let Wiped { words: wiped, unverified } = wipe::apply(&context).await?;
+        Ok(Down {
+            context,
+            words: format!("{words}{wiped}"),
+            effect: Effect::unverified(unverified),
+        })
+    }
 }
 
 #[async_trait]
 impl Ongoing for Down {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let over = self.context.start().await?;
-        Ok(Evidence { over, ..self.seen.into() })
+        Ok((Evidence { over, ..self.words.into() }, self.effect))
     }
 }

@@ -25,7 +25,7 @@ pub const MEMBER: Fault = Fault {
     injector: &Member,
 };
 
-/// How long the others may refuse a change: some want to have been well for a while.
+/// How long a change is retried. Some clusters reject it until they have been healthy for a while.
 const AGREE_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -98,6 +98,7 @@ impl Injector for Member {
         for (name, server) in
             context.cluster.iter().filter(|(name, _)| context.nodes.contains(name))
         {
+            server.leave()?;
             at_another(&context, name, &server.membership()?.remove).await?;
         }
         Ok(Box::new(Outside(context)))
@@ -123,7 +124,7 @@ impl Ongoing for Outside {
     }
 }
 
-/// Runs a command about one node at the others, until one of them has done it.
+/// Runs a command about one node on the others in turn, until it succeeds.
 async fn at_another(context: &FaultContext, about: &Name, command: &str) -> io::Result<()> {
     let deadline = Instant::now() + AGREE_WITHIN;
     let is_other = |(name, _): &&(Name, _)| name != about && !context.nodes.contains(name);

@@ -9,6 +9,10 @@ use serde_json::Value;
 
 use super::Effect;
 
+/// The key of what the planner rendered from the recipe for this fault. It is stored in the plan among the
+/// options, but is not one of them.
+const RENDERED: &str = "rendered";
+
 /// Each option with its value as written: `undo` to `"tc qdisc del dev eth0 root"`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -31,7 +35,7 @@ pub struct InvalidOption {
 
 impl Options {
     pub fn is_empty(&self) -> bool {
-        self.values.is_empty()
+        self.iter().next().is_none()
     }
 
     pub fn set(&mut self, name: &str, value: Value) {
@@ -51,7 +55,22 @@ impl Options {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&String, &Value)> {
-        self.values.iter()
+        self.values.iter().filter(|(name, _)| *name != RENDERED)
+    }
+
+    pub(crate) fn set_rendered(&mut self, value: &impl Serialize) {
+        self.put(RENDERED, value);
+    }
+
+    pub(crate) fn rendered<T: DeserializeOwned>(&self) -> Option<T> {
+        T::deserialize(self.values.get(RENDERED)?).ok()
+    }
+
+    /// The options as the workload has them.
+    pub(crate) fn without_rendered(&self) -> Options {
+        let mut options = self.clone();
+        options.values.remove(RENDERED);
+        options
     }
 
     pub fn value(&self, name: &str) -> Option<&Value> {
@@ -71,7 +90,7 @@ pub fn share(text: &str) -> Option<f64> {
 }
 
 /// A scalar as people write it.
-fn written(value: &Value) -> Option<String> {
+pub(super) fn written(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(_) | Value::Bool(_) => Some(value.to_string()),

@@ -5,14 +5,18 @@ use std::io;
 
 use async_trait::async_trait;
 
-use super::{Evidence, Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
+use super::process::{self, PROCESS};
+use super::{
+    Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options,
+    RecoveredBy,
+};
 
 pub const PAUSE: Fault = Fault {
     name: "pause",
-    about: "pauses the node (SIGSTOP) and resumes it when the fault ends",
+    about: "pauses the node or one `process` (SIGSTOP) and resumes it when the fault ends",
     example: "one",
     done: "paused",
-    options: &[],
+    options: &[PROCESS],
     subject: None,
     leaves: NodeState::Frozen,
     injector: &Pause,
@@ -22,11 +26,20 @@ struct Pause;
 
 #[async_trait]
 impl Injector for Pause {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        process::validate(options)
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        Some(format!("{} {}", PAUSE.name, process::label(nodes, options)))
+    }
+
     fn recovered_by(&self) -> RecoveredBy {
         RecoveredBy::Kernel
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        let context = process::select(context)?;
         context.each(|server| server.freeze()).await?;
         Ok(Box::new(Paused(context)))
     }
@@ -38,6 +51,6 @@ struct Paused(FaultContext);
 impl Ongoing for Paused {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
         self.0.each(|server| server.thaw()).await?;
-        Ok("all processes were paused".into())
+        Ok(format!("{} were paused", process::affected(&self.0.options)).into())
     }
 }

@@ -7,6 +7,7 @@ use splitbrain_injectors::disk::{Lost, Survivors};
 
 use super::effect::{Dropped, Unverified};
 use super::options::share;
+use super::wipe::{self, WIPE, Wiped};
 use super::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
     Options,
@@ -15,11 +16,11 @@ use crate::support::text;
 
 pub const POWER_CUT: Fault = Fault {
     name: "power-cut",
-    about: "simulates power loss: kills the node, discards its unsynced writes (`keep: 50%` keeps half) and \
-            restarts it when the fault ends",
+    about: "simulates power loss: kills the node, discards its unsynced writes (`keep: 50%` keeps half, \
+            `wipe: true` discards all data) and restarts it when the fault ends",
     example: "all",
     done: "without power",
-    options: &[("keep", "50%")],
+    options: &[("keep", "50%"), WIPE],
     subject: None,
     leaves: NodeState::Ended,
     injector: &PowerCut,
@@ -35,51 +36,64 @@ impl Injector for PowerCut {
 
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {
         let invalid = |message| InvalidOption { option: "keep", message, accepted: "`50%`".into() };
-        kept(options).err().map(invalid).into_iter().collect()
+        kept(options).err().map(invalid).into_iter().chain(wipe::validate(options)).collect()
+    }
+
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        let verb = wipe::verb(POWER_CUT.name, options);
+        options.value("keep").is_none().then(|| format!("{verb} {nodes}"))
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         // All nodes are paused first, so that none sees another fail and no sync in progress completes.
-        context.each(|server| server.freeze()).await?;
+        context.each(|server| server.halt()).await?;
         context.each(|server| async { server.disk()?.power_off().await }).await?;
         context.each(|server| server.kill()).await?;
-        Ok(Box::new(Dark(context)))
+        let wiped = wipe::apply(&context).await?;
+        Ok(Box::new(PoweredOff { context, wiped }))
     }
 }
 
-struct Dark(FaultContext);
+struct PoweredOff {
+    context: FaultContext,
+    wiped: Wiped,
+}
 
 #[async_trait]
-impl Ongoing for Dark {
+impl Ongoing for PoweredOff {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
         Ok(self.heal().await?.0)
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let Dark(context) = *self;
+        let PoweredOff { context, wiped } = *self;
         let share = kept(&context.options).map_err(io::Error::other)?;
         let survivors = Survivors { share, seed: context.seed };
         let damage = context
             .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
             .await?;
         context.start().await?;
+        if wipe::is_requested(&context.options) {
+            let words = format!("all processes were killed{}", wiped.words);
+            return Ok((words.into(), Effect::unverified(wiped.unverified)));
+        }
         let lost: Vec<Lost> = damage.iter().map(|damage| damage.lost).collect();
         // A database that keeps its files elsewhere would survive any power cut.
         let is_unused = damage.iter().all(|damage| !damage.was_written);
         let unverified = is_unused.then_some(Unverified::NoDiskWrite);
         let dropped = Dropped::of(&context.names().zip(damage).collect::<Vec<_>>());
-        Ok((told(&lost).into(), Effect { unverified, dropped }))
+        Ok((evidence(&lost).into(), Effect { unverified, dropped }))
     }
 }
 
-/// How much survives of what was not synced.
+/// The share of unsynced data that survives.
 fn kept(options: &Options) -> Result<f64, String> {
     let Some(text) = options.text("keep") else { return Ok(0.0) };
     share(&text).ok_or_else(|| format!("`{text}` is not a percentage from 0% to 100%"))
 }
 
 /// `all processes were killed; unsynced data lost: 17 sectors in 3 files`.
-fn told(lost: &[Lost]) -> String {
+fn evidence(lost: &[Lost]) -> String {
     let sum = |figure: fn(&Lost) -> u64| lost.iter().map(figure).sum::<u64>() as usize;
     let (files, sectors) = (sum(|lost| lost.files), sum(|lost| lost.sectors));
     let (names, survived) = (sum(|lost| lost.entries), sum(|lost| lost.survived));
@@ -107,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_survives_is_a_share() {
+    fn keep_is_a_percentage() {
         let keep = |text: &str| {
             let mut options = Options::default();
             options.set("keep", text.into());
@@ -121,16 +135,16 @@ mod tests {
     }
 
     #[test]
-    fn what_was_lost_is_told_of_all_nodes() {
+    fn losses_are_summed_over_all_nodes() {
         let lost = Lost { files: 1, sectors: 2000, survived: 0, entries: 0 };
         assert_eq!(
-            told(&[lost, Lost { entries: 1, ..lost }]),
+            evidence(&[lost, Lost { entries: 1, ..lost }]),
             "all processes were killed; unsynced data lost: 4,000 sectors in 2 files, 1 directory \
              change"
         );
         let torn = Lost { survived: 1, ..Lost::default() };
         assert_eq!(
-            told(&[torn]),
+            evidence(&[torn]),
             "all processes were killed; unsynced data lost: none; 1 sector survived"
         );
     }

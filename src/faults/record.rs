@@ -47,9 +47,10 @@ pub struct FaultRecord {
 }
 
 impl FaultRecord {
-    /// Whether the fault keeps this node from responding.
+    /// Whether the fault keeps this node from responding. One on a process beside the server does not.
     pub fn silences(&self, node: &Name) -> bool {
         super::fault(&self.fault).is_none_or(|fault| fault.leaves != NodeState::Up)
+            && super::process::of(&self.options).is_none_or(|name| name == super::SERVER)
             && self.nodes.contains(node)
     }
 
@@ -130,7 +131,8 @@ mod options_and_effect {
     }
 
     pub fn serialize<S: Serializer>(options: &Options, serializer: S) -> Result<S::Ok, S::Error> {
-        Keys { options: options.clone(), effect: options.effect.clone() }.serialize(serializer)
+        let effect = options.effect.clone();
+        Keys { options: options.without_rendered(), effect }.serialize(serializer)
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Options, D::Error> {

@@ -1,27 +1,94 @@
-//! `restart`: the node is shut down with SIGTERM and restarted immediately.
+//! `restart`: the node is shut down with SIGTERM and restarted immediately, with other settings if
+//! the fault has `set`.
 
+use std::collections::BTreeMap;
 use std::io;
 
 use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
 
-use super::stop::Stop;
-use super::{Fault, FaultContext, Injector, NodeState, Ongoing, Options, RecoveredBy};
+use super::options::written;
+use super::process::{self, PROCESS};
+use super::stop::{Stop, shut_down};
+use super::wipe::{self, WIPE};
+use super::{
+    Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options, RecoveredBy,
+};
+use crate::plan;
+
+pub const SET: (&str, &str) = ("set", "{ version: 2.10.23 }");
 
 pub const RESTART: Fault = Fault {
     name: "restart",
-    about: "shuts the node down (SIGTERM) and restarts it immediately; add `rolling: 5s` for a rolling restart",
+    about: "shuts the node or one `process` down (SIGTERM) and restarts it immediately, optionally with \
+            `wipe: true` or other settings (`set`); add `rolling: 5s` for a rolling restart or upgrade",
     example: "all",
     done: "down for a restart",
-    options: &[],
+    options: &[PROCESS, WIPE, SET],
     subject: None,
     leaves: NodeState::Ended,
     injector: &Restart,
 };
 
+/// Settings of a target, by name.
+pub type Settings = BTreeMap<String, String>;
+
+/// A change of a node's settings.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct Reconfiguration {
+    /// The settings to change. The others keep the values that the node has.
+    pub set: Settings,
+    /// Every configuration that the change can lead to. Earlier faults determine which one it does.
+    pub outcomes: Vec<Configuration>,
+}
+
+/// The recipe as rendered for one node and one choice of all settings.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Configuration {
+    pub node: Name,
+    pub settings: Settings,
+    pub server: plan::Server,
+}
+
+/// The settings in `set`. `None` unless it is a map of scalars with at least one entry.
+pub fn settings(options: &Options) -> Option<Settings> {
+    let set = options.value(SET.0)?.as_object().filter(|set| !set.is_empty())?;
+    set.iter().map(|(name, value)| Some((name.clone(), written(value)?))).collect()
+}
+
+/// `version=2.10.23, sync=always`.
+pub fn assignments(settings: &Settings) -> String {
+    let each = settings.iter().map(|(name, value)| format!("{name}={value}"));
+    each.collect::<Vec<_>>().join(", ")
+}
+
 struct Restart;
 
 #[async_trait]
 impl Injector for Restart {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        let mut invalid = Stop.validate(options);
+        let mut reject = |message: &str, accepted: String| {
+            invalid.push(InvalidOption { option: SET.0, message: message.into(), accepted });
+        };
+        if options.value(SET.0).is_some() {
+            if settings(options).is_none() {
+                reject("`set` must map settings to values", format!("`set: {}`", SET.1));
+            }
+            if options.value(PROCESS.0).is_some() {
+                reject(
+                    "`set` cannot be combined with `process`: settings apply to the whole node",
+                    "remove one of the two".into(),
+                );
+            }
+        }
+        invalid
+    }
+
     fn is_brief(&self, _: &Options) -> bool {
         true
     }
@@ -30,7 +97,24 @@ impl Injector for Restart {
         Stop.recovered_by()
     }
 
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        let (verb, nodes) = (wipe::verb(RESTART.name, options), process::label(nodes, options));
+        let with = settings(options).map(|set| format!(" with {}", assignments(&set)));
+        Some(format!("{verb} {nodes}{}", with.unwrap_or_default()))
+    }
+
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
-        Stop.begin(context).await
+        let mut down = shut_down(context).await?;
+        if let Some(set) = settings(&down.context.options) {
+            let outcomes = down.context.options.rendered().unwrap_or_default();
+            let change = Reconfiguration { set, outcomes };
+            let changed = down.context.each(|server| server.reconfigure(&change)).await?;
+            let set = assignments(&change.set);
+            down.words += &match changed.contains(&true) {
+                true => format!("; reconfigured with {set}"),
+                false => format!("; already configured with {set}"),
+            };
+        }
+        Ok(Box::new(down))
     }
 }

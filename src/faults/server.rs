@@ -7,11 +7,22 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use tokio::time::Instant;
 
-use super::Membership;
+use super::{Membership, Reconfiguration, SERVER};
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
 /// The nodes of a cluster, in order.
 pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
+
+/// What faults have done to a node's processes. Two readings show what happened between them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Disruptions {
+    /// Whether a fault has a process paused or down now.
+    pub is_held: bool,
+    /// The kills and stops so far.
+    pub shutdowns: u64,
+    pub pauses: u64,
+}
 
 /// Operations on one node: its server, its sidecars and all their child processes.
 ///
@@ -21,6 +32,11 @@ pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
 pub trait Server: Send + Sync {
     /// Pauses all processes, and returns once they are stopped.
     async fn freeze(&self) -> io::Result<()>;
+
+    /// Pauses all processes for a [`kill`](Server::kill). No other fault resumes them meanwhile.
+    async fn halt(&self) -> io::Result<()> {
+        self.freeze().await
+    }
 
     /// Resumes all processes.
     async fn thaw(&self) -> io::Result<()>;
@@ -51,12 +67,46 @@ pub trait Server: Send + Sync {
     /// for the restart and returns its time.
     async fn start(&self) -> io::Result<Option<Instant>>;
 
+    /// The processes that can be [selected](Server::select).
+    fn process_names(&self) -> Vec<String> {
+        vec![SERVER.into()]
+    }
+
+    /// Some of its processes, to be paused, killed, stopped and restarted without the others.
+    fn select(&self, _names: &[String]) -> io::Result<Arc<dyn Server>> {
+        unsupported()
+    }
+
+    fn disruptions(&self) -> Disruptions {
+        Disruptions::default()
+    }
+
+    /// Resets the data directory to the recipe's files, and returns how many other files it deleted. The
+    /// node must be down.
+    async fn wipe(&self) -> io::Result<usize> {
+        unsupported()
+    }
+
+    /// Changes the node's settings for its next start, and returns whether they differ from before. The
+    /// node must be down.
+    async fn reconfigure(&self, _change: &Reconfiguration) -> io::Result<bool> {
+        unsupported()
+    }
+
     /// The recipe's membership commands.
     ///
     /// # Errors
     /// If the recipe has none.
     fn membership(&self) -> io::Result<Membership> {
         unsupported()
+    }
+
+    /// Call before the node is removed from the cluster.
+    ///
+    /// # Errors
+    /// If it was removed already and has not [rejoined](Server::join).
+    fn leave(&self) -> io::Result<()> {
+        Ok(())
     }
 
     /// Kills the remaining processes, starts the node as a new member, and waits until it is ready.
@@ -75,7 +125,13 @@ pub trait Server: Send + Sync {
         unsupported()
     }
 
-    /// Runs a shell command in the node's namespaces.
+    /// Reverts [`keep_on`](Server::keep_on). `processors` are all CPUs.
+    fn unpin(&self, processors: &[usize]) -> io::Result<()> {
+        self.keep_on(processors)
+    }
+
+    /// Runs a shell command in the node's namespaces. The error is [`NotFound`](io::ErrorKind::NotFound)
+    /// if the shell could not run the program.
     async fn run(&self, _command: &str) -> io::Result<()> {
         unsupported()
     }

@@ -6,14 +6,19 @@ use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
 use super::kill::Down;
-use super::{Fault, FaultContext, Injector, NodeState, Ongoing, RecoveredBy};
+use super::process::{self, PROCESS};
+use super::wipe::{self, WIPE};
+use super::{
+    Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options, RecoveredBy,
+};
 
 pub const STOP: Fault = Fault {
     name: "stop",
-    about: "shuts the node down (SIGTERM) and restarts it on the same data when the fault ends",
+    about: "shuts the node or one `process` down (SIGTERM) and restarts it when the fault ends, on the \
+            same data unless `wipe: true`",
     example: "primary",
     done: "stopped",
-    options: &[],
+    options: &[PROCESS, WIPE],
     subject: None,
     leaves: NodeState::Ended,
     injector: &Stop,
@@ -23,16 +28,29 @@ pub struct Stop;
 
 #[async_trait]
 impl Injector for Stop {
+    fn validate(&self, options: &Options) -> Vec<InvalidOption> {
+        [process::validate(options), wipe::validate(options)].concat()
+    }
+
     fn recovered_by(&self) -> RecoveredBy {
         RecoveredBy::Supervisor(Signal::SIGTERM)
     }
 
-    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
-        let tidy = context.each(|server| server.stop()).await?;
-        let seen = match tidy.into_iter().all(|tidy| tidy) {
-            true => "all processes exited on SIGTERM",
-            false => "some processes did not exit on SIGTERM and were killed",
-        };
-        Ok(Box::new(Down { context, seen }))
+    fn label(&self, nodes: &str, options: &Options) -> Option<String> {
+        Some(format!("{} {}", wipe::verb(STOP.name, options), process::label(nodes, options)))
     }
+
+    async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
+        Ok(Box::new(shut_down(context).await?))
+    }
+}
+
+pub async fn shut_down(context: FaultContext) -> io::Result<Down> {
+    let context = process::select(context)?;
+    let graceful = context.each(|server| server.stop()).await?;
+    let words = match graceful.contains(&false) {
+        false => format!("{} exited on SIGTERM", process::affected(&context.options)),
+        true => "some processes did not exit on SIGTERM and were killed".into(),
+    };
+    Down::new(context, words).await
 }

@@ -9,21 +9,22 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use super::process::{self, PROCESS};
 use super::{Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options};
 use crate::support::duration;
 use crate::support::text;
 
 const STILL: (&str, &str) = ("still", "300ms");
 const EVERY: (&str, &str) = ("every", "1s");
-/// A shorter time is over before all processes stand still.
+/// Pausing all processes can take this long.
 const LEAST: Duration = Duration::from_millis(10);
 
 pub const STUTTER: Fault = Fault {
     name: "stutter",
-    about: "pauses the node repeatedly: for `still: 300ms` out of `every: 1s`",
+    about: "pauses the node or one `process` repeatedly: for `still: 300ms` out of `every: 1s`",
     example: "{ node: one, still: 300ms, every: 1s }",
     done: "stuttering",
-    options: &[STILL, EVERY],
+    options: &[STILL, EVERY, PROCESS],
     subject: None,
     leaves: NodeState::Up,
     injector: &Stutter,
@@ -31,10 +32,10 @@ pub const STUTTER: Fault = Fault {
 
 struct Stutter;
 
-/// For how long it stands still, and goes on before it does so again.
+/// The length of each pause, and the time between two.
 fn pace(options: &Options) -> Result<(Duration, Duration), InvalidOption> {
-    let read = |(option, usual): (&'static str, &str)| {
-        let text = options.text(option).unwrap_or_else(|| usual.into());
+    let read = |(option, default): (&'static str, &str)| {
+        let text = options.text(option).unwrap_or_else(|| default.into());
         let refusal = |message: String, accepted| InvalidOption { option, message, accepted };
         match duration::parse(&text) {
             Ok(time) if time < LEAST => Err(refusal(
@@ -55,15 +56,17 @@ fn pace(options: &Options) -> Result<(Duration, Duration), InvalidOption> {
 #[async_trait]
 impl Injector for Stutter {
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {
-        pace(options).err().into_iter().collect()
+        pace(options).err().into_iter().chain(process::validate(options)).collect()
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let (still, rest) =
             pace(&context.options).map_err(|invalid| io::Error::other(invalid.message))?;
+        let context = process::select(context)?;
+        let affected = process::affected(&context.options);
         context.each(|server| server.freeze()).await?;
         let (stop, mut stopped) = oneshot::channel();
-        let going_on = tokio::spawn(async move {
+        let pauses = tokio::spawn(async move {
             for times in 1.. {
                 // The heal cuts a pause short. A dropped sender counts as a heal.
                 let is_healed = timeout(still, &mut stopped).await.is_ok();
@@ -75,23 +78,24 @@ impl Injector for Stutter {
             }
             unreachable!("no run is that long")
         });
-        Ok(Box::new(Stuttering { stop, going_on }))
+        Ok(Box::new(Stuttering { stop, pauses, affected }))
     }
 }
 
 struct Stuttering {
     stop: oneshot::Sender<()>,
-    /// How often they stood still.
-    going_on: JoinHandle<io::Result<usize>>,
+    /// Returns the number of pauses.
+    pauses: JoinHandle<io::Result<usize>>,
+    affected: String,
 }
 
 #[async_trait]
 impl Ongoing for Stuttering {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
-        // An error means that it has ended, with one of its own.
+        // An error means that the task has failed, which is reported next.
         let _ = self.stop.send(());
-        let times = self.going_on.await.map_err(io::Error::other)??;
-        Ok(format!("all processes were paused {}", text::count(times, "time", "times")).into())
+        let times = self.pauses.await.map_err(io::Error::other)??;
+        Ok(format!("{} were paused {}", self.affected, text::count(times, "time", "times")).into())
     }
 }
 
@@ -100,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_has_to_go_on_in_between() {
+    fn the_node_must_run_between_pauses() {
         let pace = |still: &str, every: &str| {
             let mut options = Options::default();
             options.set(STILL.0, still.into());
@@ -110,14 +114,14 @@ mod tests {
         let ms = Duration::from_millis;
         assert_eq!(pace("300ms", "1s"), Ok((ms(300), ms(700))));
         assert_eq!(super::pace(&Options::default()), Ok((ms(300), ms(700))));
-        for (still, every, told) in [
+        for (still, every, message) in [
             ("1s", "1s", "shorter than `every`"),
             ("2s", "1s", "shorter than `every`"),
             ("1ms", "1s", "too short"),
             ("300", "1s", "no unit"),
         ] {
             let invalid = pace(still, every).unwrap_err();
-            assert!(invalid.message.contains(told), "{invalid:?}");
+            assert!(invalid.message.contains(message), "{invalid:?}");
         }
     }
 }

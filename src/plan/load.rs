@@ -17,7 +17,8 @@ use super::recipe::Recipe;
 use super::registry::Registry;
 use super::request::Request;
 use super::{
-    adapt, admin, audit, draw, enough, expect, fitting, gentle, other_faults, scale, workload,
+    adapt, admin, audit, draw, enough, expect, fitting, gentle, node_options, other_faults, scale,
+    workload,
 };
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
@@ -107,6 +108,9 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             reader.refuse(bytes, "`isolate` takes only one node", accepted);
         }
         let mut problems = fit::problems(&draft.workload, draft.unclear, &cluster);
+        if let (Some(recipe), Some(target)) = (&recipe, &mut target) {
+            problems.extend(node_options::render(&mut draft.workload, &recipe.value.1, target));
+        }
         // The same fault may stand in several phases.
         let mut told = BTreeSet::new();
         problems.retain(|problem| {
@@ -225,7 +229,7 @@ pub fn load_needs(target: &str, registry: &Registry) -> Result<Vec<Need>, Mistak
             let message = format!("cannot install `{name}`: it describes an existing cluster");
             line.refuse(&arguments.target, message, "a target that splitbrain starts");
         }
-        Some(recipe.needs)
+        Some(recipe.installable_needs())
     })
 }
 

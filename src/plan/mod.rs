@@ -42,6 +42,7 @@ mod mistakes;
 mod model;
 mod names;
 mod needs;
+mod node_options;
 mod opened;
 mod other_faults;
 mod own_target;

@@ -147,7 +147,10 @@ impl Workload {
     pub fn as_written(&self) -> Workload {
         let mut workload = Workload { expect: Vec::new(), promise: None, ..self.clone() };
         for phase in &mut workload.phases {
-            phase.change_faults(|fault| fault.drawn.clear());
+            phase.change_faults(|fault| {
+                fault.drawn.clear();
+                fault.options = fault.options.without_rendered();
+            });
             phase.set_lengths(phase.length(), phase.length());
         }
         workload

@@ -17,11 +17,12 @@ use super::layer::{Layer, Members, Probe, START};
 use super::login;
 use super::model::{NodePlan, Ready, ReadyProbe, Target};
 use super::names::instead_of;
-use super::needs::Need;
+use super::needs::{Need, Origin};
 use super::recipe::{Condition, Recipe};
 use super::site::{Clients, Process, Server, Site};
 use super::template::{SECOND_IP, TARGET_DIR, Template};
 use crate::faults::Membership;
+use crate::faults::restart::{Settings, assignments};
 use crate::sandbox::{HostPath, second_ip_of};
 
 /// How long clients work unrecorded if the recipe does not say.
@@ -108,28 +109,55 @@ impl Recipe {
         arguments: &Arguments,
         settings: &BTreeMap<String, String>,
     ) {
+        for (cause, name, accepted) in self.conflicts(settings) {
+            let is_cause = |(set, _): &&(String, Range<usize>)| {
+                set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
+            };
+            let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
+            line.refuse(
+                place.unwrap_or(&arguments.target),
+                format!(
+                    "{} cannot be combined with {name}={}",
+                    assignments(&cause),
+                    settings[name]
+                ),
+                format!("use `--set {name}={}`", accepted.join("|")),
+            );
+        }
+    }
+
+    /// Each violated `requires`: the settings that impose it, the offending one, and its allowed values.
+    pub fn conflicts(&self, settings: &Settings) -> Vec<(Settings, &String, &[String])> {
+        let mut conflicts = Vec::new();
         for entry in self.when.iter().filter(|entry| holds(&entry.settings, settings)) {
             for (name, accepted) in &entry.requires {
-                let Some(value) = settings.get(name).filter(|value| !accepted.contains(value))
-                else {
-                    continue;
-                };
-                let cause: BTreeMap<String, String> = settings
-                    .iter()
-                    .filter(|(name, _)| entry.settings.contains_key(*name))
-                    .map(|(name, value)| (name.clone(), value.clone()))
-                    .collect();
-                let is_cause = |(set, _): &&(String, Range<usize>)| {
-                    set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
-                };
-                let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
-                line.refuse(
-                    place.unwrap_or(&arguments.target),
-                    format!("{} cannot be combined with {name}={value}", assignments(&cause)),
-                    format!("use `--set {name}={}`", accepted.join("|")),
-                );
+                if settings.get(name).is_some_and(|value| !accepted.contains(value)) {
+                    let mut cause = settings.clone();
+                    cause.retain(|name, _| entry.settings.contains_key(name));
+                    conflicts.push((cause, name, &accepted[..]));
+                }
             }
         }
+        conflicts
+    }
+
+    /// The placeholders of each node of a target that was resolved from this recipe.
+    pub fn placeholders(&self, target: &Target) -> Vec<BTreeMap<String, String>> {
+        let count = target.nodes.len();
+        let values = self.cluster_values(&target.settings, count);
+        (1..=count).map(|index| node_values(index, &values)).collect()
+    }
+
+    /// What `targets install` installs: the recipe's `needs`, and those of particular settings that have
+    /// a source and do not compete with another build for their name.
+    pub fn installable_needs(&self) -> Vec<Need> {
+        let optional = || self.when.iter().flat_map(|entry| &entry.needs);
+        let is_installable = |need: &&Need| {
+            let competes = |other: &Need| other.program == need.program && other.from != need.from;
+            !matches!(need.from, Origin::Install(_))
+                && !self.needs.iter().chain(optional()).any(competes)
+        };
+        self.needs.iter().chain(optional().filter(is_installable)).cloned().collect()
     }
 
     /// What counts with these settings: the base with every entry of `when` that applies, later
@@ -344,11 +372,6 @@ fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
     condition
         .iter()
         .all(|(name, values)| settings.get(name).is_some_and(|value| values.contains(value)))
-}
-
-fn assignments(settings: &BTreeMap<String, String>) -> String {
-    let each = |(name, value): (&String, &String)| format!("{name}={value}");
-    settings.iter().map(each).collect::<Vec<_>>().join(", ")
 }
 
 fn node_name(index: usize) -> Name {

@@ -25,8 +25,19 @@ pub struct NodeDisk {
     reader: JoinHandle<()>,
     pipes: Mutex<(ChildStdin, mpsc::UnboundedReceiver<Response>)>,
     failure: watch::Receiver<Option<String>>,
+    imposed: Mutex<Imposed>,
     /// Added to every seed, so that no two disks fail alike.
     number: u64,
+}
+
+/// The faults that are in effect, so that they can be suspended.
+#[derive(Default)]
+struct Imposed {
+    /// Each with the calls that it hit before it was last suspended.
+    troubles: Vec<(Trouble, u64)>,
+    is_off: bool,
+    /// What the current power cut discarded when it was suspended.
+    damage: Option<Damage>,
 }
 
 /// A line of the server's input.
@@ -72,7 +83,8 @@ impl NodeDisk {
         let (fail, failure) = watch::channel(None);
         let reader = tokio::spawn(read_messages(stdout, respond, fail));
         let pipes = Mutex::new((stdin, responses));
-        let disk = NodeDisk { _server: server, reader, pipes, failure, number };
+        let disk =
+            NodeDisk { _server: server, reader, pipes, failure, imposed: Mutex::default(), number };
         // The first response comes after the mount, and reports its error.
         disk.sync().await?;
         Ok(disk)
@@ -92,6 +104,8 @@ impl NodeDisk {
 
     /// See [`Disk::power_off`].
     pub async fn power_off(&self) -> io::Result<()> {
+        let mut imposed = self.imposed.lock().await;
+        imposed.is_off = true;
         self.ask(&Request::PowerOff).await
     }
 
@@ -103,17 +117,48 @@ impl NodeDisk {
     /// See [`Disk::power_on_with_damage`].
     pub async fn power_on_with_damage(&self, survivors: Survivors) -> io::Result<Damage> {
         let seed = survivors.seed.wrapping_add(self.number);
-        self.ask(&Request::PowerOn(Survivors { seed, ..survivors })).await
+        let mut imposed = self.imposed.lock().await;
+        imposed.is_off = false;
+        let damage = self.ask(&Request::PowerOn(Survivors { seed, ..survivors })).await?;
+        Ok(imposed.damage.take().unwrap_or(damage))
     }
 
     /// See [`Disk::begin`].
     pub async fn begin(&self, trouble: Trouble) -> io::Result<()> {
+        let mut imposed = self.imposed.lock().await;
+        imposed.troubles.push((trouble, 0));
         self.ask(&Request::Begin(trouble)).await
     }
 
     /// See [`Disk::end`].
     pub async fn end(&self, trouble: Trouble) -> io::Result<u64> {
-        self.ask(&Request::End(trouble)).await
+        let mut imposed = self.imposed.lock().await;
+        let position = imposed.troubles.iter().position(|(other, _)| *other == trouble);
+        let earlier = position.map_or(0, |position| imposed.troubles.remove(position).1);
+        Ok(earlier + self.ask::<u64>(&Request::End(trouble)).await?)
+    }
+
+    /// Suspends all faults while the harness itself uses the disk. The node must be down.
+    pub(crate) async fn without_faults<T>(
+        &self,
+        work: impl Future<Output = io::Result<T>>,
+    ) -> io::Result<T> {
+        let mut imposed = self.imposed.lock().await;
+        for (trouble, hits) in &mut imposed.troubles {
+            *hits += self.ask::<u64>(&Request::End(*trouble)).await?;
+        }
+        if imposed.is_off {
+            let damage = self.ask(&Request::PowerOn(Survivors { share: 0.0, seed: 0 })).await?;
+            imposed.damage.get_or_insert(damage);
+        }
+        let result = work.await?;
+        if imposed.is_off {
+            self.ask::<()>(&Request::PowerOff).await?;
+        }
+        for (trouble, _) in &imposed.troubles {
+            self.ask::<()>(&Request::Begin(*trouble)).await?;
+        }
+        Ok(result)
     }
 
     /// See [`Disk::flip`].

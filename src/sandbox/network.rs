@@ -228,15 +228,23 @@ impl Network {
         of: &Name,
         answer: Option<&Name>,
     ) -> io::Result<Option<Ipv4Addr>> {
-        let address = answer.map(|answer| self.node(answer).ip);
-        let mut nodes = self.addresses();
-        nodes.retain_mut(|(name, ip)| {
-            *ip = if name == of { address.unwrap_or(*ip) } else { *ip };
-            name != of || address.is_some()
-        });
+        self.answer_names(node, &BTreeMap::from([(of.clone(), answer.cloned())]))?;
+        Ok(answer.map(|answer| self.node(answer).ip))
+    }
+
+    /// Like [`answer_name`](Self::answer_name), for several names. All others resolve correctly.
+    pub(crate) fn answer_names(
+        &self,
+        node: &str,
+        answers: &BTreeMap<Name, Option<Name>>,
+    ) -> io::Result<()> {
+        let resolve = |(name, _): (Name, Ipv4Addr)| {
+            let ip = self.node(answers.get(&name).map_or(Some(&name), Option::as_ref)?).ip;
+            Some((name, ip))
+        };
+        let nodes: Vec<_> = self.addresses().into_iter().filter_map(resolve).collect();
         // In place: the file is mounted where the node's programs have it.
-        fs::write(hosts_of(node), hosts_file(&nodes, self.ipv6))?;
-        Ok(address)
+        fs::write(hosts_of(node), hosts_file(&nodes, self.ipv6))
     }
 
     /// The memory of that node; `None` if all have the machine's.

@@ -55,6 +55,7 @@ pub enum Reason {
     MemoryShortage,
     Removal,
     Command,
+    Wipe,
 }
 
 /// An interval in which a fault explains the exits and error lines of a node.
@@ -133,6 +134,7 @@ impl fmt::Display for Reason {
             Reason::MemoryShortage => "an injected memory shortage",
             Reason::Removal => "its removal from the cluster",
             Reason::Command => "a `run:` fault",
+            Reason::Wipe => "a wipe",
         })
     }
 }

@@ -62,15 +62,17 @@ files:
         shared_buffers: 32MB
         dynamic_shared_memory_type: mmap
   start.sh: |
-    etcd --name {node} --data-dir {data}/etcd \
-      --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380 \
-      --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379 \
-      --initial-cluster {members} --initial-cluster-state new \
-      --heartbeat-interval 100 --election-timeout 1000 --pre-vote \
-      --log-outputs stderr --logger zap &
     # Debian has a directory for each major version. Use the newest.
     PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
     exec patroni {data}/patroni.yml
+beside:
+  etcd: >
+    exec etcd --name {node} --data-dir {data}/etcd
+    --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
+    --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
+    --initial-cluster {members} --initial-cluster-state new
+    --heartbeat-interval 100 --election-timeout 1000 --pre-vote
+    --log-outputs stderr --logger zap
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
 errors:

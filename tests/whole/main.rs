@@ -25,6 +25,7 @@ mod load;
 mod matrix;
 mod members;
 mod names;
+mod node_faults;
 mod nodes;
 mod package;
 mod partitions;

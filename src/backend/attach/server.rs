@@ -150,7 +150,15 @@ impl AttachedServer {
         AttachedServer { place, supervisor, returning: Mutex::default() }
     }
 
+    /// Waits until the supervisor has restarted the server after an overlapping kill or stop.
+    async fn restarted(&self) {
+        while self.returning().as_ref().is_some_and(|restart| !restart.is_finished()) {
+            sleep(PAUSE).await;
+        }
+    }
+
     async fn pause(&self) -> Result<(), KeeperError> {
+        self.restarted().await;
         let keeper = self.place.keeper();
         let processes = self.place.listeners(&keeper.sockets().await?);
         let processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
@@ -162,6 +170,7 @@ impl AttachedServer {
     async fn end(&self, signal: Signal) -> io::Result<bool> {
         let unsupervised = || io::Error::other("no supervisor would restart the server");
         let supervisor = self.supervisor.as_ref().ok_or_else(unsupervised)?;
+        self.restarted().await;
         let process = supervisor.process().await.map_err(io::Error::other)?;
         let down = || io::Error::other(format!("{supervisor} is not running"));
         let process = process.ok_or_else(down)?;

@@ -5,11 +5,14 @@
 
 pub mod command;
 mod family;
+mod files;
+mod home;
 pub mod monitor;
 mod node;
 mod process;
 mod ready;
 mod server;
+mod signals;
 
 use std::fs::File;
 use std::path::Path;
@@ -17,7 +20,7 @@ use std::sync::Arc;
 
 use splitbrain_checkers::history::Name;
 
-use crate::faults::{self, Needs};
+use crate::faults::{self, Configuration, Needs};
 use crate::plan::{NodePlan, Server, Site, Target};
 use crate::sandbox::data_paths::{DATA_ROOT, backing_of, data_of};
 use crate::sandbox::{Network, NodeDisk};
@@ -53,7 +56,12 @@ impl RunningCluster {
             let name = &plan.name;
             let disk =
                 if need.disk { Some(disk(name, number as u64, reporting).await?) } else { None };
-            let node = RunningNode::start(name, server, network, nodes_folder, disk, reporting)?;
+            let configuration = Configuration {
+                node: name.clone(),
+                settings: target.settings.clone(),
+                server: server.clone(),
+            };
+            let node = RunningNode::start(configuration, network, nodes_folder, disk, reporting)?;
             tracing::info!("{name} started");
             if let (Some(ready), true) = (&server.ready, target.in_turn) {
                 ready::wait(ready, &node).await?;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Name, Time};
 use tokio::sync::watch;
 
-use crate::faults::{self, NodeState, Options};
+use crate::faults::{self, NodeState, Options, SERVER, process, wipe};
 use crate::store::RunFolder;
 use crate::store::exits::{Cause, Excuse, Exit, Exits, Reason};
 use crate::support::clock::Clock;
@@ -67,6 +67,8 @@ pub enum Reaction {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restart {
     pub fault: String,
+    /// The only process that was restarted. `None` for all.
+    pub process: Option<String>,
     pub time: Time,
 }
 
@@ -102,6 +104,8 @@ struct Node {
 /// A fault in progress: the excuses that end with it.
 pub struct Injection {
     fault: String,
+    process: Option<String>,
+    wipes: bool,
     nodes: Vec<Name>,
     excuses: Vec<usize>,
 }
@@ -165,9 +169,18 @@ impl Monitor {
             self.save(&state);
         }
         if ends_processes(fault) {
-            nodes.iter().for_each(|node| state.node(node).held_down += 1);
+            for node in nodes {
+                // A wiped node that has served clients since must survive this restart like any other.
+                let has_recovered = state.unconfirmed_restart(node).is_none();
+                let node = state.node(node);
+                if has_recovered && node.held_down == 0 && node.damage == Some(Reason::Wipe) {
+                    node.damage = None;
+                }
+                node.held_down += 1;
+            }
         }
-        Injection { fault: fault.to_string(), nodes: nodes.to_vec(), excuses }
+        let (process, wipes) = (process::of(options), wipe::is_requested(options));
+        Injection { fault: fault.to_string(), process, wipes, nodes: nodes.to_vec(), excuses }
     }
 
     /// Call before the heal, which restarts the nodes that are down.
@@ -180,7 +193,11 @@ impl Monitor {
                 state.record.exits.iter().any(|exit| exit.node == *node && exit.time >= from)
             };
             if ends_processes(&injection.fault) || injection.excuses.iter().any(exited) {
-                state.node(node).restart = Some(Restart { fault: injection.fault.clone(), time });
+                let (fault, process) = (injection.fault.clone(), injection.process.clone());
+                state.node(node).restart = Some(Restart { fault, process, time });
+            }
+            if injection.wipes {
+                state.node(node).damage = Some(Reason::Wipe);
             }
         }
     }
@@ -253,7 +270,11 @@ impl Monitor {
             return if observed.restarts { Reaction::Restart } else { Reaction::Abort(None) };
         }
         let time = state.now();
-        let after = state.unconfirmed_restart(&observed.node).map(|restart| restart.fault);
+        let name = observed.process.as_deref().unwrap_or(SERVER);
+        let was_restarted =
+            |restart: &Restart| restart.process.as_ref().is_none_or(|it| it == name);
+        let restart = state.unconfirmed_restart(&observed.node).filter(was_restarted);
+        let after = restart.map(|restart| restart.fault);
         let (cause, reaction) = state.classify(&observed, time);
         let Observed { node, process, status, log, .. } = observed;
         drop(state);
@@ -329,7 +350,9 @@ impl State {
     fn classify(&mut self, observed: &Observed, time: Time) -> (Cause, Reaction) {
         let node = &observed.node;
         let damage = self.failed_start_on_damage(node, time);
-        let reasons: Vec<Reason> = self.record.reasons(node, time).collect();
+        // The excuse of a failed start after a wipe is for log lines only.
+        let reasons: Vec<Reason> =
+            self.record.reasons(node, time).filter(|&reason| reason != Reason::Wipe).collect();
         self.excuse_start(node, damage, time);
         if observed.restarts {
             return (Cause::Restart, Reaction::Restart);
@@ -342,7 +365,7 @@ impl State {
                 Reason::Removal => "member",
                 _ => "disk",
             };
-            self.node(node).restart = Some(Restart { fault: fault.into(), time });
+            self.node(node).restart = Some(Restart { fault: fault.into(), process: None, time });
             return (Cause::Fault(reason), Reaction::AwaitHeal);
         }
         if !reasons.is_empty() || damage.is_some_and(|(reason, _)| reason == Reason::Command) {
@@ -388,7 +411,13 @@ impl State {
 
 /// Why a failed restart is not a finding.
 pub fn damaged(reason: Reason) -> String {
-    format!("Its files may have been damaged by {reason}")
+    match reason {
+        Reason::Wipe => {
+            "Its data was wiped. If it can rejoin only as a new member, use the `member` fault"
+                .into()
+        }
+        _ => format!("Its files may have been damaged by {reason}"),
+    }
 }
 
 /// What a correct server may exit on. A slow disk, a kill and a power cut must be survived.
@@ -409,7 +438,7 @@ fn is_permanent(reason: Reason, options: &Options) -> bool {
     match reason {
         Reason::Corruption => true,
         Reason::Command => options.text("undo").is_some_and(|undo| undo.trim() == "true"),
-        Reason::DiskError | Reason::MemoryShortage | Reason::Removal => false,
+        Reason::DiskError | Reason::MemoryShortage | Reason::Removal | Reason::Wipe => false,
     }
 }
 

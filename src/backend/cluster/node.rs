@@ -1,20 +1,23 @@
-//! A node: its files and its processes.
+//! A node: its configuration and its processes.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Output;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
-use super::command;
+use super::home::{Home, file_name};
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
-use crate::faults::Membership;
+use super::{command, files};
+use crate::faults::restart::{Settings, assignments};
+use crate::faults::{Configuration, Membership, Reconfiguration};
 use crate::plan::{Ready, Server};
 use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
@@ -26,49 +29,75 @@ pub struct RunningNode {
     name: Name,
     network: Arc<Network>,
     monitor: Arc<Monitor>,
-    data: PathBuf,
+    home: Home,
     disk: Option<NodeDisk>,
-    members: Option<Membership>,
-    recover: Option<String>,
-    ready: Option<Ready>,
+    state: Mutex<State>,
+    /// Held while its data directory is wiped or reconfigured.
+    maintenance: tokio::sync::Mutex<()>,
     server: RunningProcess,
-    /// In the order in which they were started, before the server.
+    /// In start order. They start before the server.
     beside: Vec<RunningProcess>,
 }
 
+/// What faults can change.
+struct State {
+    settings: Settings,
+    /// As rendered for these settings.
+    recipe: Server,
+    reconfigurations: usize,
+    /// What names resolve to: a node's address, or nothing.
+    answers: BTreeMap<Name, Option<Name>>,
+}
+
 impl RunningNode {
-    /// Starts a server, and what runs beside it, inside the namespaces of the node of that name.
-    /// Configuration, logs and exit statuses go to its directory under `nodes`. Its data is on
-    /// `disk`, if there is one, and else on tmpfs.
+    /// Starts the processes of a node inside its namespaces. Configuration, logs and exit statuses go to
+    /// its directory under `nodes`. Its data is on `disk` if there is one, and otherwise on tmpfs.
     pub fn start(
-        name: &Name,
-        server: &Server,
+        configuration: Configuration,
         network: &Arc<Network>,
         nodes: &Path,
         disk: Option<NodeDisk>,
         reporting: &Reporting,
     ) -> Result<RunningNode, HarnessFault> {
-        let start = || -> io::Result<RunningNode> {
-            let home = Home::new(name, server, network, nodes)?;
-            let mut beside = Vec::new();
-            for process in &server.beside {
-                let launch = home.launch(&process.start, Some(&process.name))?;
-                beside.push(RunningProcess::start(launch, reporting)?);
+        let Configuration { node: name, settings, server: recipe } = configuration;
+        let home = Home { data: data_of(&name), results: nodes.join(name.as_str()) };
+        let spawn = || -> io::Result<Vec<RunningProcess>> {
+            fs::create_dir_all(&home.data)?;
+            files::write(&home.data, &home.files(&recipe)?)?;
+            home.record(&recipe, &home.results)?;
+            let mut processes = Vec::new();
+            for (process, program) in home.programs(&recipe)? {
+                let launch = Launch {
+                    log: LogFile {
+                        node: name.clone(),
+                        process: process.map(str::to_string),
+                        errors: recipe.errors.clone(),
+                    },
+                    nodes: nodes.to_path_buf(),
+                    data: home.data.clone(),
+                    endings: home.results.join(file_name(process, "exit-status")),
+                    restart: recipe.restart,
+                    network: Arc::clone(network),
+                };
+                processes.push(RunningProcess::start(launch, program, reporting)?);
             }
-            Ok(RunningNode {
-                name: name.clone(),
-                network: Arc::clone(network),
-                monitor: Arc::clone(&reporting.monitor),
-                disk,
-                members: server.members.clone(),
-                recover: server.recover.clone(),
-                ready: server.ready.clone(),
-                server: RunningProcess::start(home.launch(&server.start, None)?, reporting)?,
-                beside,
-                data: home.data,
-            })
+            Ok(processes)
         };
-        start().map_err(|error| HarnessFault::Sandbox(format!("cannot start {name}: {error}")))
+        let failed = |error| HarnessFault::Sandbox(format!("cannot start {name}: {error}"));
+        let mut beside = spawn().map_err(failed)?;
+        let server = beside.pop().expect("the server is the last program");
+        let state = State { settings, recipe, reconfigurations: 0, answers: BTreeMap::new() };
+        Ok(RunningNode {
+            name,
+            network: Arc::clone(network),
+            monitor: Arc::clone(&reporting.monitor),
+            home,
+            disk,
+            state: Mutex::new(state),
+            maintenance: tokio::sync::Mutex::default(),
+            server,
+            beside,
+        })
     }
 
     pub fn name(&self) -> &Name {
@@ -82,48 +111,106 @@ impl RunningNode {
         own.map_or_else(String::new, |(_, address)| address.to_string())
     }
 
-    /// Lets its programs find that node's address under the name `of`, or nothing; the address.
-    pub fn mislead(&self, of: &Name, answer: Option<&Name>) -> io::Result<Option<Ipv4Addr>> {
-        self.network.answer_name(&self.name, of, answer)
+    /// Makes the name `of` resolve to the address of another node, or to nothing. Returns that address.
+    pub fn resolve_as(&self, of: &Name, answer: Option<&Name>) -> io::Result<Option<Ipv4Addr>> {
+        let mut state = self.state();
+        state.answers.insert(of.clone(), answer.cloned());
+        self.network.answer_names(&self.name, &state.answers)?;
+        let addresses = self.network.addresses();
+        Ok(addresses.into_iter().find(|(name, _)| Some(name) == answer).map(|(_, ip)| ip))
     }
 
-    /// The folder that its processes run in.
+    /// The working directory of its processes.
     pub fn data(&self) -> &Path {
-        &self.data
+        &self.home.data
     }
 
-    /// What its data are on, where a planned fault needs that.
+    /// Its simulated disk, if a planned fault needs one.
     pub fn disk(&self) -> Option<&NodeDisk> {
         self.disk.as_ref()
     }
 
-    /// A command of the recipe with what is known only on this machine, as the node's own have it.
+    /// Fills in the placeholders that depend on this machine.
     pub fn fill(&self, text: &str) -> io::Result<String> {
-        fill(text, &self.data)
+        self.home.fill(text)
     }
 
-    /// How it leaves the cluster and joins it again, where a planned fault needs that.
+    /// The recipe for its current settings.
+    pub fn recipe(&self) -> Server {
+        self.state().recipe.clone()
+    }
+
+    /// Its membership commands, if a planned fault needs them.
     pub fn members(&self) -> io::Result<Option<Membership>> {
-        let Some(Membership { remove, add, start }) = &self.members else { return Ok(None) };
+        let Some(Membership { remove, add, start }) = self.recipe().members else {
+            return Ok(None);
+        };
         Ok(Some(Membership {
-            remove: self.fill(remove)?,
-            add: add.as_ref().map(|add| self.fill(add)).transpose()?,
-            start: self.fill(start)?,
+            remove: self.fill(&remove)?,
+            add: add.map(|add| self.fill(&add)).transpose()?,
+            start: self.fill(&start)?,
         }))
     }
 
-    /// What the recipe wants done here when all nodes have ended, if this is the first.
-    pub fn recovery(&self) -> Option<&str> {
-        self.recover.as_deref()
+    /// Resets its data directory to the recipe's files. Returns how many other files were deleted.
+    pub async fn wipe_data(&self) -> io::Result<usize> {
+        let _maintenance = self.maintenance.lock().await;
+        let own = self.home.files(&self.recipe())?;
+        self.edit_data(move |data| files::wipe(data, &own)).await
     }
 
-    /// Starts its processes again, the server by that command, and waits until the node is ready.
+    /// Switches to other settings for the next start. Returns whether they differ from the current ones.
+    pub async fn apply_settings(&self, change: &Reconfiguration) -> io::Result<bool> {
+        let _maintenance = self.maintenance.lock().await;
+        let current = self.state().settings.clone();
+        let settings: Settings = current.clone().into_iter().chain(change.set.clone()).collect();
+        if settings == current {
+            return Ok(false);
+        }
+        let is_wanted = |it: &&Configuration| it.node == self.name && it.settings == settings;
+        let Some(Configuration { server: recipe, .. }) = change.outcomes.iter().find(is_wanted)
+        else {
+            let (name, settings) = (&self.name, assignments(&settings));
+            return Err(io::Error::other(format!(
+                "the plan has no configuration of {name} for {settings}"
+            )));
+        };
+        let (old, new) = (self.home.files(&self.recipe())?, self.home.files(recipe)?);
+        self.edit_data(move |data| files::replace(data, &old, &new)).await?;
+        for (process, (_, program)) in self.processes().zip(self.home.programs(recipe)?) {
+            process.set_program(program);
+        }
+        let mut state = self.state();
+        state.reconfigurations += 1;
+        (state.settings, state.recipe) = (settings, recipe.clone());
+        let directory = self.home.results.join(format!("set-{}", state.reconfigurations));
+        self.home.record(recipe, &directory)?;
+        Ok(true)
+    }
+
+    /// Edits the data directory of a node that is down, unaffected by its disk faults.
+    async fn edit_data<T: Send + 'static>(
+        &self,
+        edit: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+    ) -> io::Result<T> {
+        let data = self.home.data.clone();
+        let edit = async move {
+            tokio::task::spawn_blocking(move || edit(&data)).await.map_err(io::Error::other)?
+        };
+        match &self.disk {
+            Some(disk) => disk.without_faults(edit).await,
+            None => edit.await,
+        }
+    }
+
+    /// Restarts its processes, the server with this command, and waits until the node is ready.
     pub async fn start_as(&self, command: String) -> Result<(), HarnessFault> {
         self.monitor.set_joining(&self.name, true);
-        self.beside.iter().for_each(RunningProcess::let_up);
-        self.server.let_up_by(command);
-        if let Some(ready) = &self.ready {
-            super::ready::wait(ready, self).await?;
+        self.beside.iter().for_each(RunningProcess::release);
+        self.server.release_with(command);
+        self.server.respawned().await;
+        if let Some(ready) = self.recipe().ready {
+            super::ready::wait(&ready, self).await?;
         }
         self.monitor.set_joining(&self.name, false);
         Ok(())
@@ -131,13 +218,13 @@ impl RunningNode {
 
     /// How long its ready check may take, if it has one.
     pub fn ready_within(&self) -> Option<Duration> {
-        self.ready.as_ref().map(|ready| ready.within)
+        self.recipe().ready.map(|ready| ready.within)
     }
 
     /// Whether it has a ready check that passes now.
     pub async fn is_ready(&self) -> bool {
-        let Some(ready) = &self.ready else { return false };
-        super::ready::wait(&Ready { within: Duration::ZERO, ..ready.clone() }, self).await.is_ok()
+        let Some(ready) = self.recipe().ready else { return false };
+        super::ready::wait(&Ready { within: Duration::ZERO, ..ready }, self).await.is_ok()
     }
 
     /// The bytes of the server's log since it last started.
@@ -145,109 +232,45 @@ impl RunningNode {
         self.server.current_log()
     }
 
-    /// Runs a shell command as the node's processes run: in its namespaces and its folder.
+    /// Runs a shell command in the node's namespaces and data directory.
     pub async fn run(&self, command: &str) -> io::Result<Output> {
         let entry = self.network.entry(&self.name);
-        command::at_node(&self.fill(command)?, &self.data, entry).kill_on_drop(true).output().await
+        command::at_node(&self.fill(command)?, self.data(), entry).kill_on_drop(true).output().await
     }
 
-    /// The group that limits its memory, where a planned fault needs one.
+    /// Its memory cgroup, if a planned fault needs one.
     pub fn memory(&self) -> Option<Arc<MemoryGroup>> {
         self.network.memory(&self.name)
     }
 
-    /// Its wall clock, where a planned fault needs one of its own.
+    /// Its own wall clock, if a planned fault needs one.
     pub fn clock(&self) -> io::Result<Option<NodeClock>> {
         self.network.clock(&self.name)
     }
 
-    /// What its server wrote last.
+    /// The tail of the server's log.
     pub fn last_words(&self) -> LastWords {
         self.server.last_words()
     }
 
-    /// Ends all its processes.
+    /// Kills all its processes at the end of the run.
     pub fn end(&self) {
         self.processes().for_each(RunningProcess::end);
     }
 
-    /// Waits until they have ended.
+    /// Waits until they have exited.
     pub async fn ended(&self) {
         for process in self.processes() {
             process.ended().await;
         }
     }
 
-    /// In the order in which they are started.
+    /// In start order.
     pub fn processes(&self) -> impl Iterator<Item = &RunningProcess> {
         self.beside.iter().chain([&self.server])
     }
-}
 
-/// Where the processes of a node run, and what they share.
-struct Home<'a> {
-    name: &'a Name,
-    server: &'a Server,
-    network: &'a Arc<Network>,
-    data: PathBuf,
-    /// The `nodes/` directory of the results.
-    nodes: &'a Path,
-}
-
-impl<'a> Home<'a> {
-    /// With the files of the recipe, which are kept in the results too.
-    fn new(
-        name: &'a Name,
-        server: &'a Server,
-        network: &'a Arc<Network>,
-        nodes: &'a Path,
-    ) -> io::Result<Home<'a>> {
-        let (data, folder) = (data_of(name), nodes.join(name.as_str()));
-        fs::create_dir_all(&data)?;
-        fs::create_dir_all(&folder)?;
-        let home = Home { name, server, network, data, nodes };
-        for (path, content) in &server.files {
-            for root in [&home.data, &folder] {
-                let path = root.join(path);
-                if let Some(parent) = path.parent() {
-                    fs::create_dir_all(parent)?;
-                }
-                fs::write(path, home.fill(content)?)?;
-            }
-        }
-        Ok(home)
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    fn fill(&self, text: &str) -> io::Result<String> {
-        fill(text, &self.data)
-    }
-
-    /// The server, or the process of that name beside it.
-    fn launch(&self, start: &str, process: Option<&str>) -> io::Result<Launch> {
-        let command = self.fill(start)?;
-        let prefix = process.map_or(String::new(), |process| format!("{process}."));
-        let file = |name: &str| self.nodes.join(self.name.as_str()).join(format!("{prefix}{name}"));
-        fs::write(file("start"), format!("{command}\n"))?;
-        let environment = self.server.environment.iter();
-        Ok(Launch {
-            log: LogFile {
-                node: self.name.clone(),
-                process: process.map(str::to_string),
-                errors: self.server.errors.clone(),
-            },
-            nodes: self.nodes.to_path_buf(),
-            command,
-            environment: environment
-                .map(|(name, value)| Ok((name.clone(), self.fill(value)?)))
-                .collect::<io::Result<_>>()?,
-            data: self.data.clone(),
-            endings: file("exit-status"),
-            restart: self.server.restart,
-            network: Arc::clone(self.network),
-        })
-    }
-}
-
-fn fill(text: &str, data: &Path) -> io::Result<String> {
-    Ok(command::fill(text)?.replace("{data}", &data.to_string_lossy()))
 }

@@ -15,10 +15,11 @@ use nix::unistd::Pid;
 use tokio::process::Child;
 use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::monitor::{ExitKind, Monitor, Observed, Reaction};
 use super::{command, family};
+use crate::faults::SERVER;
 use crate::sandbox::Network;
 use crate::store::node_logs::{LogFile, Logs};
 use crate::support::error::{HarnessFault, LastWords};
@@ -27,15 +28,21 @@ use crate::support::error::{HarnessFault, LastWords};
 const TAIL_LINES: usize = 12;
 /// Delay before a process that exited by itself is restarted.
 const PAUSE: Duration = Duration::from_secs(1);
+/// How long a fault waits for a restart. A killed process can take longer to exit, on a slow disk.
+const RESPAWNS_WITHIN: Duration = Duration::from_secs(5);
+const POLL: Duration = Duration::from_millis(1);
 
-/// How a process is started and restarted.
+/// A shell command and its environment, with all placeholders filled in.
+pub struct Program {
+    pub command: String,
+    pub environment: BTreeMap<String, String>,
+}
+
+/// Where a process runs, and whether it is restarted.
 pub struct Launch {
     pub log: LogFile,
     /// The `nodes/` directory of the results.
     pub nodes: PathBuf,
-    /// Shell command, with all placeholders filled in.
-    pub command: String,
-    pub environment: BTreeMap<String, String>,
     pub data: PathBuf,
     /// Gets a line for each exit.
     pub endings: PathBuf,
@@ -52,9 +59,10 @@ pub struct Reporting {
 }
 
 /// A process that has been started.
+#[derive(Clone)]
 pub struct RunningProcess {
     watched: Arc<Watched>,
-    watcher: Mutex<JoinHandle<()>>,
+    watcher: Arc<Mutex<JoinHandle<()>>>,
 }
 
 /// What the watcher shares with the faults.
@@ -70,6 +78,9 @@ struct State {
     group: Pid,
     /// Set before we signal it, so that the exit is not taken for a crash.
     wanted: Wanted,
+    /// A fault has paused it. If it has exited, it is not restarted meanwhile.
+    is_paused: bool,
+    program: Program,
     /// The command for the next start, if not the usual one.
     next: Option<String>,
     /// The size of its log when it last started.
@@ -85,19 +96,48 @@ enum Wanted {
     Excused,
     /// Restart it as soon as its exit is noticed.
     Again,
-    /// The run is over.
+    /// It is never restarted: the run is over, or the monitor leaves it down.
     Gone,
 }
 
 impl RunningProcess {
     /// Starts it in the namespaces of its node.
-    pub fn start(launch: Launch, reporting: &Reporting) -> io::Result<RunningProcess> {
-        let child = launch.spawn(&launch.command)?;
-        let state = State { group: group(&child), wanted: Wanted::Up, next: None, log_start: 0 };
+    pub fn start(
+        launch: Launch,
+        program: Program,
+        reporting: &Reporting,
+    ) -> io::Result<RunningProcess> {
+        let child = launch.spawn(&program.command, &program.environment)?;
+        let state = State {
+            group: group(&child),
+            wanted: Wanted::Up,
+            is_paused: false,
+            program,
+            next: None,
+            log_start: 0,
+        };
         let state = std::sync::Mutex::new(state);
         let watched = Arc::new(Watched { launch, state, changed: Notify::new() });
-        let watcher = tokio::spawn(Arc::clone(&watched).watch(child, reporting.clone()));
-        Ok(RunningProcess { watched, watcher: Mutex::new(watcher) })
+        let (shared, reporting) = (Arc::clone(&watched), reporting.clone());
+        let watcher = tokio::spawn(async move {
+            shared.watch(child, reporting).await;
+            shared.state().wanted = Wanted::Gone;
+        });
+        Ok(RunningProcess { watched, watcher: Arc::new(Mutex::new(watcher)) })
+    }
+
+    /// Its name for the option `process`.
+    pub fn name(&self) -> &str {
+        self.watched.launch.log.process.as_deref().unwrap_or(SERVER)
+    }
+
+    /// Replaces what it runs from its next start on.
+    pub fn set_program(&self, program: Program) {
+        self.watched.state().program = program;
+    }
+
+    pub fn set_paused(&self, is_paused: bool) {
+        self.watched.state().is_paused = is_paused;
     }
 
     /// Its process group.
@@ -105,14 +145,17 @@ impl RunningProcess {
         self.watched.state().group
     }
 
-    /// Its next exit is a fault's doing, and it stays down until [`let_up`](Self::let_up).
+    /// Its next exit is a fault's doing, and it stays down until [`release`](Self::release).
     pub fn keep_down(&self) {
-        self.watched.state().wanted = Wanted::Down;
+        let mut state = self.watched.state();
+        if state.wanted != Wanted::Gone {
+            state.wanted = Wanted::Down;
+        }
     }
 
     /// Restarts it if a fault has brought it down. A running process is left alone, so that its
     /// next exit is still a crash.
-    pub fn let_up(&self) {
+    pub fn release(&self) {
         let mut state = self.watched.state();
         if matches!(state.wanted, Wanted::Down | Wanted::Excused) {
             state.wanted = Wanted::Again;
@@ -121,9 +164,17 @@ impl RunningProcess {
     }
 
     /// Restarts it, this once with another command.
-    pub fn let_up_by(&self, command: String) {
+    pub fn release_with(&self, command: String) {
         self.watched.state().next = Some(command);
-        self.let_up();
+        self.release();
+    }
+
+    /// Waits for the restart after a [`release`](Self::release).
+    pub async fn respawned(&self) {
+        let deadline = Instant::now() + RESPAWNS_WITHIN;
+        while self.watched.state().wanted == Wanted::Again && Instant::now() < deadline {
+            sleep(POLL).await;
+        }
     }
 
     /// The tail of its log.
@@ -165,7 +216,7 @@ impl Watched {
         if start <= end { start..end } else { 0..end }
     }
 
-    async fn watch(self: Arc<Self>, mut child: Child, reporting: Reporting) {
+    async fn watch(&self, mut child: Child, reporting: Reporting) {
         let launch = &self.launch;
         loop {
             let exit = child.wait().await;
@@ -267,12 +318,14 @@ impl Watched {
                 match state.wanted {
                     Wanted::Gone => return Ok(None),
                     Wanted::Down => {}
+                    _ if state.is_paused => {}
                     Wanted::Excused if !is_healed => {}
                     Wanted::Up | Wanted::Again | Wanted::Excused => {
                         let next = state.next.take();
                         state.log_start = self.launch.log_size();
+                        let Program { command, environment } = &state.program;
                         let child =
-                            self.launch.spawn(next.as_ref().unwrap_or(&self.launch.command))?;
+                            self.launch.spawn(next.as_ref().unwrap_or(command), environment)?;
                         (state.group, state.wanted) = (group(&child), Wanted::Up);
                         return Ok(Some(child));
                     }
@@ -292,11 +345,11 @@ impl Launch {
         self.log_path().metadata().map_or(0, |file| file.len())
     }
 
-    fn spawn(&self, command: &str) -> io::Result<Child> {
+    fn spawn(&self, command: &str, environment: &BTreeMap<String, String>) -> io::Result<Child> {
         let output = File::options().create(true).append(true).open(self.log_path())?;
         let entry = self.network.entry(&self.log.node);
         command::at_node(command, &self.data, entry)
-            .envs(&self.environment)
+            .envs(environment)
             .stdout(output.try_clone()?)
             .stderr(output)
             .process_group(0)

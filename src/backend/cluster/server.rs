@@ -1,75 +1,69 @@
-//! What faults do to the processes of a node.
+//! A sandboxed node as faults see it.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use splitbrain_checkers::history::Name;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
-use super::family;
 use super::node::RunningNode;
 use super::process::RunningProcess;
-use crate::faults::{Membership, Server, keep_on};
+use super::signals::ProcessSet;
+use crate::faults::{Membership, Reconfiguration, Server};
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
-/// How long processes may take to do what a signal says.
-const WITHIN: Duration = Duration::from_secs(5);
-/// How long they may take to end when they are asked to; then they are killed.
-const STOPS_WITHIN: Duration = Duration::from_secs(20);
-/// How long a command of the user's own may take.
-const RUNS_WITHIN: Duration = Duration::from_secs(30);
-/// Pause between two looks.
-const PAUSE: Duration = Duration::from_millis(2);
+/// How long a shell command may take.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
+/// The shell's exit codes for a program that is not executable or not found.
+const NOT_RUN: [i32; 2] = [126, 127];
 
 #[async_trait]
 impl Server for RunningNode {
     async fn freeze(&self) -> io::Result<()> {
-        self.signal_until(Signal::SIGSTOP, |state| ['T', 't'].contains(&state)).await
+        self.all().freeze().await
     }
 
     async fn thaw(&self) -> io::Result<()> {
-        self.signal_until(Signal::SIGCONT, |state| !['T', 't'].contains(&state)).await
+        self.all().thaw().await
     }
 
     async fn kill(&self) -> io::Result<()> {
-        self.processes().for_each(RunningProcess::keep_down);
-        // Standing still, none of them sees another one end, or starts something more.
-        self.freeze().await?;
-        self.signal_until(Signal::SIGKILL, |_| false).await
+        self.all().kill().await
     }
 
     async fn stop(&self) -> io::Result<bool> {
-        self.processes().for_each(RunningProcess::keep_down);
-        for process in self.family()?.keys() {
-            // One that has ended meanwhile takes no signal.
-            let _ = kill(Pid::from_raw(*process), Signal::SIGTERM);
-        }
-        let deadline = Instant::now() + STOPS_WITHIN;
-        while !self.family()?.is_empty() {
-            if Instant::now() >= deadline {
-                Server::kill(self).await?;
-                return Ok(false);
-            }
-            sleep(PAUSE).await;
-        }
-        Ok(true)
+        self.all().stop().await
     }
 
     async fn recover(&self) -> io::Result<()> {
-        match self.recovery() {
-            Some(command) => Server::run(self, command).await,
+        let command = self.recipe().recover;
+        match command {
+            Some(command) => Server::run(self, &command).await,
             None => Ok(()),
         }
     }
 
     async fn start(&self) -> io::Result<Option<Instant>> {
-        self.processes().for_each(RunningProcess::let_up);
-        Ok(None)
+        self.all().start().await
+    }
+
+    fn process_names(&self) -> Vec<String> {
+        self.processes().map(|process| process.name().to_string()).collect()
+    }
+
+    fn select(&self, names: &[String]) -> io::Result<Arc<dyn Server>> {
+        let is_named = |process: &&RunningProcess| names.iter().any(|name| name == process.name());
+        Ok(Arc::new(ProcessSet(self.processes().filter(is_named).cloned().collect())))
+    }
+
+    async fn wipe(&self) -> io::Result<usize> {
+        self.wipe_data().await
+    }
+
+    async fn reconfigure(&self, change: &Reconfiguration) -> io::Result<bool> {
+        self.apply_settings(change).await
     }
 
     fn membership(&self) -> io::Result<Membership> {
@@ -77,41 +71,37 @@ impl Server for RunningNode {
     }
 
     async fn join(&self) -> io::Result<()> {
-        Server::kill(self).await?;
+        self.all().kill().await?;
         self.start_as(self.membership()?.start).await.map_err(io::Error::other)
     }
 
     async fn answer_name(&self, of: &Name, answer: Option<&Name>) -> io::Result<()> {
-        let found = self.mislead(of, answer)?;
-        let found = found.map_or_else(String::new, |address| address.to_string());
-        let look = format!("[ \"$(getent ahostsv4 {of} | sed -n '1s/ .*//p')\" = \"{found}\" ]");
-        Server::run(self, &look).await
+        let address = self.resolve_as(of, answer)?.map(|address| address.to_string());
+        let address = address.unwrap_or_default();
+        let lookup =
+            format!("[ \"$(getent ahostsv4 {of} | sed -n '1s/ .*//p')\" = \"{address}\" ]");
+        Server::run(self, &lookup).await
     }
 
     fn keep_on(&self, processors: &[usize]) -> io::Result<()> {
-        // What is started meanwhile by one that was not told yet may be anywhere.
-        for _ in 0..2 {
-            for process in self.family()?.keys() {
-                for thread in family::threads(*process) {
-                    // One that has ended meanwhile is nowhere.
-                    let _ = keep_on(thread, processors);
-                }
-            }
-        }
-        Ok(())
+        self.all().keep_on(processors)
     }
 
     async fn run(&self, command: &str) -> io::Result<()> {
         let command = &command.replace("{at}", &self.address());
-        let output = timeout(RUNS_WITHIN, RunningNode::run(self, command)).await;
-        let late = || io::Error::other(format!("`{command}` timed out after {RUNS_WITHIN:?}"));
+        let output = timeout(COMMAND_TIMEOUT, RunningNode::run(self, command)).await;
+        let late = || io::Error::other(format!("`{command}` timed out after {COMMAND_TIMEOUT:?}"));
         let output = output.map_err(|_| late())??;
         if output.status.success() {
             return Ok(());
         }
-        let said = [output.stdout, output.stderr].concat();
-        let said = String::from_utf8_lossy(&said).trim().to_string();
-        Err(io::Error::other(format!("`{command}` failed ({}): {said}", output.status)))
+        let kind = match output.status.code() {
+            Some(code) if NOT_RUN.contains(&code) => io::ErrorKind::NotFound,
+            _ => io::ErrorKind::Other,
+        };
+        let printed = [output.stdout, output.stderr].concat();
+        let printed = String::from_utf8_lossy(&printed).trim().to_string();
+        Err(io::Error::new(kind, format!("`{command}` failed ({}): {printed}", output.status)))
     }
 
     fn disk(&self) -> io::Result<&NodeDisk> {
@@ -130,31 +120,7 @@ impl Server for RunningNode {
 }
 
 impl RunningNode {
-    fn family(&self) -> io::Result<BTreeMap<i32, char>> {
-        let groups: Vec<Pid> = self.processes().map(RunningProcess::group).collect();
-        family::of(&groups)
-    }
-
-    /// Sends a signal to every process of the node until each is in a wanted state.
-    async fn signal_until(&self, signal: Signal, is_wanted: fn(char) -> bool) -> io::Result<()> {
-        let deadline = Instant::now() + WITHIN;
-        loop {
-            let mut others = self.family()?;
-            others.retain(|_, state| !is_wanted(*state));
-            if others.is_empty() {
-                return Ok(());
-            }
-            if Instant::now() >= deadline {
-                let processes = others.len();
-                let what =
-                    format!("{processes} processes did not react to {signal} within {WITHIN:?}");
-                return Err(io::Error::other(what));
-            }
-            for process in others.keys() {
-                // One that has ended meanwhile takes no signal.
-                let _ = kill(Pid::from_raw(*process), signal);
-            }
-            sleep(PAUSE).await;
-        }
+    fn all(&self) -> ProcessSet {
+        ProcessSet(self.processes().cloned().collect())
     }
 }

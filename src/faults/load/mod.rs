@@ -82,7 +82,7 @@ impl Ongoing for Loaded {
             for neighbour in &self.busy {
                 seen.push(neighbour.seen(share)?);
             }
-            self.context.each(async |server| server.keep_on(&self.processors)).await?;
+            self.context.each(async |server| server.unpin(&self.processors)).await?;
         }
         if let Some(share) = self.asked.memory {
             let mut ended = 0;

@@ -19,7 +19,8 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         return problems.add(subject, message, accepted);
     }
     invalid_options(place, known.validate(&fault.options), problems);
-    if cluster.forgets && known.leaves == NodeState::Ended {
+    let hits_server = faults::process::of(&fault.options).is_none_or(|name| name == faults::SERVER);
+    if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
         let target = &cluster.description;
         let message =
             format!("{target} keeps its data only in memory, so `{name}` always loses it");

@@ -6,6 +6,7 @@ mod attached;
 mod enough;
 mod good;
 mod newcomer;
+mod node_options;
 mod own_target;
 mod recipes;
 mod refused;

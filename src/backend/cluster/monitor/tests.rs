@@ -147,3 +147,35 @@ fn a_command_and_a_foreign_sigkill_end_the_run_without_a_finding() {
         assert_eq!(aborts(scene.exit("n1", ExitKind::Other, 10)), lasts);
     }
 }
+
+#[test]
+fn a_wiped_node_may_refuse_to_start_until_it_has_served_clients() {
+    let wiped = || {
+        let (scene, mut options) = (Scene::ready(), Options::default());
+        options.set("wipe", true.into());
+        scene.heal(scene.monitor.injecting("kill", &options, &["n1".into()], &["n1".into()]));
+        scene
+    };
+    let scene = wiped();
+    assert_eq!(scene.cause("n2", 0), Cause::Crash);
+    // Each of its processes.
+    for _ in 0..2 {
+        assert_eq!(scene.cause("n1", 10), Cause::Unclear(damaged(Reason::Wipe)));
+    }
+    let scene = wiped();
+    scene.respond();
+    assert_eq!(scene.cause("n1", 10), Cause::Crash);
+    scene.heal(scene.inject("kill", &[]));
+    assert_eq!(scene.cause("n1", 0), Cause::Crash);
+}
+
+#[test]
+fn a_fault_on_one_process_does_not_explain_the_exit_of_another() {
+    let scene = Scene::ready();
+    scene.heal(scene.inject("kill", &[("process", "agent")]));
+    scene.monitor.exited(observed("n1", ExitKind::Other));
+    let agent = Observed { process: Some("agent".into()), ..observed("n1", ExitKind::Other) };
+    scene.monitor.exited(agent);
+    let crashes: Vec<String> = scene.monitor.exits().crashes().map(Exit::to_string).collect();
+    assert_eq!(crashes, ["n1 crashed (exit code 2)", "agent on n1 did not restart after a kill"]);
+}

@@ -1,0 +1,116 @@
+//! Pauses, kills and restarts some or all processes of a node, each with its descendants.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use tokio::time::{Instant, sleep};
+
+use super::family;
+use super::process::RunningProcess;
+use crate::faults::{Server, keep_on};
+
+/// How long processes may take to react to a signal.
+const REACTS_WITHIN: Duration = Duration::from_secs(5);
+/// How long they may take to exit on SIGTERM before they are killed.
+const STOPS_WITHIN: Duration = Duration::from_secs(20);
+const POLL: Duration = Duration::from_millis(2);
+
+/// Processes of one node.
+pub struct ProcessSet(pub Vec<RunningProcess>);
+
+#[async_trait]
+impl Server for ProcessSet {
+    async fn freeze(&self) -> io::Result<()> {
+        self.set_paused(true);
+        self.signal_until(Signal::SIGSTOP, is_stopped).await
+    }
+
+    async fn thaw(&self) -> io::Result<()> {
+        self.set_paused(false);
+        self.signal_until(Signal::SIGCONT, |state| !is_stopped(state)).await
+    }
+
+    async fn kill(&self) -> io::Result<()> {
+        self.0.iter().for_each(RunningProcess::keep_down);
+        self.set_paused(false);
+        // Stopped first, so that none sees another exit or starts a new child.
+        self.signal_until(Signal::SIGSTOP, is_stopped).await?;
+        self.signal_until(Signal::SIGKILL, |_| false).await
+    }
+
+    async fn stop(&self) -> io::Result<bool> {
+        self.0.iter().for_each(RunningProcess::keep_down);
+        self.family()?.keys().for_each(|process| send(*process, Signal::SIGTERM));
+        let deadline = Instant::now() + STOPS_WITHIN;
+        while !self.family()?.is_empty() {
+            if Instant::now() >= deadline {
+                self.kill().await?;
+                return Ok(false);
+            }
+            sleep(POLL).await;
+        }
+        Ok(true)
+    }
+
+    /// Returns once they are spawned, so that the next fault finds them.
+    async fn start(&self) -> io::Result<Option<Instant>> {
+        self.0.iter().for_each(RunningProcess::release);
+        join_all(self.0.iter().map(RunningProcess::respawned)).await;
+        Ok(None)
+    }
+
+    fn keep_on(&self, processors: &[usize]) -> io::Result<()> {
+        // The second pass finds threads that were created during the first.
+        for _ in 0..2 {
+            for thread in self.family()?.into_keys().flat_map(family::threads) {
+                // An error means that it has exited.
+                let _ = keep_on(thread, processors);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl ProcessSet {
+    fn set_paused(&self, is_paused: bool) {
+        self.0.iter().for_each(|process| process.set_paused(is_paused));
+    }
+
+    fn family(&self) -> io::Result<BTreeMap<i32, char>> {
+        family::of(&self.0.iter().map(RunningProcess::group).collect::<Vec<_>>())
+    }
+
+    /// Sends a signal to every process until each is in a wanted state.
+    async fn signal_until(&self, signal: Signal, is_wanted: fn(char) -> bool) -> io::Result<()> {
+        let deadline = Instant::now() + REACTS_WITHIN;
+        loop {
+            let mut pending = self.family()?;
+            pending.retain(|_, state| !is_wanted(*state));
+            if pending.is_empty() {
+                return Ok(());
+            }
+            if Instant::now() >= deadline {
+                let count = pending.len();
+                return Err(io::Error::other(format!(
+                    "{count} processes did not react to {signal} within {REACTS_WITHIN:?}"
+                )));
+            }
+            pending.keys().for_each(|process| send(*process, signal));
+            sleep(POLL).await;
+        }
+    }
+}
+
+fn is_stopped(state: char) -> bool {
+    ['T', 't'].contains(&state)
+}
+
+fn send(process: i32, signal: Signal) {
+    // An error means that it has exited.
+    let _ = kill(Pid::from_raw(process), signal);
+}
