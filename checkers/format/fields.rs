@@ -11,6 +11,7 @@ use super::chunk::Entry;
 use super::jsonl::function;
 use super::names::{NameId, Names};
 use crate::history::{Function, Kind, Process, Time, Value};
+use crate::log::SEEK;
 
 /// A field that an event can have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +30,8 @@ pub(super) enum Field {
     Final,
     /// The fencing token of a lock.
     Token,
+    /// Whether an `assign` of a log rewinds the consumer: `seek-to-beginning?`.
+    Seek,
 }
 
 /// A field, and whether it was said under its first name.
@@ -39,7 +42,7 @@ pub(super) const TOKENS: [&str; 6] =
     ["fence", "token", "fencingtoken", "fencetoken", "fencenumber", "zxid"];
 
 /// Every name in the plain form of [`plain`], the first name of each field first.
-const NAMES: [(Field, &[&str]); 12] = [
+const NAMES: [(Field, &[&str]); 13] = [
     (Field::Index, &["index", "idx", "eventindex"]),
     (Field::Time, &["time", "timestamp", "ts", "timens", "nanos"]),
     (
@@ -67,6 +70,7 @@ const NAMES: [(Field, &[&str]); 12] = [
     (Field::Error, &["error", "err"]),
     (Field::Final, &["final"]),
     (Field::Token, &TOKENS),
+    (Field::Seek, &["seektobeginning"]),
 ];
 
 /// The field of that name.
@@ -115,6 +119,7 @@ pub(super) struct Draft {
     error: Option<NameId>,
     is_final: bool,
     token: Value,
+    seeks: bool,
     /// One bit for each field that was said under its first name.
     said: u16,
 }
@@ -187,6 +192,7 @@ impl Draft {
             Field::Value => self.value = value,
             Field::Final => self.is_final = value == Value::Bool(true),
             Field::Token => self.token = value,
+            Field::Seek => self.seeks = value == Value::Bool(true),
         }
         Ok(())
     }
@@ -224,6 +230,11 @@ impl Draft {
             && matches!(entry.f.as_str(), "acquire" | "lock")
         {
             entry.value = Value::list([Value::pair(TOKENS[0].into(), self.token)]);
+        }
+        if self.seeks
+            && let Value::List(keys) = &mut entry.value
+        {
+            keys.push(Value::Text(names.name(SEEK)));
         }
         Ok(entry)
     }

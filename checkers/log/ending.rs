@@ -4,7 +4,8 @@
 //! without one, after the last send. A poll may return only a part of the log, so absence is proven by
 //! a *scan*: final polls that start at offset 0, leave no gap, and end with an empty response.
 
-use super::messages::{Messages, Range};
+use super::messages::{Message, Messages, Range};
+use super::tail::Tails;
 use crate::history::{History, Operation, Outcome, Time};
 
 /// What the final polls say about a message that was acknowledged or polled.
@@ -16,6 +17,8 @@ pub(super) enum Fate {
     Missing { poller: u32 },
     /// They neither returned it nor reached the end of the log.
     Unread,
+    /// A later poll found nothing, but its consumer may have been above the message, or behind.
+    Unconfirmed,
 }
 
 /// The final polls of one key.
@@ -58,26 +61,24 @@ pub(super) fn fates(messages: &Messages<'_>, history: &History) -> Vec<Fate> {
         let last = &mut last_polled[place.message as usize];
         *last = (*last).max(Some(end(at(place.source))));
     }
-    let fate = |(key, is_keyed, polled): (u32, bool, Option<Time>)| {
-        let Scans { current, complete } = scans[key as usize];
+    let tails = Tails::of(messages, history, start);
+    let fate = |(message, polled): (&Message<'_>, Option<Time>)| {
+        let is_keyed = message.send.is_some_and(|send| at(send).key.is_some());
+        let Scans { current, complete } = scans[message.key as usize];
         // In the settle phase any node may vouch for a message. Without one, only the last scan counts.
         let since = settle.or(complete.map(|(began, _)| began)).unwrap_or_default();
         match complete {
             _ if polled.is_some_and(|time| time >= since) => Fate::Kept,
             Some((_, poller)) => Fate::Missing { poller },
             None if current.is_some() || (settle.is_some() && is_keyed) => Fate::Unread,
+            None if polled.is_none() => tails.fate(message, history),
             None => Fate::Kept,
         }
     };
-    let all = messages.all.iter().zip(last_polled);
-    all.map(|(message, polled)| {
-        (message.key, message.send.is_some_and(|send| at(send).key.is_some()), polled)
-    })
-    .map(fate)
-    .collect()
+    messages.all.iter().zip(last_polled).map(fate).collect()
 }
 
 /// When the client stopped waiting for a successful operation; the invocation of any other.
-fn end(operation: &Operation) -> Time {
+pub(super) fn end(operation: &Operation) -> Time {
     operation.complete.filter(|_| operation.outcome == Outcome::Ok).unwrap_or(operation.invoke)
 }

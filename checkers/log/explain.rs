@@ -5,7 +5,8 @@ use super::messages::Messages;
 use crate::clock::Clock;
 use crate::evidence::{answer, doer, witness};
 use crate::finding::{Relation, Witness};
-use crate::history::{History, Operation, Outcome};
+use crate::history::{History, Operation, Outcome, Value};
+use crate::words::few;
 
 pub(super) fn explain<'h>(
     violation: &Violation,
@@ -25,7 +26,18 @@ pub(super) fn explain<'h>(
         let by = send(message).map(by).unwrap_or_default();
         format!("{} was sent to {}{offset}{by}", value(message), key_of(message))
     };
-    let (sentence, operations) = match *violation {
+    // The poll that proves that the indeterminate send of a lost message has committed.
+    let commit = match *violation {
+        Violation::Lost { message, .. } | Violation::Missing { message, .. } => {
+            let source = messages.all[message as usize].send;
+            let is_open = source.is_some_and(|source| at(source).outcome == Outcome::Info);
+            messages.places.iter().filter(|it| is_open && !it.is_sent).find(|place| {
+                place.message != message && messages.all[place.message as usize].send == source
+            })
+        }
+        _ => None,
+    };
+    let (mut sentence, mut operations) = match *violation {
         Violation::Lost { message, poller, offset } => {
             let sentence = format!(
                 "{} and never polled, but the {} returned the later offset {offset}",
@@ -37,12 +49,15 @@ pub(super) fn explain<'h>(
         Violation::Missing { message, poller } => {
             let mut places = messages.places.iter();
             let polled = places.find(|place| place.message == message && !place.is_sent);
+            let start = match at(poller).input {
+                Value::Int(offset) => format!("from offset {offset} on"),
+                _ => "more".to_owned(),
+            };
             let sentence = format!(
-                "{}{}, but the final polls did not return it: the {} found nothing from offset {} on",
+                "{}{}, but the final polls did not return it: the {} found nothing {start}",
                 was_sent(message),
                 if polled.is_some() { " and polled" } else { "" },
                 doer(at(poller)),
-                at(poller).input,
             );
             let polled = polled.map(|place| at(place.source));
             (sentence, vec![send(message), polled, Some(at(poller))])
@@ -56,6 +71,30 @@ pub(super) fn explain<'h>(
             let (value, key) = (value(message), key_of(message));
             let sentence = format!("the {} found {value} in {key}, but {why}", doer(at(poller)));
             (sentence, vec![sent, Some(at(poller))])
+        }
+        Violation::BeforeSend { message, poller } => {
+            let (value, key) = (value(message), key_of(message));
+            let sender = send(message).map(doer).unwrap_or_default();
+            let sentence = format!(
+                "the {} found {value} in {key} before its {sender} began",
+                doer(at(poller))
+            );
+            (sentence, vec![Some(at(poller)), send(message)])
+        }
+        Violation::Cycle(ref reads) => {
+            let step = |&(message, poller): &(u32, u32)| {
+                let sender = send(message).map_or(0, |sent| sent.process);
+                let (process, value, key) = (at(poller).process, value(message), key_of(message));
+                format!("process {process} polled {value} in {key} from process {sender}")
+            };
+            let steps: Vec<String> = reads.iter().map(step).collect();
+            let sentence = match &steps[..] {
+                [one] => format!("{one}, within the transaction that sent it"),
+                _ => {
+                    format!("{}, so none of these transactions committed first", few(&steps, "and"))
+                }
+            };
+            (sentence, reads.iter().map(|(_, poller)| Some(at(*poller))).collect())
         }
         Violation::Conflicting { messages: [one, other], offset, sources } => {
             let sentence = format!(
@@ -123,6 +162,11 @@ pub(super) fn explain<'h>(
             (sentence, vec![send(one), send(other)])
         }
     };
+    if let Some(place) = commit {
+        let (value, key) = (value(place.message), key_of(place.message));
+        sentence += &format!(". The send committed, because its {value} in {key} was polled");
+        operations.push(Some(at(place.source)));
+    }
     let operations: Vec<&Operation> = operations.into_iter().flatten().collect();
     let is_first = |next: &usize| {
         operations[next - 1].complete.is_some_and(|end| end < operations[*next].invoke)

@@ -1,7 +1,10 @@
 //! The operations of a history of logs as tables: messages, where they are, and who polled what.
 
+use std::collections::BTreeSet;
+
 use rustc_hash::FxHashMap;
 
+use super::SEEK;
 use crate::history::{Function, History, Operation, Outcome, Value};
 
 /// A value that was sent to a key or polled of it.
@@ -11,6 +14,7 @@ pub(super) struct Message<'h> {
     pub value: &'h Value,
     /// Position of the operation that sent it; `None` if nobody did.
     pub send: Option<u32>,
+    /// Of the send; `Ok` also for an indeterminate transaction that is known to have committed.
     pub outcome: Option<Outcome>,
     /// As the answer to the send has it.
     pub offset: Option<i64>,
@@ -53,13 +57,20 @@ pub(super) struct Range {
 }
 
 /// What happened to the position of a client.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(super) enum Step {
     Polled(Polled),
+    /// The poll at `source` returned no message of this key, or none at all.
+    Empty {
+        source: u32,
+        key: Option<u32>,
+    },
     /// It may be anywhere.
     Moved,
+    /// It keeps its position in these keys and forgets all others.
+    Assigned(Vec<u32>),
     /// From here on it may be moved at any time.
-    Subscribed,
+    Subscribed(Vec<u32>),
 }
 
 #[derive(Debug, Default)]
@@ -93,6 +104,7 @@ impl<'h> Messages<'h> {
                 messages.operation(*source, operation, wants_sends)?;
             }
         }
+        messages.infer_commits(history);
         messages.places.sort_by_key(|place| {
             let operation = &history.operations[place.source as usize];
             (operation.invoke, operation.index)
@@ -113,9 +125,7 @@ impl<'h> Messages<'h> {
             "send" | "poll" | "txn" => {}
             "subscribe" | "assign" | "crash" => {
                 if !wants_sends {
-                    let is_subscribe = operation.f.as_str() == "subscribe";
-                    let step = if is_subscribe { Step::Subscribed } else { Step::Moved };
-                    self.steps.push((operation.process, step));
+                    self.reposition(source, operation);
                 }
                 return Ok(());
             }
@@ -149,7 +159,7 @@ impl<'h> Messages<'h> {
             match parts {
                 [Value::Text(f), key, value] if &**f == "send" => {
                     if wants_sends {
-                        let asked = asked(&operation.input, position);
+                        let asked = sent_value(&operation.input, position);
                         self.send(source, operation, &key.to_string(), value, asked)?;
                     }
                 }
@@ -175,6 +185,62 @@ impl<'h> Messages<'h> {
             }
         }
         Ok(())
+    }
+
+    /// An `assign`, a `subscribe` or a `crash`.
+    fn reposition(&mut self, source: u32, operation: &Operation) {
+        let items = match &operation.input {
+            Value::List(items) => &items[..],
+            _ => &[],
+        };
+        let is_seek = |item: &Value| matches!(item, Value::Text(text) if text == SEEK);
+        let keys = items.iter().filter(|item| !is_seek(item));
+        let keys: Vec<u32> = keys.map(|key| self.key(&key.to_string())).collect();
+        let mut push = |step| self.steps.push((operation.process, step));
+        match (operation.f.as_str(), operation.outcome) {
+            ("subscribe", _) => push(Step::Subscribed(keys)),
+            ("assign", Outcome::Ok) => {
+                push(Step::Assigned(keys.clone()));
+                for key in keys.into_iter().filter(|_| items.last().is_some_and(is_seek)) {
+                    push(Step::Polled(Polled { key, offset: -1, source, poll: 0, is_start: true }));
+                }
+            }
+            ("assign", Outcome::Fail) => {}
+            _ => push(Step::Moved),
+        }
+    }
+
+    /// An indeterminate transaction has committed if one of its messages was polled. All its messages
+    /// then count as acknowledged, at the offsets that its completion has.
+    fn infer_commits(&mut self, history: &'h History) {
+        let polled = self.places.iter().filter(|place| !place.is_sent);
+        let polled = polled.map(|place| &self.all[place.message as usize]);
+        let open = polled.filter(|message| message.outcome == Some(Outcome::Info));
+        let committed: BTreeSet<u32> = open.filter_map(|message| message.send).collect();
+        for source in committed {
+            let operation = &history.operations[source as usize];
+            let Value::List(forms) = &operation.input else { continue };
+            if forms.len() < 2 || operation.key.is_some() {
+                continue;
+            }
+            for (position, form) in forms.iter().enumerate() {
+                let Value::List(parts) = form else { continue };
+                let [_, key, value] = &parts[..] else { continue };
+                let key = self.key(&key.to_string());
+                let number = self.message(key, value);
+                let message = &mut self.all[number as usize];
+                message.outcome = Some(Outcome::Ok);
+                if let Some((Value::Int(offset), sent)) =
+                    sent_value(&operation.output, position).and_then(Value::as_pair)
+                    && sent == value
+                {
+                    message.offset = Some(*offset);
+                    let (offset, process) = (*offset, operation.process);
+                    let place = Place { message: number, offset, source, process, is_sent: true };
+                    self.places.push(place);
+                }
+            }
+        }
     }
 
     fn key(&mut self, key: &str) -> u32 {
@@ -234,9 +300,17 @@ impl<'h> Messages<'h> {
 
     fn poll(&mut self, source: u32, operation: &'h Operation, found: &'h Value) -> Option<()> {
         self.polls += 1;
+        let before = self.places.len();
         for (key, messages) in pairs(found)? {
             let key = self.key(&key.to_string());
+            let before = self.places.len();
             self.polled(source, operation, key, messages)?;
+            if self.places.len() == before {
+                self.steps.push((operation.process, Step::Empty { source, key: Some(key) }));
+            }
+        }
+        if self.places.len() == before {
+            self.steps.push((operation.process, Step::Empty { source, key: None }));
         }
         Some(())
     }
@@ -280,9 +354,9 @@ impl<'h> Messages<'h> {
     }
 }
 
-/// The value that the micro-operation at this position was to send.
-fn asked(input: &Value, position: usize) -> Option<&Value> {
-    let Value::List(forms) = input else { return None };
+/// The last part of the `[send key value]` at this position.
+fn sent_value(forms: &Value, position: usize) -> Option<&Value> {
+    let Value::List(forms) = forms else { return None };
     let Value::List(parts) = forms.get(position)? else { return None };
     parts.get(2)
 }

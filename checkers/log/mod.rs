@@ -16,22 +16,29 @@
 //! | violation | within one key |
 //! | --- | --- |
 //! | lost | an acknowledged message was never polled, but a later offset was; or the final polls reached the end of the log without a message that was acknowledged or polled |
-//! | invented | a polled value was never sent, or its send failed |
+//! | invented | a polled value was never sent, its send failed, or its send began after the poll ended; or transactions polled each other's messages, or their own, before they committed |
 //! | conflicting | one offset has two values |
 //! | duplicated | one value has two offsets |
 //! | skipped | a client polled past an offset that is known to have a value |
 //! | reordered | a client polled an offset that is not above the previous one, or its later send has the lower offset |
 //!
-//! Final polls have the short form and begin in the `settle` phase or, without one, after the last
-//! send. They reach the end if they start at offset 0, leave no gap and get an empty response. If they
-//! stop earlier and a message is still missing, the result is unknown.
+//! An indeterminate transaction counts as acknowledged if one of its messages was polled.
+//!
+//! Final polls begin in the `settle` phase or, without one, after the last send. In the short form they
+//! reach the end if they start at offset 0, leave no gap and get an empty response. If they stop earlier
+//! and a message is still missing, the result is unknown. In the long form, an empty final poll proves
+//! the loss of the unpolled messages above its consumer's position. Any other empty poll that follows
+//! the send of an unpolled message makes the result unknown.
 //!
 //! Kafka allows the following, so none of it is a violation:
 //!
 //! - Offsets without a value. Transaction markers use them.
-//! - Unpolled messages at the end of a log that has no final polls. They are counted as unseen.
-//! - A client may start anywhere after `assign`, and after a poll that failed or got no response. If the
-//!   history has such a poll, only messages that a client skipped count as lost.
+//! - Unpolled messages at the end of a log, if no later poll reached the end. They are counted as unseen.
+//! - A client may start anywhere in a newly assigned key, unless the `assign` has `:seek-to-beginning?
+//!   true`. In a key that stays assigned it continues, or returns to the first offset: Jepsen's text
+//!   formats do not record a seek.
+//! - A client may start anywhere after a poll that failed or got no response. If the history has such a
+//!   poll, a later offset proves a loss only if a client skipped the message.
 //! - A client that used `subscribe` can be reassigned at any time, so its polls are not compared with
 //!   each other.
 //! - Messages of different clients and transactions may interleave. Isolation is not checked.
@@ -59,6 +66,8 @@
 mod ending;
 mod explain;
 mod messages;
+mod premature;
+mod tail;
 #[cfg(test)]
 mod tests;
 
@@ -82,6 +91,9 @@ pub const LOG: Checker = Checker {
     scope: Scope::Whole(check),
 };
 
+/// The last item in the value of an `assign` that has `:seek-to-beginning? true`.
+pub(crate) const SEEK: &str = "seek-to-beginning?";
+
 /// Message counts.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize)]
 pub struct Details {
@@ -100,7 +112,7 @@ pub struct Details {
 }
 
 /// A violation; operations by position in the history, messages by number.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 enum Violation {
     /// The message, and who polled the offset behind it.
     Lost {
@@ -117,6 +129,13 @@ enum Violation {
         message: u32,
         poller: u32,
     },
+    /// The poll ended before the send began.
+    BeforeSend {
+        message: u32,
+        poller: u32,
+    },
+    /// Each transaction polled a message of the next one.
+    Cycle(Vec<premature::Read>),
     /// Two messages at one offset, and who said so of each.
     Conflicting {
         messages: [u32; 2],
@@ -159,10 +178,11 @@ pub fn inspect(history: &History) -> Result<Details, String> {
 
 fn survey<'m, 'h>(messages: &'m Messages<'h>, history: &History) -> Survey<'m, 'h> {
     let (details, tally) = (Details::default(), Tally::default());
-    let mut survey = Survey { messages, details, tally, unread: 0 };
+    let mut survey = Survey { messages, details, tally, unread: 0, unconfirmed: 0 };
     let known = survey.offsets();
     let passed = survey.order(&known);
     survey.sends();
+    survey.premature(history);
     survey.fates(&passed, &ending::fates(messages, history));
     survey
 }
@@ -176,6 +196,8 @@ struct Survey<'m, 'h> {
     tally: Tally<Violation>,
     /// Messages that the final polls neither returned nor proved to be lost.
     unread: usize,
+    /// Unpolled messages that an empty poll followed without proving their loss.
+    unconfirmed: usize,
 }
 
 impl Survey<'_, '_> {
@@ -185,14 +207,15 @@ impl Survey<'_, '_> {
         let mut at: FxHashMap<(u32, i64), (u32, u32)> = FxHashMap::default();
         let mut of: FxHashMap<u32, (i64, u32)> = FxHashMap::default();
         let mut known: Known = vec![Vec::new(); self.messages.keys.len()];
-        for place in &self.messages.places {
+        // Each contradiction counts once, however many polls repeat it.
+        let mut seen: FxHashSet<(u32, i64)> = FxHashSet::default();
+        for place in self.messages.places.iter().filter(|it| seen.insert((it.message, it.offset))) {
             let key = self.messages.all[place.message as usize].key;
             match at.get(&(key, place.offset)) {
                 None => {
                     at.insert((key, place.offset), (place.message, place.source));
                     known[key as usize].push((place.offset, place.message));
                 }
-                Some((message, _)) if *message == place.message => {}
                 Some((message, source)) => {
                     self.details.conflicting += 1;
                     let messages = [*message, place.message];
@@ -218,7 +241,8 @@ impl Survey<'_, '_> {
     fn order(&mut self, known: &Known) -> FxHashMap<u32, (u32, i64)> {
         let mut passed = FxHashMap::default();
         // By process and key: the last offset that was polled, and in which operation and poll.
-        let mut last: FxHashMap<u64, FxHashMap<u32, Polled>> = FxHashMap::default();
+        // The flag is set if an `assign` came since.
+        let mut last: FxHashMap<u64, FxHashMap<u32, (Polled, bool)>> = FxHashMap::default();
         let mut subscribed: FxHashSet<u64> = FxHashSet::default();
         for (process, step) in &self.messages.steps {
             let polled = match step {
@@ -226,29 +250,39 @@ impl Survey<'_, '_> {
                     last.remove(process);
                     continue;
                 }
-                Step::Subscribed => {
+                Step::Assigned(keys) => {
+                    let positions = last.entry(*process).or_default();
+                    positions.retain(|key, _| keys.contains(key));
+                    positions.values_mut().for_each(|(_, is_reassigned)| *is_reassigned = true);
+                    continue;
+                }
+                Step::Empty { .. } => continue,
+                Step::Subscribed(_) => {
                     subscribed.insert(*process);
                     continue;
                 }
                 Step::Polled(polled) => polled,
             };
-            let before = last.entry(*process).or_default().insert(polled.key, *polled);
-            let is_followed =
-                |before: &Polled| before.poll == polled.poll || !subscribed.contains(process);
-            let Some(before) = before.filter(is_followed) else { continue };
+            let before = last.entry(*process).or_default().insert(polled.key, (*polled, false));
+            let is_followed = |(before, _): &(Polled, bool)| {
+                before.poll == polled.poll || !subscribed.contains(process)
+            };
+            let before = before.filter(is_followed).filter(|_| !polled.is_start);
+            let Some((before, is_reassigned)) = before else { continue };
+            let all = &known[polled.key as usize];
             let offsets = [before.offset, polled.offset];
             let pollers = [before.source, polled.source];
             let (key, is_start) = (polled.key, before.is_start);
             if polled.offset <= before.offset {
                 // Whoever is given more than was asked for misses nothing.
-                if is_start {
+                let is_first = all.first().is_some_and(|(first, _)| *first == polled.offset);
+                if is_start || (is_reassigned && is_first) {
                     continue;
                 }
                 self.details.reordered += 1;
                 self.tally.add(0, 0, Violation::Backwards { key, pollers, offsets });
                 continue;
             }
-            let all = &known[key as usize];
             let between = &all[all.partition_point(|(offset, _)| *offset <= before.offset)..];
             let between = between.iter().take_while(|(offset, _)| *offset < polled.offset);
             for (position, (_, message)) in between.enumerate() {
@@ -277,6 +311,17 @@ impl Survey<'_, '_> {
                 let offsets = [offset, place.offset];
                 self.tally.add(0, 0, Violation::SentBackwards { messages, offsets });
             }
+        }
+    }
+
+    /// Messages that were polled too early.
+    fn premature(&mut self, history: &History) {
+        let early = premature::before_send(self.messages, history).into_iter();
+        let early = early.map(|(message, poller)| Violation::BeforeSend { message, poller });
+        for violation in early.chain(premature::cycle(self.messages, history).map(Violation::Cycle))
+        {
+            self.details.invented += 1;
+            self.tally.add(4, 0, violation);
         }
     }
 
@@ -316,6 +361,7 @@ impl Survey<'_, '_> {
                 (None, Fate::Missing { poller }) => Violation::Missing { message: number, poller },
                 (None, fate) => {
                     self.unread += usize::from(fate == Fate::Unread);
+                    self.unconfirmed += usize::from(fate == Fate::Unconfirmed);
                     self.details.unseen += usize::from(poller.is_none());
                     continue;
                 }
@@ -340,7 +386,7 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
         Ok(messages) => messages,
         Err(reason) => return unknown(reason),
     };
-    let Survey { details, tally, unread, .. } = survey(&messages, history);
+    let Survey { details, tally, unread, unconfirmed, .. } = survey(&messages, history);
     if let Some(violation) = tally.worst() {
         let witness = Box::new(explain::explain(violation, &messages, history, options.clock));
         return finding(Validity::Invalid { witness }, details.summary(), tally.violations);
@@ -349,6 +395,13 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
         let unread = count(unread, "message");
         return unknown(format!(
             "the final polls did not reach the end of the log: {unread} unread"
+        ));
+    }
+    if unconfirmed > 0 {
+        return unknown(format!(
+            "{} never polled, although a later poll found nothing. To decide, end the history by \
+             assigning all keys, seeking to the beginning and polling until nothing is returned",
+            count(unconfirmed, "acknowledged message")
         ));
     }
     if details.polled == 0 {

@@ -108,6 +108,10 @@ fn what_kafka_does_not_promise_is_valid() {
         // It begins again.
         "1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c]]}]] 40..50
          1 assign [x] 51..52
+         1 poll [[poll]] -> [[poll {x [[0 a]]}]] 60..70",
+        "1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c]]}]] 40..50
+         1 assign [y] 51..52
+         1 assign [x] 53..54
          1 poll [[poll]] -> [[poll {x [[1 b]]}]] 60..70",
         "1 subscribe [x] 31..32
          1 poll [[poll]] -> [[poll {x [[0 a] [1 b] [2 c]]}]] 40..50
@@ -197,4 +201,102 @@ fn a_settle_phase_has_to_find_every_message_at_some_node() {
     assert_eq!(settled("1 poll@x 0 110..120 fail"), 1);
     assert_eq!(settled("1 poll@x 0 -> [] 110..120"), 2);
     assert_eq!(settled("1 poll@x 0 -> [[0 a] [1 b]] 110..120 \n 2 poll@x 0 -> [] 130..140"), 0);
+}
+
+/// The rank of the result after `SENT`, for operations of process 1 that run one after another.
+fn consumer(operations: &[&str]) -> u8 {
+    let line = |(turn, operation): (usize, &&str)| {
+        let (start, end) = (100 + 10 * turn, 105 + 10 * turn);
+        match operation.starts_with('{') {
+            true => format!("1 poll [[poll]] -> [[poll {operation}]] {start}..{end}"),
+            false => format!("1 {operation} {start}..{end}"),
+        }
+    };
+    let lines: Vec<String> = operations.iter().enumerate().map(line).collect();
+    run(&format!("{SENT} \n {}", lines.join("\n"))).validity.rank()
+}
+
+#[test]
+fn an_unpolled_tail_counts_if_a_later_poll_reached_the_end() {
+    let (first, rewind) = ("{x [[0 a]]}", "assign [x seek-to-beginning?]");
+    for (operations, rank) in [
+        (&["assign [x]", first][..], 0),
+        (&["assign [x]", "{}", "{x [[0 a] [1 b] [2 c]]}", "{}"], 0),
+        (&["assign [x]", first, "assign [y]", "{}"], 0),
+        (&["assign [x]", first, "{}"], 2),
+        (&[first, "{x []}"], 2),
+        (&[rewind, "{}"], 2),
+        // The consumer may have started at the end, or lost the key to another one.
+        (&["assign [x]", first, "assign [y]", "assign [x]", "{}"], 1),
+        (&["subscribe [x]", first, "{}"], 1),
+        // It may have lagged while sends went on.
+        (&["assign [x]", first, "{}", "send [[send y d]]"], 1),
+    ] {
+        assert_eq!(consumer(operations), rank, "{operations:?}");
+    }
+}
+
+#[test]
+fn a_key_that_stays_assigned_keeps_its_position() {
+    let all = "{x [[0 a] [1 b] [2 c]]}";
+    let after = |assigns: &[&str], poll: &str| {
+        consumer(
+            &[&[all, "assign [y]", "assign [x]", "{x [[0 a]]}"][..], assigns, &[poll]].concat(),
+        )
+    };
+    assert_eq!(after(&["assign [x y]"], "{x [[1 b]]}"), 0);
+    assert_eq!(after(&["assign [x y]"], "{x [[2 c]]}"), 2);
+    assert_eq!(after(&["assign [y]", "assign [x]"], "{x [[2 c]]}"), 0);
+    assert_eq!(after(&["assign [x seek-to-beginning?]"], all), 0);
+    assert_eq!(after(&["assign [x seek-to-beginning?]"], "{x [[1 b]]}"), 2);
+    assert_eq!(consumer(&[all, "assign [x y]", "{x [[1 b]]}"]), 2);
+    let edn = "{:process 1 :type :invoke :f :assign :value [7] :seek-to-beginning? true}";
+    let history = crate::format::read(edn.as_bytes()).unwrap().history;
+    assert_eq!(history.operations[0].input.to_string(), "[7 seek-to-beginning?]");
+}
+
+#[test]
+fn a_transaction_has_committed_if_one_of_its_messages_was_polled() {
+    let polled = |found: &str| {
+        format!(
+            "0 txn [[send x a] [send y b]] -> [[send x [4 a]] [send y [2 b]]] 0..10 info
+             1 send [[send y c]] -> [[send y [3 c]]] 20..30
+             2 poll [[poll]] -> [[poll {found}]] 40..50"
+        )
+    };
+    assert_eq!(
+        sentence(&polled("{x [[4 a]] y [[3 c]]}")),
+        "b was sent to y at offset 2 (txn by process 0, indeterminate) and never polled, but the \
+         poll by process 2 returned the later offset 3. The send committed, because its a in x was \
+         polled"
+    );
+    for found in ["{y [[3 c]]}", "{x [[4 a]] y [[2 b] [3 c]]}", "{x [[4 a]]}"] {
+        assert!(run(&polled(found)).validity.is_valid(), "{found}");
+    }
+}
+
+#[test]
+fn a_message_is_not_polled_before_it_is_sent_or_committed() {
+    let early = "0 poll@x 0 -> [[0 a]] 0..10 \n 1 send@x a -> [0 a] 11..20
+                 0 poll@x 0 -> [[0 a]] 30..40";
+    assert_eq!(
+        sentence(early),
+        "the poll by process 0 found a in x before its send by process 1 began"
+    );
+    assert!(run(&early.replace("11..", "10..")).validity.is_valid());
+    let own = "0 txn [[send x a] [poll]] -> [[send x [0 a]] [poll {x [[0 a]]}]] 0..10";
+    assert!(sentence(own).ends_with("within the transaction that sent it"), "{}", sentence(own));
+    let cycle = "0 txn [[send x a] [poll]] -> [[send x [0 a]] [poll {y [[0 b]]}]] 0..10
+                 1 txn [[send y b] [poll]] -> [[send y [0 b]] [poll {x [[0 a]]}]] 0..10";
+    assert!(sentence(cycle).ends_with("committed first"), "{}", sentence(cycle));
+    assert!(run(&cycle.replace("{x [[0 a]]}", "{}")).validity.is_valid());
+}
+
+#[test]
+fn a_conflict_counts_once_however_often_it_is_polled() {
+    let polls: String =
+        (1..9).map(|client| format!("\n {client} poll@x 0 -> [[0 b]] 25..26")).collect();
+    let history = notation::history(&format!("{TWO} {polls}"));
+    let details = inspect(&history).unwrap();
+    assert_eq!((details.conflicting, details.duplicated), (1, 1));
 }

@@ -4,7 +4,7 @@ use crate::objects_support::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::{Operation, Outcome, Value};
+use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
 use splitbrain_checkers::log::LOG;
 
 const SEED: u64 = 0x5eed_0080;
@@ -84,6 +84,16 @@ fn places(operations: &[Operation]) -> [Vec<Place<'_>>; 2] {
     [sent, polled]
 }
 
+/// When a successful operation completed, or any other began.
+fn end(operation: &Operation) -> Time {
+    operation.complete.filter(|_| operation.outcome == Outcome::Ok).unwrap_or(operation.invoke)
+}
+
+fn empty_polls(operations: &[Operation]) -> impl Iterator<Item = &Operation> {
+    let polls = operations.iter().filter(|o| o.f.as_str() == "poll" && o.outcome == Outcome::Ok);
+    polls.filter(|poll| inside(&poll.output, &[0, 1, 0, 1]) == Value::list([]))
+}
+
 fn is_right(operations: &[Operation]) -> bool {
     let [sent, polled] = places(operations);
     let all: Vec<Place<'_>> = sent.iter().chain(&polled).copied().collect();
@@ -114,7 +124,28 @@ fn is_right(operations: &[Operation]) -> bool {
         let is_behind = polled.iter().any(|other| other.0 > *offset);
         !polled.iter().any(|other| other.1 == *value) && is_behind && !has_open
     };
-    !all.iter().any(|one| all.iter().any(|other| contradict(one, other)))
+    let is_early = |(_, value, poll): &Place<'_>| {
+        let sends = |o: &&Operation| o.input == send(Value::Int(*value));
+        operations.iter().filter(sends).any(|o| poll.complete.is_some_and(|end| end < o.invoke))
+    };
+    // The last offset that the client of a poll is known to have reached.
+    let position = |poll: &Operation| {
+        let own = |one: &&Place<'_>| one.2.process == poll.process && when(one.2) < when(poll);
+        let last = polled.iter().rfind(own).filter(|last| follows(last, &(0, 0, poll)));
+        last.map(|last| last.0)
+    };
+    let is_missing = |(offset, value, send): &Place<'_>| {
+        let last_send = operations.iter().filter(|o| o.f.as_str() == "send").map(end).max();
+        !polled.iter().any(|other| other.1 == *value)
+            && empty_polls(operations).any(|poll| {
+                Some(poll.invoke) >= last_send
+                    && poll.invoke > end(send)
+                    && position(poll).is_some_and(|position| position < *offset)
+            })
+    };
+    !polled.iter().any(is_early)
+        && !sent.iter().any(is_missing)
+        && !all.iter().any(|one| all.iter().any(|other| contradict(one, other)))
         && polled.iter().all(|(_, value, _)| was_sent(*value))
         && !steps.iter().any(|(one, next)| next <= one)
         && !all.iter().any(|(offset, ..)| skips(*offset))
@@ -135,9 +166,18 @@ fn logs_agree_with_every_pair_of_messages() {
         let operations = operations(&mut random);
         let truth = is_right(&operations);
         let validity = check(&LOG, &operations);
-        // Without a poll nothing is exercised, whatever the sends say.
+        // Either no poll returned a message, or an empty poll followed a message that was never polled.
         if matches!(validity, Validity::Unknown { .. }) {
-            assert!(places(&operations)[1].is_empty(), "case {case}{}", show(&operations));
+            let [sent, polled] = places(&operations);
+            let is_doubtful = |(_, value, send): &Place<'_>| {
+                !polled.iter().any(|other| other.1 == *value)
+                    && empty_polls(&operations).any(|poll| poll.invoke > end(send))
+            };
+            assert!(
+                truth && (polled.is_empty() || sent.iter().any(is_doubtful)),
+                "case {case}{}",
+                show(&operations)
+            );
             continue;
         }
         assert_agrees(&validity, truth, &operations, case);
