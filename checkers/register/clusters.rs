@@ -75,7 +75,7 @@ pub(crate) struct Clusters<'s> {
     /// The initial value's cluster first.
     pub clusters: Vec<Cluster>,
     /// By step: the cluster that it wrote, or `u32::MAX`.
-    cluster_of: Vec<u32>,
+    pub cluster_of: Vec<u32>,
 }
 
 /// The cluster of the initial value.
@@ -128,7 +128,7 @@ impl<'s> Clusters<'s> {
     }
 
     /// Whether the step surely took effect.
-    fn took_effect(&self, step: &Step) -> bool {
+    pub fn took_effect(&self, step: &Step) -> bool {
         step.sure
             || step.writes.is_some_and(|value| {
                 self.observers[value as usize].is_some()

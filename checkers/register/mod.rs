@@ -110,6 +110,7 @@ pub(crate) mod apart;
 mod came_back;
 pub(crate) mod chains;
 pub(crate) mod clusters;
+mod count;
 mod explain;
 pub mod incremental;
 mod instead;
@@ -152,7 +153,8 @@ pub fn check<O: Borrow<Operation>>(operations: &[O]) -> Validity {
     check_key(operations, &Options::default()).validity
 }
 
-/// As [`check`], with options, and with the number of violations.
+/// As [`check`], with options, and with the number of violations: operations that observed an impossible
+/// value, or one if a search found the violation.
 pub fn check_key<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) -> KeyResult {
     let mut result = KeyResult::of(operations.len());
     let mut compacted = match step::compact(operations, &options.initial) {
@@ -165,8 +167,8 @@ pub fn check_key<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) 
     let steps = &compacted.steps;
     result.observations = steps.iter().filter(|step| step.sure && step.observes.is_some()).count();
     let analysis = Analysis::new(steps, compacted.values.len());
-    result.violations = analysis.tally.violations;
     if let Some(witness) = witness::witness(operations, &compacted, &analysis, options.clock) {
+        result.violations = count::violations(&analysis.parts);
         result.validity = Validity::Invalid { witness: Box::new(witness) };
         return result;
     }
