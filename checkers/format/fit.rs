@@ -2,11 +2,11 @@
 
 use super::fields::{TOKENS, plain, whole_number};
 use super::keyed::entry_of;
+use super::maps::{has_registers, sort_fields, take_values};
 use super::steps::take_steps;
 use crate::abbreviate;
 use crate::checker::Checker;
 use crate::history::{Function, History, Operation, Outcome, Value};
-use crate::words::few;
 
 /// Names of the same operation, in the plain form of [`plain`].
 const SAME: [&[&str]; 9] = [
@@ -25,6 +25,7 @@ const SAME: [&[&str]; 9] = [
 ///
 /// - other names of its functions: `broadcast` is `add`, `put` is `write`
 /// - maps that were returned: the fencing token of a lock, the `value` of a read
+/// - ids and register values that are maps: their fields are sorted by name
 /// - registers whose values are maps `{k v}`, or have a version before them: `[nil 5]`, `[3 5]`
 /// - a drain that says `exhausted`, whose values were dequeued one by one: it took nothing more
 /// - steps of transactions as maps
@@ -42,10 +43,16 @@ pub fn fit(history: &mut History, checker: &Checker) -> Vec<String> {
         operations.iter_mut().filter(|o| o.outcome == Outcome::Ok).for_each(end_drain);
     } else if checker.name == "bank" {
         operations.iter_mut().for_each(number_accounts);
-    } else if (knows("read") && knows("write")) || knows("generate") {
+    } else if knows("generate") {
+        sort_fields(operations);
+    } else if has_registers(checker) {
         if matches!(checker.name, "register" | "cas-register") {
             take_keys(operations);
             take_versions(operations);
+        }
+        // These have lists of steps or of values, whose order may matter.
+        if !knows("txn") && checker.name != "comments" {
+            sort_fields(operations);
         }
         notes.extend(take_values(operations));
     }
@@ -116,33 +123,6 @@ fn take_tokens(operations: &mut [Operation]) -> Option<String> {
 fn number(value: &Value) -> Value {
     let text = if let Value::Text(text) = value { whole_number(text) } else { None };
     text.and_then(|number| i64::try_from(number).ok()).map_or_else(|| value.clone(), Value::Int)
-}
-
-/// Of reads that returned a map with a `value`, that; unless maps were written.
-fn take_values(operations: &mut [Operation]) -> Option<String> {
-    const NAMES: [&str; 3] = ["value", "val", "id"];
-    let is_answer =
-        |o: &&Operation| o.outcome == Outcome::Ok && matches!(o.f.as_str(), "read" | "generate");
-    let mut answers =
-        operations.iter().filter(is_answer).filter(|o| o.output != Value::Nil).peekable();
-    answers.peek()?;
-    if !answers.all(|o| entry_of(&o.output, &NAMES).is_some())
-        || operations.iter().any(|o| entry_of(&o.input, &NAMES).is_some())
-    {
-        return None;
-    }
-    let mut others = std::collections::BTreeSet::new();
-    for operation in operations.iter_mut().filter(|o| is_answer(&&**o)) {
-        let Some(value) = entry_of(&operation.output, &NAMES).cloned() else { continue };
-        if let Value::List(fields) = &operation.output {
-            let names = fields.iter().filter_map(|field| Some(field.as_pair()?.0.to_string()));
-            others.extend(names.filter(|name| !NAMES.contains(&plain(name).as_str())));
-        }
-        operation.output = value;
-    }
-    let others: Vec<String> = others.iter().map(|field| abbreviate::name(field).into()).collect();
-    (!others.is_empty())
-        .then(|| format!("reads returned maps; ignored fields: {}", few(&others, "and")))
 }
 
 /// Values that are all maps of one key are those of a register of that name.
@@ -282,6 +262,54 @@ mod tests {
         let (rank, shown, notes) = checked("register", &events);
         assert_eq!((rank, shown[1].as_str()), (0, "r -> 5 5"));
         assert_eq!(notes.last().unwrap(), "reads returned maps; ignored fields: version");
+    }
+
+    #[test]
+    fn maps_are_compared_whole_and_in_any_field_order() {
+        let ids = |second| {
+            let all = [(":generate", "nil", "{:host :a :id 7}"), (":generate", "nil", second)];
+            checked("unique-ids", &all).0
+        };
+        assert_eq!((ids("{:host :b :id 7}"), ids("{:id 7 :host :a}")), (0, 2));
+        let row = "{:id 3 :size 5}";
+        let rows = |read| checked("register", &[(":write", row, row), (":read", "nil", read)]).0;
+        assert_eq!((rows("{:size 5 :id 3}"), rows("{:id 3 :size 6}")), (0, 2));
+        let row = "{:key 3 :size 5}";
+        let keyed =
+            |read| checked("register", &[(":write", row, row), (":read", "{:key 3}", read)]);
+        assert_eq!((keyed("{:size 5 :key 3}").0, keyed("{:key 3 :size 6}").0), (0, 2));
+    }
+
+    #[test]
+    fn the_value_of_a_row_is_not_guessed() {
+        let ambiguity = |read: &str| {
+            let mut history = crate::notation::history(&format!("0 write 5 0..1 \n 0 {read} 2..3"));
+            let checker = registry::find("register").unwrap();
+            fit(&mut history, checker);
+            super::super::ambiguous_reads(&history, checker)
+        };
+        let message = ambiguity("read -> {:id 5 :size 6}").unwrap();
+        assert!(message.starts_with("reads return maps with the fields id and size"), "{message}");
+        for read in ["read -> {:id 1 :value 5}", "read -> {:size 5}", "read -> 6", "read -> [5]"] {
+            assert_eq!(ambiguity(read), None, "{read}");
+        }
+    }
+
+    #[test]
+    fn a_drain_may_complete_as_a_dequeue() {
+        let rank = |kind: &str, value: &str| {
+            let text = format!(
+                "0 :invoke :enqueue 4\n0 :ok :enqueue 4\n0 :invoke :enqueue 5\n0 :ok :enqueue 5
+                 1 :invoke :drain nil\n1 :ok :dequeue 5\n1 :invoke :drain nil\n1 {kind} :dequeue {value}
+                 2 :invoke :drain nil\n2 :ok :drain :exhausted\n"
+            );
+            let mut history = read_text(&text).history;
+            let checker = registry::find("total-queue").unwrap();
+            fit(&mut history, checker);
+            checker.run(&history, &Default::default()).validity.rank()
+        };
+        let ranks = [(":ok", "4"), (":info", "nil"), (":fail", "nil"), (":ok", "5")];
+        assert_eq!(ranks.map(|(kind, value)| rank(kind, value)), [0, 1, 2, 2]);
     }
 
     #[test]

@@ -51,6 +51,7 @@ impl Pace {
     fn is_ordered(&self) -> bool {
         let last = self.last.and_then(|(_, time)| time);
         !self.is_broken
+            && (self.has_plain_values || !self.invocations)
             && (self.invocations || !self.ends)
             && (last.is_none() || last != self.first)
     }
@@ -164,7 +165,16 @@ impl Joiner {
         }
         let completion = Completion { index, time, outcome, output: entry.value, error };
         match entry.process {
-            Some(Process::Client(process)) => self.builder.complete(process, completion),
+            Some(Process::Client(process)) => {
+                // Some suites drain by dequeues, and record only their completions as such.
+                if entry.f.as_str() == "dequeue"
+                    && let Some(drain) = self.builder.in_flight(process)
+                    && drain.f.as_str() == "drain"
+                {
+                    drain.f = entry.f;
+                }
+                self.builder.complete(process, completion)
+            }
             _ => {
                 let key = self.name(entry.key, names);
                 self.builder.complete_unnamed(&entry.f, key.as_ref(), completion)

@@ -15,7 +15,10 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::chunk::{Chunk, Entry};
 use super::fields::plain;
-use crate::history::{Function, Kind, Process, Value};
+use crate::history::{Function, Kind, List, Process, Value};
+
+const KEY: [&str; 2] = ["key", "k"];
+const VALUE: [&str; 3] = ["value", "val", "v"];
 
 /// What is taken out of a value.
 type Tuple = (Value, Value);
@@ -46,6 +49,7 @@ pub(super) fn separate_keys(chunk: &mut Chunk) {
     let all =
         |take: fn(&Entry) -> Option<Tuple>| entries.iter().filter(asks).all(|e| take(e).is_some());
     let take = match () {
+        () if all(of_map) && are_rows(&entries) => of_row,
         () if all(of_map) => of_map,
         () if all(of_vector) && is_told_by_vectors(&entries) => of_vector,
         () => return,
@@ -116,8 +120,8 @@ fn of_vector(entry: &Entry) -> Option<Tuple> {
 
 /// `{key k, value v}`, `{key k, old o, new n}`, `{key k}`.
 fn of_map(entry: &Entry) -> Option<Tuple> {
-    let key = entry_of(&entry.value, &["key", "k"])?.clone();
-    if let Some(value) = entry_of(&entry.value, &["value", "val", "v"]) {
+    let key = entry_of(&entry.value, &KEY)?.clone();
+    if let Some(value) = entry_of(&entry.value, &VALUE) {
         return Some((key, value.clone()));
     }
     let old = entry_of(&entry.value, &["old", "expected", "from"]);
@@ -125,18 +129,37 @@ fn of_map(entry: &Entry) -> Option<Tuple> {
     Some((key, old.zip(new).map_or(Value::Nil, |(old, new)| Value::pair(old.clone(), new.clone()))))
 }
 
+/// `{key k, ...}`: the other fields are the value.
+fn of_row(entry: &Entry) -> Option<Tuple> {
+    let key = entry_of(&entry.value, &KEY)?.clone();
+    let others = fields(&entry.value)?.filter(|(name, _)| !KEY.contains(&plain(name).as_str()));
+    let row: List = others.map(|(name, value)| Value::pair(name.into(), value.clone())).collect();
+    Some((key, if row.is_empty() { Value::Nil } else { Value::List(row) }))
+}
+
+/// Whether the maps are the rows of registers, and no field is named as their value.
+fn are_rows(entries: &[&mut Entry]) -> bool {
+    entries.iter().all(|entry| {
+        matches!(entry.f, Function::Read | Function::Write)
+            && entry_of(&entry.value, &VALUE).is_none()
+    })
+}
+
+/// The names and values of a map; `None` if the value is something else, or empty.
+pub(super) fn fields(map: &Value) -> Option<impl Iterator<Item = (&str, &Value)>> {
+    fn field(item: &Value) -> Option<(&str, &Value)> {
+        let (Value::Text(name), value) = item.as_pair()? else { return None };
+        Some((name, value))
+    }
+    let Value::List(items) = map else { return None };
+    let is_map = !items.is_empty() && items.iter().all(|item| field(item).is_some());
+    is_map.then(|| items.iter().filter_map(field))
+}
+
 /// What a map has under one of these names.
 pub(super) fn entry_of<'v>(map: &'v Value, names: &[&str]) -> Option<&'v Value> {
-    let Value::List(items) = map else { return None };
-    let is_entry = |item: &Value| matches!(item.as_pair(), Some((Value::Text(_), _)));
-    if !items.iter().all(is_entry) {
-        return None;
-    }
     names.iter().find_map(|wanted| {
-        items.iter().filter_map(Value::as_pair).find_map(|(name, value)| match name {
-            Value::Text(name) if plain(name) == *wanted => Some(value),
-            _ => None,
-        })
+        fields(map)?.find_map(|(name, value)| (plain(name) == *wanted).then_some(value))
     })
 }
 

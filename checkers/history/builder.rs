@@ -87,6 +87,11 @@ impl HistoryBuilder {
         Ok(())
     }
 
+    /// The operation that the process has in flight.
+    pub(crate) fn in_flight(&mut self, process: u64) -> Option<&mut Operation> {
+        self.history.operations.get_mut(self.in_flight.get(process)?)
+    }
+
     fn end(&mut self, position: usize, completion: Completion) {
         let operation = &mut self.history.operations[position];
         operation.complete = Some(completion.time);
@@ -184,6 +189,14 @@ impl InFlight {
         }
         *open = position;
         None
+    }
+
+    fn get(&self, process: u64) -> Option<usize> {
+        let open = match process < Self::LOW {
+            true => self.low.get(process as usize),
+            false => self.high.get(&process),
+        };
+        open.copied().filter(|position| *position != Self::NONE)
     }
 
     /// The operation that is in flight no more.

@@ -1,0 +1,108 @@
+//! Registers and ids whose values are maps.
+//!
+//! A map is one value, and the order of its fields does not matter. A read is reduced to one field only
+//! if no maps were written and that field is called `value` or is the only one.
+
+use std::collections::BTreeSet;
+
+use super::fields::plain;
+use super::keyed::{entry_of, fields};
+use crate::abbreviate;
+use crate::checker::Checker;
+use crate::history::{Function, History, Operation, Outcome, Value};
+use crate::words::few;
+
+const VALUE: [&str; 2] = ["value", "val"];
+
+/// Whether the model is about registers that are read and written one at a time.
+pub(super) fn has_registers(checker: &Checker) -> bool {
+    checker.functions.contains(&"read") && checker.functions.contains(&"write")
+}
+
+/// Sorts the fields of all maps by name.
+pub(super) fn sort_fields(operations: &mut [Operation]) {
+    fn sort(value: &mut Value) {
+        let is_map = fields(value).is_some();
+        if let Value::List(items) = value {
+            items.iter_mut().for_each(sort);
+            if is_map {
+                items.sort();
+            }
+        }
+    }
+    for operation in operations {
+        sort(&mut operation.input);
+        sort(&mut operation.output);
+    }
+}
+
+/// The field names of the reads, if they all returned a map or nil.
+fn read_fields(operations: &[Operation]) -> Option<BTreeSet<&str>> {
+    let mut names = BTreeSet::new();
+    for read in operations.iter().filter(|o| is_read(o) && o.output != Value::Nil) {
+        names.extend(fields(&read.output)?.map(|(name, _)| name));
+    }
+    (!names.is_empty()).then_some(names)
+}
+
+fn is_read(operation: &Operation) -> bool {
+    operation.f == Function::Read && operation.outcome == Outcome::Ok
+}
+
+/// The values that writes and cas may have left.
+fn written(operations: &[Operation]) -> impl Iterator<Item = &Value> {
+    operations.iter().filter_map(|operation| match operation.f {
+        Function::Write => Some(&operation.input),
+        Function::Cas => operation.input.as_pair().map(|(_, new)| new),
+        _ => None,
+    })
+}
+
+/// Reduces the maps that reads returned to the register's value. Returns a note on ignored fields.
+pub(super) fn take_values(operations: &mut [Operation]) -> Option<String> {
+    let names: Vec<String> = read_fields(operations)?.into_iter().map(str::to_owned).collect();
+    let only = plain(&names[0]);
+    let wanted: &[&str] = if names.len() == 1 { &[&only] } else { &VALUE };
+    let has_it = |value: &Value| entry_of(value, wanted).is_some();
+    let mut results = operations.iter().filter(|o| is_read(o) && o.output != Value::Nil);
+    let is_named = wanted.iter().any(|name| VALUE.contains(name));
+    let is_whole = |value: &Value| if is_named { has_it(value) } else { !is_scalar(value) };
+    if !results.all(|read| has_it(&read.output))
+        || written(operations).any(is_whole)
+        || (!is_named && written(operations).next().is_none())
+    {
+        return None;
+    }
+    for read in operations.iter_mut().filter(|o| is_read(o)) {
+        read.output = entry_of(&read.output, wanted).cloned().unwrap_or_default();
+    }
+    let ignored = names.iter().filter(|name| !wanted.contains(&plain(name).as_str()));
+    let ignored = listed(ignored.map(String::as_str));
+    Some(match ignored {
+        Some(ignored) => format!("reads returned maps; ignored fields: {ignored}"),
+        None => format!("reads returned maps; `{}` is the value", abbreviate::name(&names[0])),
+    })
+}
+
+fn is_scalar(value: &Value) -> bool {
+    !matches!(value, Value::List(_))
+}
+
+fn listed<'n>(names: impl Iterator<Item = &'n str>) -> Option<String> {
+    let names: Vec<String> = names.map(|name| abbreviate::name(name).into()).collect();
+    (!names.is_empty()).then(|| few(&names, "and"))
+}
+
+/// An error message if, after [`fit`](super::fit), all reads of a register return maps although only
+/// scalars were written. The checker would report each of them as a value that was never written.
+pub fn ambiguous_reads(history: &History, checker: &Checker) -> Option<String> {
+    let operations = &history.operations;
+    let names = has_registers(checker).then(|| read_fields(operations))??;
+    written(operations).next()?;
+    written(operations).all(is_scalar).then_some(())?;
+    Some(format!(
+        "reads return maps with the fields {}, but writes have plain values. Record only the \
+         register's value, or name its field `value`",
+        listed(names.into_iter())?
+    ))
+}
