@@ -72,10 +72,9 @@ use crate::model;
 use crate::queue::assign::{LeastFrom, Rule};
 use crate::queue::cover::{self, Cover};
 use crate::queue::items::{AFTER_ALL, Item, Items, Span, Vocabulary};
-use crate::queue::judge::{Discipline, judge};
+use crate::queue::judge::{Discipline, judge, or_search};
 use crate::queue::telling::{Teller, sources};
 use crate::queue::unknown;
-use crate::search;
 
 /// Smallest first.
 pub const PRIORITY_QUEUE: Checker = Checker {
@@ -86,7 +85,7 @@ pub const PRIORITY_QUEUE: Checker = Checker {
     functions: &["add", "insert", "enqueue", "poll", "remove", "delete-min", "dequeue"],
     scope: Scope::Key(|operations, options| {
         let answer = check_key(operations, options);
-        search::where_undecided::<model::PriorityQueue>(answer, operations, options)
+        or_search::<model::PriorityQueue>(answer, operations, &WORDS, options)
     }),
 };
 

@@ -11,7 +11,8 @@
 //!
 //! - an assignment for which everything is possible proves *valid*. Tried are: none; and in the
 //!   order of deadlines, the i-th removal to the value with the i-th deadline, which is the
-//!   latest start that another operation obviously leaves for its removal;
+//!   latest start that another operation obviously leaves for its removal; then the same with
+//!   tighter deadlines ([`repair`]);
 //! - if something is impossible even with the earliest removal given to every value at once,
 //!   that proves *invalid*; so does an operation that found nothing where the pairing in order
 //!   covers it ([`cover`](super::cover)); and so do more values with a deadline than removals
@@ -26,6 +27,7 @@ use rustc_hash::FxHashSet;
 
 use super::cover::{self, Cover};
 use super::items::{AFTER_ALL, Item, Items, Span};
+use super::repair;
 use crate::limits::Limits;
 
 /// The rule by which an object hands out values, for items whose removals are known.
@@ -42,6 +44,7 @@ pub(crate) struct Rule {
 const ITEMS_TO_LOOK_AT: u64 = 10_000_000;
 
 /// What a check may still look at.
+#[derive(Clone)]
 pub(crate) struct Budget<'b> {
     left: u64,
     limits: Limits<'b>,
@@ -52,7 +55,7 @@ impl<'b> Budget<'b> {
         Budget { left: ITEMS_TO_LOOK_AT.min(limits.steps), limits }
     }
 
-    fn spend(&mut self, items: usize) -> bool {
+    pub fn spend(&mut self, items: usize) -> bool {
         let spent = (items as u64 + 1).min(self.left);
         self.left -= spent;
         self.left > 0 && !self.limits.is_over()
@@ -75,13 +78,16 @@ pub(crate) fn is_possible(items: &Items, rule: Rule, budget: &mut Budget<'_>) ->
     if overdue(items, &order).is_some() {
         return Some(false);
     }
+    if repair::finds_assignment(items, rule, order.clone(), &mut budget.clone()) {
+        return Some(true);
+    }
     let order: Vec<u32> = order.into_iter().map(|(_, number)| number).collect();
     let search = Search { items, rule, order: &order };
     search.decide(0, &mut items.items.clone(), &mut items.unanswered.clone(), budget)
 }
 
 /// Whether everything is possible with the removals as they are in `assigned`.
-fn holds(items: &Items, assigned: &[Item], rule: Rule) -> bool {
+pub(super) fn holds(items: &Items, assigned: &[Item], rule: Rule) -> bool {
     let free = |cover: &Cover| {
         items.empties.iter().all(|empty| cover.around(empty.start, empty.finish).is_none())
     };
@@ -114,7 +120,7 @@ fn by_deadline(items: &Items, rule: Rule) -> Vec<(u64, u32)> {
 
 /// How many values, in the order of deadlines, are the fewest for which there were not enough
 /// removals in time.
-fn overdue(items: &Items, order: &[(u64, u32)]) -> Option<usize> {
+pub(super) fn overdue(items: &Items, order: &[(u64, u32)]) -> Option<usize> {
     let starts = items.unanswered.iter().copied().chain(std::iter::repeat(AFTER_ALL));
     let late = order.iter().zip(starts).position(|((deadline, _), start)| start > *deadline);
     late.map(|position| position + 1)

@@ -3,17 +3,23 @@
 
 use super::assign::{self, Budget, Rule};
 use super::cover;
-use super::items::{Item, Items, NOBODY, Span};
+use super::items::{Item, Items, NOBODY, Span, Vocabulary};
 use super::telling::Teller;
 use super::{conclude, unknown};
 use crate::checker::Options;
-use crate::finding::Witness;
+use crate::finding::{Validity, Witness};
+use crate::history::{Operation, Value};
 use crate::keys::KeyResult;
 use crate::limits::Limits;
 use crate::minimise::minimise;
+use crate::model::Model;
+use crate::search;
 
 /// How many items all tests of subsets may look at together.
 const ITEMS_TO_MINIMISE: u64 = 10_000_000;
+
+/// Bytes for the general search after the assignment search has given up.
+const FALLBACK_MEMORY: usize = 128 << 20;
 
 /// Of items and those of them that are stuck: how many violations, and some that are stuck alone.
 type Evidence = fn(&[Item], &[u32]) -> (usize, Vec<u32>);
@@ -53,6 +59,27 @@ pub(crate) fn judge(
             ),
         ),
     }
+}
+
+/// Falls back to the general search if `answer` is unknown. With unique values that means that the
+/// assignment search gave up, and the general one succeeds only on short histories. It then gets little
+/// memory, and the first reason stands.
+pub(crate) fn or_search<M: Model>(
+    answer: KeyResult,
+    operations: &[&Operation],
+    words: &Vocabulary,
+    options: &Options<'_>,
+) -> KeyResult {
+    let is_unknown = |result: &KeyResult| matches!(result.validity, Validity::Unknown { .. });
+    let gave_up = is_unknown(&answer)
+        && options.initial == Value::Nil
+        && Items::collect(operations, words).is_ok_and(|items| items.repeated.is_none());
+    if !gave_up {
+        return search::where_undecided::<M>(answer, operations, options);
+    }
+    let memory_bytes = options.limits.memory_bytes.min(FALLBACK_MEMORY);
+    let options = Options { limits: Limits { memory_bytes, ..options.limits }, ..options.clone() };
+    Some(search::check::<M>(operations, &options)).filter(|it| !is_unknown(it)).unwrap_or(answer)
 }
 
 /// The result for items that are known to be impossible.

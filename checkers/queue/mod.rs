@@ -111,6 +111,7 @@ pub(crate) mod cover;
 pub(crate) mod items;
 pub(crate) mod judge;
 mod order;
+mod repair;
 pub(crate) mod telling;
 pub mod total;
 

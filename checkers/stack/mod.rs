@@ -92,10 +92,9 @@ use crate::model;
 use crate::queue::assign::{LeastFrom, Rule};
 use crate::queue::cover::Cover;
 use crate::queue::items::{AFTER_ALL, Item, Items, Vocabulary};
-use crate::queue::judge::{Discipline, judge};
+use crate::queue::judge::{Discipline, judge, or_search};
 use crate::queue::telling::{Teller, sources};
 use crate::queue::unknown;
-use crate::search;
 use crate::words::few;
 
 /// Last in, first out.
@@ -106,7 +105,7 @@ pub const STACK: Checker = Checker {
     functions: &["push", "pop"],
     scope: Scope::Key(|operations, options| {
         let answer = check_key(operations, options);
-        search::where_undecided::<model::Stack>(answer, operations, options)
+        or_search::<model::Stack>(answer, operations, &WORDS, options)
     }),
 };
 

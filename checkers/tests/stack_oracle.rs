@@ -40,6 +40,9 @@ fn long_valid_histories_pass() {
     let lossy = Shape { operations: 2_000, clients: 5, unanswered: 20, ..answered };
     let split = compare::valid(check_key, Kind::Stack, lossy, 50, 0x5eed_2004);
     assert!(split.valid >= 45, "{split:?}");
+    let one_percent = Shape { unanswered: 100, ..answered };
+    let split = compare::valid(check_key, Kind::Stack, one_percent, 5, 0x5eed_2007);
+    assert_eq!(split.valid, 5, "{split:?}");
 }
 
 #[test]
