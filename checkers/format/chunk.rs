@@ -2,8 +2,11 @@
 
 use super::names::{NameId, Names};
 use super::{Problem, ProblemKind};
-use crate::history::{Event, Function, Kind, Process, Time, Value};
+use crate::history::{Event, Function, Kind, Operation, Process, Time, Value};
 use crate::settled::FINAL;
+
+/// The header of a list or a name, and the allocator's overhead for it.
+const ALLOCATION: usize = 24;
 
 /// One event with the line that it was read from. Names are those of its [`Chunk`].
 #[derive(Debug, Clone, PartialEq)]
@@ -73,6 +76,27 @@ impl Chunk {
             intended: entry.intended,
             error: entry.error.map(name),
         })
+    }
+
+    /// An estimate of the memory that these events take in a [`History`](crate::history::History), in
+    /// bytes.
+    pub fn history_bytes(&self) -> usize {
+        fn heap(value: &Value) -> usize {
+            let Value::List(items) = value else { return 0 };
+            ALLOCATION + items.iter().map(|item| size_of::<Value>() + heap(item)).sum::<usize>()
+        }
+        let event = |entry: &Entry| {
+            heap(&entry.value)
+                + match (entry.process, entry.kind) {
+                    (Some(Process::Nemesis), _) => size_of::<Event>(),
+                    (_, Kind::Invoke) => size_of::<Operation>(),
+                    _ => 0,
+                }
+        };
+        let problem = |problem: &Problem| size_of::<Problem>() + problem.message.len();
+        self.entries.iter().map(event).sum::<usize>()
+            + self.problems.iter().map(problem).sum::<usize>()
+            + self.names.iter().map(|name| ALLOCATION + name.len()).sum::<usize>()
     }
 
     /// What could not be read, with lines counted from the beginning of the chunk.

@@ -1,13 +1,12 @@
-//! The fast path for JSON lines in exactly the form that `write.rs` gives them: fields in its
-//! order, no white space, plain ASCII without escapes.
+//! The fast path for JSON lines as most programs write them: the standard field names in any order, at
+//! most one space after a colon or a comma, and ASCII without escapes.
 //!
 //! Anything else is left to the general reader (`jsonl.rs`), down to numbers that might not fit
 //! and zeros in front of them. So this path accepts less and never says something else: for each
 //! line that it takes, the general reader says the same (tests and a fuzz target compare them).
 
 use super::chunk::{Chunk, Entry};
-use super::jsonl::function;
-use super::names::Names;
+use super::names::{NameId, Names};
 use crate::history::{Function, Kind, List, Process, Time, Value};
 
 /// How deep lists may be nested here; the general reader allows more.
@@ -21,9 +20,16 @@ const I64_DIGITS: usize = 18;
 
 /// Parses the line that the bytes begin with, if it has the form, and adds the event to the
 /// chunk. Returns the length of the line with its line feed.
-pub(super) fn parse(bytes: &[u8], line: u32, chunk: &mut Chunk) -> Option<usize> {
-    let mut scanner = Scanner { bytes, position: 0 };
+pub(super) fn parse(
+    bytes: &[u8],
+    line: u32,
+    chunk: &mut Chunk,
+    scratch: &mut Vec<Value>,
+) -> Option<usize> {
+    scratch.clear();
+    let mut scanner = Scanner { bytes, position: 0, items: scratch };
     let entry = scanner.event(line, &mut chunk.names)?;
+    scanner.takes(b"\r");
     let length = match bytes.get(scanner.position) {
         None => scanner.position,
         Some(b'\n') => scanner.position + 1,
@@ -36,64 +42,98 @@ pub(super) fn parse(bytes: &[u8], line: u32, chunk: &mut Chunk) -> Option<usize>
 struct Scanner<'b> {
     bytes: &'b [u8],
     position: usize,
+    /// The items of the open lists, so that each list is allocated once, at its final size.
+    items: &'b mut Vec<Value>,
 }
 
 impl<'b> Scanner<'b> {
     #[inline]
     fn event(&mut self, line: u32, names: &mut Names) -> Option<Entry> {
-        self.expect(b"{\"index\":")?;
-        let index = self.natural(U64_DIGITS)?;
-        self.expect(b",\"time\":")?;
-        let time = self.natural(U64_DIGITS)?;
-        self.expect(b",\"process\":")?;
-        let process = match self.takes(b"\"nemesis\"") {
-            true => Process::Nemesis,
-            false => Process::Client(self.natural(U64_DIGITS)?),
+        let mut entry = Entry {
+            line,
+            index: None,
+            time: None,
+            process: None,
+            named: None,
+            node: None,
+            kind: Kind::Invoke,
+            f: Function::Read,
+            key: None,
+            value: Value::Nil,
+            intended: None,
+            error: None,
         };
-        let node = match self.takes(b",\"node\":") {
-            true => Some(names.id_of_ascii(self.string()?)),
-            false => None,
-        };
-        self.expect(b",\"type\":")?;
-        let kind = self.kind()?;
-        self.expect(b",\"f\":")?;
-        let f = match self.string()? {
+        let (mut has_kind, mut has_function) = (false, false);
+        self.expect(b"{")?;
+        loop {
+            match self.bytes.get(self.position + 1)? {
+                b'i' if self.token(b"\"index\":") => entry.index = Some(self.natural(U64_DIGITS)?),
+                b't' if self.token(b"\"time\":") => entry.time = Some(self.time()?),
+                b'p' if self.token(b"\"process\":") => entry.process = Some(self.process()?),
+                b'n' if self.token(b"\"node\":") => entry.node = self.name(names)?,
+                b't' if self.token(b"\"type\":") => (entry.kind, has_kind) = (self.kind()?, true),
+                b'f' if self.token(b"\"f\":") => {
+                    (entry.f, has_function) = (self.function(names)?, true);
+                }
+                b'k' if self.token(b"\"key\":") => entry.key = self.name(names)?,
+                b'v' if self.token(b"\"value\":") => entry.value = self.value(names, 0)?,
+                b'i' if self.token(b"\"intended\":") => entry.intended = Some(self.time()?),
+                b'e' if self.token(b"\"error\":") => entry.error = self.name(names)?,
+                _ => return None,
+            }
+            if !self.token(b",") {
+                break;
+            }
+        }
+        self.expect(b"}")?;
+        (has_kind && has_function && entry.process.is_some()).then_some(entry)
+    }
+
+    fn time(&mut self) -> Option<Time> {
+        self.natural(U64_DIGITS).map(Time)
+    }
+
+    fn process(&mut self) -> Option<Process> {
+        match self.takes(b"\"nemesis\"") {
+            true => Some(Process::Nemesis),
+            false => self.natural(U64_DIGITS).map(Process::Client),
+        }
+    }
+
+    fn function(&mut self, names: &mut Names) -> Option<Function> {
+        Some(match self.string()? {
             b"read" => Function::Read,
             b"write" => Function::Write,
             b"cas" => Function::Cas,
+            b"replica-read" => Function::ReplicaRead,
             // A keyword of Clojure: the general reader knows those.
             [b':', ..] => return None,
-            other => function(std::str::from_utf8(other).ok()?, names),
-        };
-        let key = match self.takes(b",\"key\":") {
-            true => Some(names.id_of_ascii(self.string()?)),
-            false => None,
-        };
-        self.expect(b",\"value\":")?;
-        let value = self.value(names, 0)?;
-        let intended = match self.takes(b",\"intended\":") {
-            true => Some(Time(self.natural(U64_DIGITS)?)),
-            false => None,
-        };
-        let error = match self.takes(b",\"error\":") {
-            true => Some(names.id_of_ascii(self.string()?)),
-            false => None,
-        };
-        self.expect(b"}")?;
-        Some(Entry {
-            line,
-            index: Some(index),
-            time: Some(Time(time)),
-            process: Some(process),
-            named: None,
-            node,
-            kind,
-            f,
-            key,
-            value,
-            intended,
-            error,
+            other => {
+                let id = names.id_of_ascii(other);
+                Function::Other(names.get(id).clone())
+            }
         })
+    }
+
+    /// A string, the digits of a number, or null.
+    fn name(&mut self, names: &mut Names) -> Option<Option<NameId>> {
+        let start = self.position;
+        let text = match self.bytes.get(start)? {
+            b'"' => self.string()?,
+            b'n' => return self.expect(b"null").map(|()| None),
+            _ => self.natural(I64_DIGITS).map(|_| &self.bytes[start..self.position])?,
+        };
+        Some(Some(names.id_of_ascii(text)))
+    }
+
+    /// Takes the literal if it is there, and a space after it.
+    #[inline(always)]
+    fn token<const N: usize>(&mut self, literal: &[u8; N]) -> bool {
+        let is_there = self.takes(literal);
+        if is_there {
+            self.takes(b" ");
+        }
+        is_there
     }
 
     /// Takes the literal if it is there. Its length is known here, so this is a comparison or
@@ -141,12 +181,12 @@ impl<'b> Scanner<'b> {
     }
 
     fn kind(&mut self) -> Option<Kind> {
-        match self.string()? {
-            b"invoke" => Some(Kind::Invoke),
-            b"ok" => Some(Kind::Ok),
-            b"fail" => Some(Kind::Fail),
-            b"info" => Some(Kind::Info),
-            _ => None,
+        match () {
+            () if self.takes(b"\"invoke\"") => Some(Kind::Invoke),
+            () if self.takes(b"\"ok\"") => Some(Kind::Ok),
+            () if self.takes(b"\"fail\"") => Some(Kind::Fail),
+            () if self.takes(b"\"info\"") => Some(Kind::Info),
+            () => None,
         }
     }
 
@@ -176,15 +216,16 @@ impl<'b> Scanner<'b> {
         if self.takes(b"]") {
             return Some(Value::list([]));
         }
-        // Most are the pair of a compare-and-set.
-        let mut items = List::with_capacity(2);
+        let first = self.items.len();
         loop {
-            items.push(self.value(names, depth)?);
+            let item = self.value(names, depth)?;
+            self.items.push(item);
             if self.takes(b"]") {
-                items.shrink_to_fit();
-                return Some(Value::List(items));
+                let mut list = List::with_capacity(self.items.len() - first);
+                list.extend(self.items.drain(first..));
+                return Some(Value::List(list));
             }
-            self.expect(b",")?;
+            self.token(b",").then_some(())?;
         }
     }
 }

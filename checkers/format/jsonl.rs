@@ -51,11 +51,13 @@ pub fn parse_chunk_generally(bytes: &[u8]) -> Chunk {
 
 fn parse_lines(bytes: &[u8], fast: bool) -> Chunk {
     let mut chunk = Chunk::default();
-    chunk.entries.reserve(bytes.len() / 120);
+    chunk.entries.reserve(bytes.len() / 64);
+    let mut scratch = Vec::new();
     let mut rest = bytes;
     while !rest.is_empty() {
         let line = chunk.lines as u32 + 1;
-        let taken = if fast { fast_line::parse(rest, line, &mut chunk) } else { None };
+        let taken =
+            if fast { fast_line::parse(rest, line, &mut chunk, &mut scratch) } else { None };
         let length = taken.unwrap_or_else(|| {
             let end = rest.iter().position(|byte| *byte == b'\n');
             let length = end.map_or(rest.len(), |end| end + 1);

@@ -22,8 +22,8 @@ pub(super) struct Names {
     recent: Vec<Option<NameId>>,
 }
 
-/// How many recent names are kept; a power of two.
-const RECENT: usize = 128;
+/// The binary logarithm of the number of recent names.
+const RECENT_BITS: u32 = 13;
 
 impl Names {
     /// The number of the name for that text.
@@ -41,10 +41,13 @@ impl Names {
 
     /// As [`Names::id`], for ASCII: what was met lately is found without a look into the table.
     pub fn id_of_ascii(&mut self, text: &[u8]) -> NameId {
-        self.recent.resize(RECENT, None);
-        let ends = [text.first(), text.last()].map(|byte| usize::from(*byte.unwrap_or(&0)));
-        let before_last = usize::from(*text.iter().nth_back(1).unwrap_or(&0));
-        let place = (text.len() + 3 * ends[0] + 10 * before_last + ends[1]) % RECENT;
+        if self.recent.is_empty() {
+            self.recent.resize(1 << RECENT_BITS, None);
+        }
+        let hash = text.iter().fold(0u32, |hash, byte| {
+            (hash.rotate_left(5) ^ u32::from(*byte)).wrapping_mul(0x9e37_79b9)
+        });
+        let place = (hash >> (u32::BITS - RECENT_BITS)) as usize;
         if let Some(id) = self.recent[place]
             && self.get(id).as_bytes() == text
         {
@@ -63,6 +66,10 @@ impl Names {
 
     pub fn get(&self, id: NameId) -> &Name {
         &self.all[id.index()]
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Name> {
+        self.all.iter()
     }
 
     pub fn len(&self) -> usize {

@@ -72,6 +72,9 @@ pub(crate) fn compact<'a, O: Borrow<Operation>>(
     let mut steps = Vec::with_capacity(operations.len());
     let mut refusals = Vec::new();
     for (source, operation) in operations.iter().enumerate() {
+        if source % PREFETCHED == 0 {
+            prefetch(&operations[source..]);
+        }
         let operation: &Operation = operation.borrow();
         let Some((observes, writes)) = effect(operation)? else { continue };
         let (start, end) = operation.interval()?;
@@ -90,6 +93,23 @@ pub(crate) fn compact<'a, O: Borrow<Operation>>(
         steps.push(Step { start, finish, observes, writes, source, sure });
     }
     Ok(Steps { steps, values: numbering.into_values(), refusals })
+}
+
+/// Operations that [`prefetch`] loads at a time.
+const PREFETCHED: usize = 64;
+
+/// Loads the first operations into the cache. Those of one key lie far apart, and in a loop without
+/// branches their cache misses overlap.
+fn prefetch<O: Borrow<Operation>>(operations: &[O]) {
+    let loads = operations.iter().take(PREFETCHED).map(|operation| {
+        let operation: &Operation = operation.borrow();
+        let flags = operation.complete.is_some()
+            ^ matches!(operation.f, Function::Read)
+            ^ matches!(operation.input, Value::Nil)
+            ^ matches!(operation.output, Value::Nil);
+        operation.invoke.0 ^ operation.outcome as u64 ^ u64::from(flags)
+    });
+    std::hint::black_box(loads.fold(0, u64::wrapping_add));
 }
 
 /// The value that an operation found and the value that it left.

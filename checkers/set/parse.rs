@@ -61,7 +61,8 @@ impl<'a> Sets<'a> {
         functions: &[&str],
     ) -> Result<Self, String> {
         let mut sets = Sets::default();
-        let mut numbering = Numbering::default();
+        let mut numbering = Numbering::of(operations.len());
+        sets.touches.reserve(operations.len());
         let there = elements(initial)
             .ok_or_else(|| format!("the initial value must be a list, not {initial:#}"))?;
         for element in there {

@@ -166,7 +166,8 @@ fn elements_that_are_removed_are_searched_one_by_one() {
 fn a_search_obeys_its_limits() {
     let mut options = Options::default();
     options.limits.steps = 1;
-    let lines = "0 add 1 0..10 \n 0 remove 1 20..30 \n 0 contains 1 -> false 60..70";
+    let lines =
+        "0 add 1 0..10 \n 0 remove 1 20..30 \n 0 add 1 40..50 \n 0 contains 1 -> true 60..70";
     let finding = LINEARIZABLE_SET.run(&notation::history(lines), &options);
     assert!(finding.summary.contains("the step limit was reached"), "{}", finding.summary);
 }

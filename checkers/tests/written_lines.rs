@@ -93,6 +93,40 @@ fn keywords_are_the_same_to_both_readers() {
 }
 
 #[test]
+fn fields_in_any_order_and_style_are_the_same_to_both_readers() {
+    const FIELDS: [&str; 18] = [
+        r#""process":3"#,
+        r#""process": "nemesis""#,
+        r#""type": "ok""#,
+        r#""type":"invoke""#,
+        r#""f":"add""#,
+        r#""f": "replica-read""#,
+        r#""key":17"#,
+        r#""key": null"#,
+        r#""key":"x""#,
+        r#""key":1.0"#,
+        r#""node":-2"#,
+        r#""error":null"#,
+        r#""value": [["r", 1, null], []]"#,
+        r#""value":7"#,
+        r#""time": 5"#,
+        r#""time":null"#,
+        r#""index":9"#,
+        r#""other":1"#,
+    ];
+    let line = (vec(0..FIELDS.len(), 0..14), any::<bool>());
+    let result = runner(4_000).run(&vec(line, 1..3), |lines| {
+        let text = lines.iter().map(|(fields, is_spaced)| {
+            let fields: Vec<&str> = fields.iter().map(|field| FIELDS[*field]).collect();
+            let (comma, end) = if *is_spaced { (", ", "\r\n") } else { (",", "\n") };
+            format!("{{{}}}{end}", fields.join(comma))
+        });
+        agree(text.collect::<Vec<_>>().concat().as_bytes())
+    });
+    result.unwrap();
+}
+
+#[test]
 fn spoilt_lines_are_the_same_to_both_readers() {
     /// What is put in the place of some bytes.
     const SPOILS: [&str; 24] = [

@@ -52,6 +52,10 @@ fn look_alikes(witness: &[Operation], operations: &[Operation]) -> Option<String
     // Some suites repeat in the invocation of a read what it will return.
     let writes = operations.iter().filter(|operation| operation.f != Function::Read);
     writes.for_each(|operation| scalars(&operation.input, &mut asked));
+    let is_text = |value: &&Value| matches!(value, Value::Text(_));
+    if !returned.iter().chain(&asked).any(is_text) {
+        return None;
+    }
     let asked: HashSet<&Value> = asked.into_iter().collect();
     let is_apart = |value: &&Value| {
         !asked.contains(*value) && twin(value).is_some_and(|twin| asked.contains(&twin))
