@@ -5,7 +5,11 @@ use std::process::ExitCode;
 
 use splitbrain::cli::{CommandLine, commands};
 use splitbrain::support::exit::Exit;
+use splitbrain::support::memory::Allocator;
 use splitbrain::support::screen::{Screen, say};
+
+#[global_allocator]
+static ALLOCATOR: Allocator = Allocator;
 
 fn main() -> ExitCode {
     if let Some(exit) = commands::reference_node::admin() {

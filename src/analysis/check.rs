@@ -3,6 +3,7 @@
 //! The checkers are pure and start no thread, so the caller does.
 
 mod beginning;
+mod budget;
 mod isolation;
 mod promises;
 mod read;

@@ -8,6 +8,7 @@ pub mod exit;
 #[cfg(test)]
 mod layering;
 pub(crate) mod logging;
+pub mod memory;
 pub(crate) mod progress;
 pub(crate) mod pulse;
 pub mod screen;

@@ -1,9 +1,12 @@
 //! `splitbrain check` on files and directories.
 
+use std::process::Command;
+
 use serde_json::Value;
 
 use crate::plan::say;
 use crate::scene::Scene;
+use crate::support::splitbrain;
 
 /// A linearizable history of a register. Its last read returns 22.
 const VALID: &str = include_str!("../../checkers/tests/samples/register.edn");
@@ -165,4 +168,20 @@ fn files_that_are_no_histories_are_refused() {
         assert_eq!(said.exit, 254, "{path}: {}", said.stderr);
         assert!(said.stderr.contains(&**path), "{}", said.stderr);
     }
+}
+
+#[test]
+fn a_history_that_exceeds_an_rlimit_is_rejected() {
+    let scene = Scene::new();
+    let check = |script: &str| {
+        let script =
+            format!("ulimit -d 400000; {script} | \"$0\" check --model cas-register /dev/stdin");
+        let mut shell = Command::new("sh");
+        let output = shell.args(["-c", &script]).arg(splitbrain().get_program()).output().unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    };
+    let valid = scene.file("valid.edn", VALID);
+    assert_eq!(check(&format!("cat {valid}")), (Some(0), String::new()));
+    let (exit, error) = check("yes '0 :invoke :read nil' | head -c 2000000000");
+    assert!(exit == Some(254) && error.contains("`ulimit -d`"), "{exit:?}: {error}");
 }

@@ -10,8 +10,10 @@ use splitbrain_checkers::format::{
     self, Chunk, Format, FormatError, Joiner, Reading, Recorded, jsonl,
 };
 
+use super::budget::{Budget, cost_of_text};
 use super::cores;
 use super::unpack::{IsCut, unpack};
+use crate::support::memory::{Headroom, headroom};
 
 /// Bytes of one block of lines. Small, so that its events are still in the cache when they are
 /// joined.
@@ -38,8 +40,16 @@ pub fn read(path: &Path) -> Result<Reading, ReadError> {
 /// Reads a history and says how. JSON lines are read block by block, parsed on all cores and joined
 /// in order meanwhile, so a long file is never in memory as a whole; but for one whose events do
 /// not stand as they happened.
+///
+/// # Errors
+/// The file cannot be read or is no history. [`io::ErrorKind::OutOfMemory`] if it needs more than two
+/// thirds of the memory that the host, the cgroup and the rlimits leave.
 pub fn read_recorded(path: &Path) -> Result<Recorded, ReadError> {
-    let mut source = Source::open(path)?;
+    read_within(path, headroom())
+}
+
+fn read_within(path: &Path, headroom: Headroom) -> Result<Recorded, ReadError> {
+    let source = Source::open(path, headroom)?;
     let is_cut = source.is_cut.clone();
     let mut recorded = match source.read_lines()? {
         Some(reading) => Recorded { reading, notes: Vec::new(), second_run: None },
@@ -53,9 +63,9 @@ pub fn read_recorded(path: &Path) -> Result<Recorded, ReadError> {
     Ok(recorded)
 }
 
-/// The bytes of a file, unpacked.
+/// The bytes of a file, decompressed. The memory limit is that of [`read_recorded`].
 pub fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
-    Source::open(path)?.read_all()
+    Source::open(path, headroom())?.read_all()
 }
 
 /// A file that may have to be read twice.
@@ -63,35 +73,39 @@ struct Source<'p> {
     path: &'p Path,
     /// What comes from a pipe comes only once.
     kept: Option<Vec<u8>>,
+    size: u64,
     is_cut: IsCut,
+    headroom: Headroom,
 }
 
 impl<'p> Source<'p> {
-    fn open(path: &'p Path) -> io::Result<Source<'p>> {
-        let mut file = File::open(path)?;
-        let mut kept = None;
-        if !file.metadata()?.is_file() {
-            file.read_to_end(kept.insert(Vec::new()))?;
+    fn open(path: &'p Path, mut headroom: Headroom) -> io::Result<Source<'p>> {
+        let file = File::open(path)?;
+        let metadata = file.metadata()?;
+        let (mut kept, mut size) = (None, metadata.len());
+        if !metadata.is_file() {
+            let pipe = Blocks::new(Box::new(file), Budget::new(headroom, None));
+            size = kept.insert(pipe.read_all(|bytes| bytes.len() as u64)?).len() as u64;
+            headroom.bytes -= size;
         }
-        Ok(Source { path, kept, is_cut: IsCut::default() })
+        Ok(Source { path, kept, size, is_cut: IsCut::default(), headroom })
     }
 
     fn blocks(&self) -> io::Result<Blocks<'_>> {
+        let budget = Budget::new(self.headroom, Some(self.size));
         let file: Box<dyn Read + '_> = match &self.kept {
-            Some(bytes) => Box::new(&bytes[..]),
-            None => Box::new(File::open(self.path)?),
+            Some(bytes) => Box::new(budget.track(&bytes[..])),
+            None => Box::new(budget.track(File::open(self.path)?)),
         };
-        Ok(Blocks { file: unpack(file, &self.is_cut)?, left: Vec::new(), is_over: false })
+        Ok(Blocks::new(unpack(file, &self.is_cut)?, budget))
     }
 
-    fn read_all(&mut self) -> io::Result<Vec<u8>> {
-        let mut all = Vec::new();
-        self.blocks()?.file.read_to_end(&mut all)?;
-        Ok(all)
+    fn read_all(&self) -> io::Result<Vec<u8>> {
+        self.blocks()?.read_all(cost_of_text)
     }
 
     /// A long file of JSON lines in their order; `None` if it is something else.
-    fn read_lines(&mut self) -> Result<Option<Reading>, ReadError> {
+    fn read_lines(&self) -> Result<Option<Reading>, ReadError> {
         let mut blocks = self.blocks()?;
         let mut start = Vec::new();
         blocks.fill(&mut start, BLOCK)?;
@@ -124,12 +138,15 @@ fn read_lines(mut blocks: Blocks<'_>) -> Result<Option<Reading>, ReadError> {
             if joined == sent {
                 return Ok(());
             }
-            let Ok(parsed) = workers[joined % workers.len()].parsed.recv() else { return Ok(()) };
-            joiner.push(parsed.0);
+            let Ok((chunk, bytes, block)) = workers[joined % workers.len()].parsed.recv() else {
+                return Ok(());
+            };
+            blocks.budget.spend(bytes as u64)?;
+            joiner.push(chunk);
             if !joiner.is_ordered() {
                 return Ok(());
             }
-            spare.push(parsed.1);
+            spare.push(block);
             joined += 1;
         }
     })
@@ -143,8 +160,8 @@ fn read_lines(mut blocks: Blocks<'_>) -> Result<Option<Reading>, ReadError> {
 /// A thread that parses blocks.
 struct Worker {
     blocks: SyncSender<Vec<u8>>,
-    /// What was in a block, and the block.
-    parsed: Receiver<(Chunk, Vec<u8>)>,
+    /// The events of a block, the memory that they will take, and the block.
+    parsed: Receiver<(Chunk, usize, Vec<u8>)>,
 }
 
 impl Worker {
@@ -153,7 +170,9 @@ impl Worker {
         let (done, parsed) = sync_channel(DEPTH);
         scope.spawn(move || {
             for block in to_parse {
-                if done.send((jsonl::parse_chunk(&block), block)).is_err() {
+                let chunk = jsonl::parse_chunk(&block);
+                let bytes = chunk.history_bytes();
+                if done.send((chunk, bytes, block)).is_err() {
                     // Reading has failed, and nobody waits any more.
                     return;
                 }
@@ -169,9 +188,26 @@ struct Blocks<'s> {
     /// Read, and not given out.
     left: Vec<u8>,
     is_over: bool,
+    budget: Budget,
 }
 
-impl Blocks<'_> {
+impl<'s> Blocks<'s> {
+    fn new(file: Box<dyn Read + 's>, budget: Budget) -> Self {
+        Blocks { file, left: Vec::new(), is_over: false, budget }
+    }
+
+    /// The whole file. `cost` gives the memory that a part of it needs.
+    fn read_all(mut self, cost: fn(&[u8]) -> u64) -> io::Result<Vec<u8>> {
+        let mut all = Vec::new();
+        while !self.is_over {
+            let start = all.len();
+            self.fill(&mut all, BLOCK)?;
+            self.budget.spend(cost(&all[start..]))?;
+        }
+        all.shrink_to_fit();
+        Ok(all)
+    }
+
     /// The next block, in the memory of one that is no longer needed. Only the last one may end
     /// within a line.
     fn next(&mut self, mut block: Vec<u8>) -> io::Result<Option<Vec<u8>>> {
@@ -189,6 +225,10 @@ impl Blocks<'_> {
                 }
                 _ if self.is_over => return Ok((!block.is_empty()).then_some(block)),
                 _ => searched = block.len(),
+            }
+            if block.len() > BLOCK {
+                // One line, which is in memory both as text and parsed.
+                self.budget.allows(block.len() as u64 + cost_of_text(&block))?;
             }
             self.fill(&mut block, BLOCK)?;
         }
@@ -258,6 +298,40 @@ mod tests {
         assert_eq!(read_file(&twice), format::read(&twice).unwrap());
         assert!(read_file(&twice).has_gaps());
         assert!(read_file(&broken).problems.len() > 4);
+    }
+
+    #[test]
+    fn keys_inside_values_are_found_in_a_long_file() {
+        let event = |kind: &str| {
+            format!("{{\"process\":0,\"type\":\"{kind}\",\"f\":\"write\",\"value\":[7,1]}}\n")
+        };
+        let bytes = (event("invoke") + &event("ok")).repeat(BLOCK / 80);
+        assert_eq!(read_file(bytes.as_bytes()).history.operations[0].key.as_deref(), Some("7"));
+    }
+
+    #[test]
+    fn a_history_that_exceeds_the_memory_limit_is_rejected() {
+        let json = r#"{"process":0,"type":"invoke","f":"read"}
+                      {"process":0,"type":"ok","f":"read"}"#;
+        let edn = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}";
+        let one_line = format!("{json}\n{{\"value\":\"{}\"}}", "x".repeat(4 * BLOCK));
+        for text in
+            [format!("{json}\n").repeat(20_000), format!("{edn}\n").repeat(10_000), one_line]
+        {
+            let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            gzip.write_all(text.as_bytes()).unwrap();
+            for bytes in [gzip.finish().unwrap(), text.into_bytes()] {
+                let file = tempfile::NamedTempFile::new().unwrap();
+                std::fs::write(file.path(), bytes).unwrap();
+                let read = |bytes| read_within(file.path(), Headroom { bytes, source: "here" });
+                let error = read(3 << 20).err().unwrap().to_string();
+                assert!(
+                    error.contains("2 MiB of memory (two thirds of the 3 MiB here)"),
+                    "{error}"
+                );
+                assert!(read(300 << 20).is_ok());
+            }
+        }
     }
 
     #[test]

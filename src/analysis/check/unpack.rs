@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::error::Error;
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::rc::Rc;
 
 use flate2::read::MultiGzDecoder;
@@ -24,7 +24,7 @@ pub(super) fn unpack<'s>(
     let whole: Box<dyn Read + 's> = Box::new(io::Cursor::new(start).chain(file));
     let unpacked: Box<dyn Read + 's> = match (is_gzip, is_zstandard) {
         (true, _) => Box::new(MultiGzDecoder::new(whole)),
-        (_, true) => Box::new(Frames::Between(Box::new(BufReader::new(whole)))),
+        (_, true) => Box::new(Frames::Between(BufReader::new(whole))),
         _ => return Ok(whole),
     };
     Ok(Box::new(Available { unpacked, is_cut: is_cut.clone() }))
@@ -48,7 +48,7 @@ impl Read for Available<'_> {
     }
 }
 
-type Packed<'s> = Box<dyn Read + 's>;
+type Packed<'s> = BufReader<Box<dyn Read + 's>>;
 
 /// The frames of Zstandard, one after the other.
 enum Frames<'s> {
@@ -71,11 +71,9 @@ impl Read for Frames<'_> {
                 Frames::Between(rest) => rest,
                 Frames::Within(frame) => frame.into_inner(),
             };
-            let mut first = [0];
-            if rest.read(&mut first)? == 0 {
+            if rest.fill_buf()?.is_empty() {
                 return Ok(0);
             }
-            let rest: Packed<'_> = Box::new(io::Cursor::new(first).chain(rest));
             let frame =
                 StreamingDecoder::new(rest).map_err(|error| as_end(io::Error::other(error)))?;
             *self = Frames::Within(Box::new(frame));

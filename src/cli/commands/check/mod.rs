@@ -23,8 +23,10 @@ use crate::analysis::check::{
 };
 use crate::cli::CheckArguments;
 use crate::support::exit::Exit;
+use crate::support::memory;
 
 pub fn check(arguments: &CheckArguments) -> Exit {
+    memory::exit_when_exhausted();
     let Some(checker) = arguments.model else { return refuse(which_model(&arguments.history)) };
     if arguments.initial == Beginning::Unknown
         && let Err(why) = clue(checker)
@@ -135,7 +137,8 @@ fn examine(
         return Err(Refusal::TwoRuns(run));
     }
     notes.extend(format::fit(&mut reading.history, checker));
-    if let Some(what) = misfit(checker, &reading.history.operations) {
+    let ambiguity = || format::ambiguous_reads(&reading.history, checker);
+    if let Some(what) = misfit(checker, &reading.history.operations).or_else(ambiguity) {
         return Err(Refusal::Misfit(what));
     }
     let options = options(arguments, reading.clock);
@@ -151,13 +154,15 @@ fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {
         Beginning::Known(value) => value.clone(),
         Beginning::Unknown => Value::Nil,
     };
+    // Half, because a table that grows is in memory twice.
+    let available = usize::try_from(memory::headroom().bytes / 2).unwrap_or(usize::MAX);
     Options {
         initial,
         observe_failed_cas: arguments.observe_failed_cas,
         negative_balances: arguments.negative_balances,
         isolation: arguments.isolation,
         clock,
-        limits: Limits { memory_bytes: arguments.memory_limit, ..Limits::default() },
+        limits: Limits { memory_bytes: arguments.memory_limit.min(available), ..Limits::default() },
     }
 }
 
