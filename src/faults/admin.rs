@@ -75,6 +75,10 @@ impl Injector for Admin {
         true
     }
 
+    fn node_options(&self) -> &'static [&'static str] {
+        &[TO]
+    }
+
     /// No nodes: the planner fills in the recipe's default for the operation.
     fn default_nodes(&self, _: &Options) -> Choice {
         Choice::Nodes(Vec::new())

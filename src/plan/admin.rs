@@ -12,7 +12,7 @@ use super::names::instead_of;
 use super::shape::Shape;
 use super::template::{Scope, Template};
 use crate::faults::admin::{ADMIN, OPERATION, TO, TRANSFER_LEADER};
-use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::faults::{Choice, FaultSpec, FaultTarget, is_role};
 
 /// The shell command of each operation on each node.
 pub(crate) type Commands = BTreeMap<String, BTreeMap<Name, String>>;
@@ -177,6 +177,11 @@ fn problem(
     if !declared.takes_successor {
         let message = format!("{target} elects the next leader itself, so `to` is not supported");
         return Some((TO, message, "remove `to`".into()));
+    }
+    if is_role(&to, nodes) {
+        let is_follower = to == "replica" || to == "primary" && fault.timing.fixed_roles;
+        let message = format!("`to: {to}` does not select one follower");
+        return (!is_follower).then(|| (TO, message, "`to: replica` or a node name".into()));
     }
     let is_known = nodes.iter().any(|node| node.as_str() == to);
     let known = nodes.iter().map(Name::as_str);

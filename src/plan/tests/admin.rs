@@ -60,6 +60,7 @@ fn unsupported_operations_are_rejected() {
         ("{ operation: transfer-leader, to: n9 }", SECTION, "unknown node `n9`"),
         ("{ operation: transfer-leader, to: n2 }", elects, "elects the next leader itself"),
         ("{ operation: transfer-leader, node: all }", SECTION, "runs on one node"),
+        ("{ operation: transfer-leader, to: primary }", SECTION, "does not select one follower"),
         ("transfer-leader", &leaderless, "a transfer cannot be verified"),
         ("snapshot", "admin: { snapshot: \"store {to}\" }\n", "unknown placeholder `{to}`"),
     ] {

@@ -144,7 +144,7 @@ impl Session {
             links: self.handles.links.clone(),
             admin: Some(AdminContext {
                 operator: Arc::clone(&self.operator),
-                leader: roles.primary.clone().filter(|_| turn == 0),
+                leader: roles.primary.clone().filter(|_| turn == 0 && !spec.timing.fixed_roles),
             }),
             partition: cut.map(|cut| (cut, Arc::clone(&self.partitions))),
         };
