@@ -24,6 +24,8 @@ use crate::backend::attach::CUT_AT_MOST;
 use crate::plan::drivers::{self, NewTables};
 use crate::plan::{Clients, Plan, Site};
 use crate::store::RunFolder;
+use crate::workload::REGISTER;
+use crate::workload::preload::PRELOADED;
 
 /// How long failed deletions are retried after a normal end of the run, and after a crash.
 const TOLD: Duration = Duration::from_secs(10);
@@ -154,7 +156,12 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     // Only the clients of the run's data type know where its keys are stored.
     let typed = plan.workload.data_type.driver(driver.clone(), &plan.target.operations);
     let patience = if healed { TOLD } else { SILENT };
-    let dropped = delete_all(&*typed, cluster, &nodes, keys, patience).and_then(|()| {
+    let registers = REGISTER.driver(driver.clone(), &plan.target.operations);
+    let (preloaded, keys): (Vec<Name>, _) =
+        keys.into_iter().partition(|key| key.contains(PRELOADED));
+    let deleted = delete_all(&*typed, cluster, &nodes, keys, patience);
+    let deleted = deleted.and(delete_all(&*registers, cluster, &nodes, preloaded, patience));
+    let dropped = deleted.and_then(|()| {
         let dropped = match &tables {
             Some(Ok(new)) => at_any(&nodes, |node| new.drop_empty(&**driver, cluster, node)),
             Some(Err(why)) if has_begun => {

@@ -15,6 +15,8 @@ pub const WORKLOAD: Descriptions = &[
          around each fault. Replaced keys are never overwritten, so the final reads can detect data loss. Default: `auto`, unless `keys` is set.",
     ),
     ("transaction", "Number of steps in a transaction, and the share of them that read."),
+    ("value-size", "Size of each written value, such as 4KiB. Default: plain numbers."),
+    ("preload", "Data to write before the run: a number of keys, or a total size such as 50MiB."),
     ("hold", "How long a client holds a lock. Only for `type: lock`."),
     ("clients", "Number of clients per node. Default: 5."),
     (
@@ -87,6 +89,7 @@ pub const TARGET: Descriptions = &[
         "Time after the start of a partition that does not count against availability. Default: 5s.",
     ),
     ("warm-up", "Duration of the unrecorded operations before the first phase. Default: 1s."),
+    ("max-value-size", "The largest `value-size` that the database accepts. Default: no limit."),
     ("primary", "Whether the cluster has a leader. Default: true if the driver can find it."),
     ("claim", "The CAP verdict commonly claimed for the system, shown by `splitbrain matrix`."),
     ("matrix", "The settings that `splitbrain matrix` tests, with their expected results."),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::admin::Commands;
+use super::data::Data;
 use super::model::Target;
 
 const KEY: &str = "$splitbrain";
@@ -17,6 +18,8 @@ const KEY: &str = "$splitbrain";
 pub(crate) struct Extras {
     #[serde(skip_serializing_if = "Commands::is_empty")]
     pub admin: Commands,
+    #[serde(skip_serializing_if = "Data::is_default")]
+    pub data: Data,
 }
 
 impl Target {

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Function;
 
-use super::admin;
 use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::names::instead_of;
 use super::recipe::texts;
 use super::shape::Shape;
 use super::template::{Scope, Template};
+use super::{admin, data};
 
 /// Nodes have the addresses 10.77.0.1, 10.77.0.2, ...
 pub const MOST_NODES: u64 = 100;
@@ -21,13 +21,14 @@ pub const MOST_NODES: u64 = 100;
 const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
 
 /// Fields that a setting may change, with an example of each.
-pub const LAYER: [Field; 21] = [
+pub const LAYER: [Field; 22] = [
     ("nodes", "3", Shape::Count),
     ("operations", "[read, write, cas]", Shape::List(&Shape::Word(|| FUNCTIONS.to_vec()))),
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
     ("primary", "false", Shape::Boolean),
     ("keeps-data", "false", Shape::Boolean),
+    data::MAX_VALUE_SIZE,
     ("names", "true", Shape::Boolean),
     ("environment", "{ NAME: value }", Shape::Named(&Shape::Text)),
     ("sysctl", "{ net.ipv4.tcp_retries2: 4 }", Shape::Named(&Shape::Text)),
@@ -85,6 +86,8 @@ pub struct Layer {
     pub primary: Option<bool>,
     /// Whether a node that is started again has its data; it has if the recipe does not say.
     pub keeps_data: Option<bool>,
+    /// In bytes.
+    pub max_value_size: Option<usize>,
     /// Whether nodes look each other up by their names.
     pub names: Option<bool>,
     pub environment: Option<BTreeMap<String, Template>>,
@@ -146,6 +149,7 @@ impl Layer {
             warm_up: self.warm_up.or(below.warm_up),
             primary: self.primary.or(below.primary),
             keeps_data: self.keeps_data.or(below.keeps_data),
+            max_value_size: self.max_value_size.or(below.max_value_size),
             names: self.names.or(below.names),
             environment: self.environment.or(below.environment),
             sysctl: self.sysctl.or(below.sysctl),
@@ -194,6 +198,7 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
         warm_up: duration(reader, fields, "warm-up", "1s"),
         primary: boolean(reader, fields, "primary"),
         keeps_data: boolean(reader, fields, "keeps-data"),
+        max_value_size: max_value_size(reader, fields),
         names: boolean(reader, fields, "names"),
         environment: map("environment", Scope::Node),
         sysctl: map("sysctl", Scope::Cluster),
@@ -225,8 +230,14 @@ pub fn of_an_attached_cluster(reader: &Reader, fields: &Fields) -> Layer {
         failover_allowance: duration(reader, fields, "failover-allowance", "3s"),
         warm_up: duration(reader, fields, "warm-up", "1s"),
         primary: boolean(reader, fields, "primary"),
+        max_value_size: max_value_size(reader, fields),
         ..Layer::default()
     }
+}
+
+fn max_value_size(reader: &Reader, fields: &Fields) -> Option<usize> {
+    let (name, ..) = data::MAX_VALUE_SIZE;
+    data::size(reader, &fields.get(name)?.value, name)
 }
 
 fn duration(reader: &Reader, fields: &Fields, name: &str, example: &str) -> Option<Duration> {

@@ -149,13 +149,15 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
 
     let mut workload = None;
     if let Some(Read { value: draft, reader }) = draft {
+        if let (Some(target), Some(Read { value: (_, recipe), .. })) = (&mut target, &recipe) {
+            draft.data.check(&reader, &draft.workload, target, recipe.max_value_size(target));
+            let mut extras = target.extras();
+            extras.admin = recipe.admin_commands(target, &admin::used(&draft.workload));
+            extras.data = draft.data.data;
+            target.set_extras(&extras);
+        }
         workload = Some(draft.workload);
         mistakes.extend(reader.into_mistakes());
-    }
-    if let (Some(workload), Some(target), Some(recipe)) = (&workload, &mut target, &recipe) {
-        let mut extras = target.extras();
-        extras.admin = recipe.value.1.admin_commands(target, &admin::used(workload));
-        target.set_extras(&extras);
     }
     mistakes.extend(recipe.into_iter().flat_map(|read| read.reader.into_mistakes()));
     mistakes.extend(line.into_mistakes());

@@ -19,6 +19,7 @@ mod attached;
 mod audit;
 mod behaviour;
 mod built_in;
+pub(crate) mod data;
 mod descriptions;
 mod document;
 mod draw;

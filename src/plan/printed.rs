@@ -165,6 +165,14 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
         None => String::new(),
     };
     line(page, "keys", &format!("{} active{retire}", workload.keys));
+    let data = target.extras().data;
+    if let Some(size) = data.value_size {
+        let size = crate::support::bytes::format(size);
+        line(page, "values", &format!("padded to {size}, verified on every read"));
+    }
+    if let Some(preload) = data.preload {
+        line(page, "preload", &format!("{preload}, written before the run"));
+    }
     if workload.hold != HOLD {
         line(page, "hold", &format!("a lock is held for {}", time(workload.hold)));
     }

@@ -295,6 +295,11 @@ impl Recipe {
         values
     }
 
+    /// The largest `value-size` that a target resolved from this recipe accepts.
+    pub fn max_value_size(&self, target: &Target) -> Option<usize> {
+        self.effective(&target.settings).max_value_size
+    }
+
     /// The commands of these admin operations for a target that was resolved from this recipe.
     pub fn admin_commands(&self, target: &Target, operations: &[String]) -> Commands {
         let count = target.nodes.len();

@@ -10,6 +10,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::transactions::Model as Isolation;
 
+use super::data::{self, DataFields};
 use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::fit::{Subject, Unclear};
@@ -37,12 +38,14 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 16] = [
+pub const FIELDS: [Field; 18] = [
     ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
     ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
     ("transaction", "{ length: 1..4, reads: 50% }", Shape::Fields(&TRANSACTION)),
+    data::VALUE_SIZE,
+    data::PRELOAD,
     ("hold", "3s", Shape::Text),
     ("clients", "5", Shape::Count),
     ("rate", "50/s", Shape::Text),
@@ -99,6 +102,7 @@ pub struct Draft {
     pub workload: Workload,
     /// What it is run against if nothing else is said.
     pub own_targets: OwnTargets,
+    pub data: DataFields,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
     /// Where one node was to be isolated and several are named: which, and where.
@@ -129,6 +133,7 @@ impl Draft {
                 expect: Vec::new(),
             },
             own_targets: OwnTargets::default(),
+            data: DataFields::default(),
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
             unclear: Unclear { operations: true, phases: true, checks: true },
@@ -184,6 +189,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     if let Some(entry) = fields.get("expect") {
         expect::read(reader, entry, &mut draft);
     }
+    draft.data = data::read(reader, &fields);
     draft.own_targets = own_target::read(reader, &fields);
     draft
 }

@@ -145,6 +145,8 @@ fn named_inputs(run: &RunData) -> Vec<(String, String)> {
         let fields = fields.iter().filter(|(name, _)| *name != "name");
         inputs.extend(fields.map(|(name, value)| (name.replace('_', "-"), word(value))));
     }
+    let data = run.plan.target.extras().data.fields();
+    inputs.extend(data.into_iter().map(|(name, value)| (name.to_string(), value)));
     let cuts: Vec<&str> = run.partitions.iter().map(|cut| cut.name.as_str()).collect();
     inputs.push(("cuts".to_string(), cuts.join(", ")));
     inputs.push(("seed".to_string(), scope.seed.to_string()));

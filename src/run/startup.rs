@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures::future::select_ok;
+use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::Cluster;
 use tokio::sync::mpsc;
 
@@ -12,14 +13,20 @@ use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
+use crate::plan::data::{Data, Preload, has_registers};
 use crate::plan::drivers;
 use crate::plan::{Plan, Workload};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
-use crate::workload::{Create, Heard, Keys, Objects};
+use crate::support::progress::Update;
+use crate::workload::padding::with_value_size;
+use crate::workload::preload::Preloader;
+use crate::workload::{Create, Heard, Keys, Objects, REGISTER};
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
+/// The shortest timeout of a preloaded write. The workload's may be too short for a cluster under full load.
+const PRELOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Run<'_> {
     /// Starts the clients of every node, waits until each node's have had an answer, and lets
@@ -52,8 +59,9 @@ impl Run<'_> {
         let objects = self.objects(&cluster, &format!("{unique}k")).await?;
         let warm_up_objects =
             self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();
+        let driver = plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations);
         let shared = Arc::new(Shared {
-            driver: plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations),
+            driver: with_value_size(driver, plan.target.extras().data.value_size),
             registers: self.driver.clone(),
             cluster,
             workload: plan.workload.clone(),
@@ -83,8 +91,46 @@ impl Run<'_> {
         if let Ok(Err(error)) = tokio::time::timeout(FIRST_ANSWER, prepared).await {
             return Err(HarnessFault::Sandbox(error));
         }
+        self.preload(&shared.cluster, &unique).await?;
         self.warm_up(&clients).await?;
         Ok((shared, clients))
+    }
+
+    /// Writes the workload's `preload`. Before that, one value of its `value-size` shows whether the
+    /// target accepts such values at all.
+    async fn preload(&self, cluster: &Cluster, prefix: &str) -> Result<(), HarnessFault> {
+        let target = &self.plan.target;
+        let Data { value_size, preload } = target.extras().data;
+        // A target without a warm-up may have a single register, which the trial would overwrite.
+        let has_trial = value_size.is_some() && has_registers(target) && !target.warm_up.is_zero();
+        let trial = has_trial.then_some(Preload { keys: 1, value_size });
+        let mut cluster = cluster.clone();
+        cluster.surroundings.timeout = cluster.surroundings.timeout.max(PRELOAD_TIMEOUT);
+        for batch in trial.into_iter().chain(preload) {
+            let registers = REGISTER.driver(self.driver.clone(), &target.operations);
+            let registers = with_value_size(registers, batch.value_size);
+            let announce = |key: &Name, number: usize| {
+                self.sweeper.iter().for_each(|sweeper| sweeper.hear(key));
+                if batch.keys > 1 && (number - 1).is_multiple_of(batch.keys.div_ceil(10)) {
+                    let phase = format!("preloading {batch}: {}%", 100 * (number - 1) / batch.keys);
+                    self.progress.show(&Update { phase, ..Update::default() });
+                }
+            };
+            let preloader = Preloader {
+                registers: &*registers,
+                cluster: &cluster,
+                prefix,
+                announce: &announce,
+                patience: FIRST_ANSWER,
+            };
+            preloader.write(batch.keys).await.map_err(|why| {
+                HarnessFault::Sandbox(format!(
+                    "cannot write {batch} before the run: {why}\nLower `value-size` or `preload`, or \
+                     raise the database's limits"
+                ))
+            })?;
+        }
+        Ok(())
     }
 
     /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.

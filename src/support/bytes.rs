@@ -38,6 +38,13 @@ pub fn parse(text: &str) -> Result<usize, String> {
     }
 }
 
+/// Exact, in the largest unit that divides it: `4KiB`, `16kB`, `100B`.
+pub(crate) fn format(bytes: usize) -> String {
+    let units = UNITS.into_iter().filter(|(_, size)| (bytes as u64).is_multiple_of(*size));
+    let (unit, size) = units.max_by_key(|(_, size)| *size).unwrap_or(UNITS[0]);
+    format!("{}{unit}", bytes as u64 / size)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

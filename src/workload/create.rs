@@ -48,7 +48,7 @@ impl Create<'_> {
                 let Some(node) = nodes.next() else {
                     return Err("the cluster has no nodes".to_string());
                 };
-                match write(registers, cluster, node, &mut client, &request).await {
+                match send(registers, cluster, node, &mut client, &request).await {
                     Reply::Ok(_) => break None,
                     Reply::Fail(_) if Instant::now() < deadline => sleep(PAUSE).await,
                     Reply::Mismatch => break Some("a write returned a mismatch".into()),
@@ -65,9 +65,9 @@ impl Create<'_> {
     }
 }
 
-/// Writes with the client that there is, or with a new one at this node. Only one that was answered is
-/// kept.
-async fn write(
+/// Sends a request with the open client, or with a new one at this node. The client is kept only after
+/// a success.
+pub(super) async fn send(
     registers: &dyn Driver,
     cluster: &Cluster,
     node: &Node,

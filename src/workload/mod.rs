@@ -17,6 +17,8 @@ mod names;
 mod native;
 mod objects;
 mod on_cas;
+pub(crate) mod padding;
+pub(crate) mod preload;
 mod priority_queue;
 mod queue;
 mod register;

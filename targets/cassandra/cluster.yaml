@@ -4,6 +4,7 @@ about: wide-column store without a leader; consistency levels one, quorum, all a
 nodes: 3
 operations: [read, write]
 failover-allowance: 5s
+max-value-size: 1MB  # a mutation has at most half a commit log segment
 warm-up: 10s                         # JIT warm-up
 primary: false
 settings:

@@ -4,6 +4,7 @@ about: Consul's Raft key-value store; default, consistent or stale reads
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 6s
+max-value-size: 512KiB  # kv_max_value_size
 settings:
   read: [default, consistent, stale]   # default: served by the leader without a quorum check
 claim: { verdict: CP, says: "CP: Raft" }

@@ -4,6 +4,7 @@ about: DynamoDB Local, a single process; eventually or strongly consistent reads
 nodes: 1
 operations: [read, write, cas]
 failover-allowance: 1s
+max-value-size: 390KiB  # an item has at most 400 KiB
 warm-up: 3s                          # JIT warm-up
 primary: false
 keeps-data: false                    # in memory, for speed

@@ -5,6 +5,7 @@ about: etcd 3.6, built from its Go module
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 4s
+max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
 claim: { verdict: CP, says: "CP: linearizable reads, refuses without a majority" }

@@ -4,6 +4,7 @@ about: Raft key-value store, through its JSON gateway; linearizable or serializa
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 4s
+max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
   lease: ["10", "2"]            # lease TTL of locks, in seconds

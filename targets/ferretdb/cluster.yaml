@@ -4,6 +4,7 @@ about: MongoDB protocol on SQLite; a single process
 nodes: 1
 operations: [read, write, cas]
 failover-allowance: 1s
+max-value-size: 8MB  # a command has at most 16 MiB, and a cas has two values
 matrix:                              # a single process cannot be partitioned
   - { expect: neither, workload: single }
 needs:

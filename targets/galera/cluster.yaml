@@ -5,6 +5,7 @@ nodes: 3
 operations: [read, write, cas]
 primary: false
 failover-allowance: 7s
+max-value-size: 16kB  # the column `value`
 settings:
   wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait until earlier commits are applied
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level

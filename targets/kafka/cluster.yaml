@@ -5,6 +5,7 @@ about: replicated logs; configurable acks, min.insync.replicas and unclean leade
 # from each other.
 nodes: 4
 failover-allowance: 15s               # a broker's session expires after 9 s
+max-value-size: 1MB  # message.max.bytes
 warm-up: 10s                          # JIT warm-up
 settings:
   acks: [all, "1"]                    # all: all in-sync replicas acknowledge; 1: only the leader

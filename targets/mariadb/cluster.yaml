@@ -4,6 +4,7 @@ about: one primary and two read-only replicas; asynchronous or semi-synchronous 
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 3s
+max-value-size: 16kB  # the column `value`
 settings:
   # semi-sync: a commit waits up to 2 s for a replica. semi-sync-strict: it waits indefinitely.
   replication: [async, semi-sync, semi-sync-strict]

@@ -4,6 +4,7 @@ about: cache on three servers; keys are distributed by hash, without replication
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 0s
+max-value-size: 1MB  # item_size_max
 keeps-data: false               # in memory only
 primary: false                  # the servers are independent
 claim: { verdict: AP, says: "availability, as a cache" }

@@ -4,6 +4,7 @@ about: replica set; configurable write concern, read concern and read preference
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 25s              # election timeout 10 s; majority writes can take 21 s
+max-value-size: 8MB  # a command has at most 16 MiB, and a cas has two values
 settings:
   write-concern: [majority, "1"]
   read-concern: [local, majority, linearizable]

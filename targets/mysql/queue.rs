@@ -15,7 +15,7 @@ use crate::text::{text_value, unsendable, value_text};
 pub const TABLE: &str = "splitbrain_queue";
 /// Its index keeps who looks for an item of one queue from locking those of others.
 pub const CREATE: &str = "CREATE TABLE IF NOT EXISTS splitbrain_queue (number BIGINT AUTO_INCREMENT PRIMARY KEY, \
-                          name VARBINARY(255) NOT NULL, item VARBINARY(255) NOT NULL, KEY (name, number))";
+                          name VARBINARY(255) NOT NULL, item VARBINARY(16000) NOT NULL, KEY (name, number))";
 const ENQUEUE: &str = "INSERT INTO splitbrain_queue (name, item) VALUES (?, ?)";
 const FIRST: &str = "SELECT number, item FROM splitbrain_queue WHERE name = ? ORDER BY number LIMIT 1 \
                      FOR UPDATE SKIP LOCKED";

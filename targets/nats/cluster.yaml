@@ -4,6 +4,7 @@ about: JetStream key-value bucket and streams; reads from any replica or from th
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 12s         # the election timeout is 4 to 9 s
+max-value-size: 1MB  # max_payload
 settings:
   read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
   sync-interval: ["2m", always] # fsync interval; 2m is the default

@@ -4,6 +4,7 @@ about: distributed in-memory hash table; each key has one owner and two replicas
 nodes: 3
 operations: [read, write]
 failover-allowance: 6s
+max-value-size: 500KiB  # tableSize
 keeps-data: false               # in memory only
 primary: false                  # each member owns some of the keys
 settings:

@@ -5,6 +5,7 @@ about: built-in replicated store with many replication modes and seeded bugs
 nodes: 3
 operations: [read, write, cas, replica-read]
 failover-allowance: 3s
+max-value-size: 1MB  # a request has at most 2 MiB, and a cas has two values
 settings:
   mode:
     - majority

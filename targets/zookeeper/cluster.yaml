@@ -4,6 +4,7 @@ about: ZAB; writes need a majority, and reads are served by the client's node
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 7s                # allows two failed elections; see README.md
+max-value-size: 1MB  # jute.maxbuffer
 warm-up: 10s                         # JIT warm-up
 settings:
   read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority

@@ -90,6 +90,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         ("operations", Some(rate)),
         ("connections", connections),
         ("keys", Some(format!("new keys with the prefix `splitbrain-`, {keys}"))),
+        ("preload", target.extras().data.preload.map(|preload| preload.to_string())),
         ("tables", tables),
     ];
     let rows =

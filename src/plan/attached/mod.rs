@@ -19,7 +19,7 @@ use nodes::Nodes;
 pub(super) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 16] = [
+pub const FIELDS: [Field; 17] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -31,6 +31,7 @@ pub const FIELDS: [Field; 16] = [
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
     ("primary", "false", Shape::Boolean),
+    super::data::MAX_VALUE_SIZE,
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
     ("matrix", "[{ expect: CP }]", Shape::List(&Shape::Fields(&matrix::ROW))),
     login::FIELDS[0],

@@ -85,6 +85,7 @@ impl Recipe {
             failover_allowance: self.base.failover_allowance,
             warm_up: self.base.warm_up,
             primary: self.base.primary,
+            max_value_size: self.base.max_value_size,
             ..Layer::default()
         };
         self.needs.clear();

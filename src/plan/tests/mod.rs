@@ -3,6 +3,7 @@
 mod adapt;
 mod admin;
 mod attached;
+mod data;
 mod enough;
 mod good;
 mod newcomer;

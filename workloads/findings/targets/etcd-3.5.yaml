@@ -4,6 +4,7 @@ driver: http
 about: single etcd 3.5 node, before and after the fix for acknowledging writes before fsync
 nodes: 1
 operations: [read, write, cas]
+max-value-size: 700KiB
 settings:
   version: ["3.5.4", "3.5.5"]
 needs:

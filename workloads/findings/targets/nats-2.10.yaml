@@ -5,6 +5,7 @@ about: NATS JetStream 2.10, before and after the fix for losing a stream to repe
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 12s
+max-value-size: 1MB
 settings:
   version: ["2.10.22", "2.10.23"]
   read: [direct]

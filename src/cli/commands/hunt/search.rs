@@ -45,6 +45,7 @@ struct Search<'a> {
 struct Clusters {
     target: String,
     set: BTreeMap<usize, Vec<String>>,
+    data: crate::plan::data::Data,
 }
 
 impl Search<'_> {
@@ -267,16 +268,18 @@ impl Clusters {
                 }
             }
         }
+        let data = target.extras().data;
         let is_file = target.folder.is_some();
         let path = is_file.then(|| std::path::absolute(&request.target).ok()).flatten();
         let path = path.map(|path| path.to_string_lossy().into_owned());
-        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set }
+        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set, data }
     }
 
     /// The workload with its target.
     fn written(&self, case: &Case, about: &str) -> String {
         let set = self.set.get(&case.nodes.len()).map_or(&[][..], Vec::as_slice);
-        written(&case.workload, &self.target, set, about)
+        let data = self.data.fields().into_iter().map(|(name, value)| format!("{name}: {value}\n"));
+        written(&case.workload, &self.target, set, about) + &data.collect::<String>()
     }
 }
 
