@@ -18,8 +18,6 @@ const SLACK: Duration = Duration::from_millis(500);
 /// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
-    // Port and client partitions are not in `partitions.jsonl`.
-    let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
     // Port and client partitions are recorded with the other faults.
     let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
     let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);
@@ -35,7 +33,6 @@ pub fn as_recorded(plan: &mut Plan, cuts: &[partition::Partition]) {
         phase.change_faults(|fault| {
             if is_recorded(fault)
                 && let Some(shape) = fault.shape()
-                && is_recorded(fault)
                 && let Some(name) = names.next()
                 && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)
             {
