@@ -131,14 +131,18 @@ fn write_program(path: &Path, text: &str) {
     fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
-#[test]
-fn a_service_that_systemd_starts_again_is_ended_and_no_other() {
+/// Runs `work` on a scene with these phases, in which n2 is a systemd service. `work` also gets a
+/// function that sets its `Restart=`, and the length of each outage.
+fn with_service(
+    phases: &[&str],
+    work: impl FnOnce(&Scene<'_>, &dyn Fn(&str), &Receiver<Duration>),
+) {
     let mut world = Foreign::new(Access::Loopback);
     let server = world.cluster.servers.remove(1);
     let start = server.how_to_start();
     let group = groups::mount().unwrap().join("etcd-2.service");
     fs::create_dir(&group).unwrap();
-    let scene = world.scene_of(&light(&PHASES));
+    let scene = world.scene_of(&light(phases));
     write_program(&scene.programs().join("systemctl"), SYSTEMCTL);
     let process = scene.programs().join("process");
     let tell = |id: u32| {
@@ -154,22 +158,46 @@ fn a_service_that_systemd_starts_again_is_ended_and_no_other() {
         &world.cluster.addresses[1],
         || start(namespace),
         tell,
-        |down| {
-            policy("on-failure");
-            let refused = scene.run(&[]);
-            assert_eq!(refused.exit, 255, "{}", refused.story());
-            assert!(
-                refused.stderr.contains("etcd-2.service has `Restart=on-failure`"),
-                "{}",
-                refused.stderr
-            );
-            policy("always");
-            check(&scene, down, "systemd unit etcd-2.service (n2)");
-        },
+        |down| work(&scene, &policy, down),
     );
     drop(server);
     assert!(holds_within(Duration::from_secs(2), || world.now() == before), "{:#?}", world.now());
     fs::remove_dir(group).unwrap();
+}
+
+#[test]
+fn a_service_that_systemd_starts_again_is_ended_and_no_other() {
+    with_service(&PHASES, |scene, policy, down| {
+        policy("on-failure");
+        let refused = scene.run(&[]);
+        assert_eq!(refused.exit, 255, "{}", refused.story());
+        assert!(
+            refused.stderr.contains("etcd-2.service has `Restart=on-failure`"),
+            "{}",
+            refused.stderr
+        );
+        policy("always");
+        check(scene, down, "systemd unit etcd-2.service (n2)");
+    });
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn pauses_kills_and_stops_of_a_service_may_overlap() {
+    let phases = [
+        "healthy: 1s",
+        "{ faults: [{ pause: n2 }, { pause: n2, for: 500ms }, { kill: n2, from: 1s, for: 500ms }], \
+         for: 3s }",
+        "healthy: 1s",
+        "{ faults: [{ kill: n2 }, { pause: n2, from: 200ms }, { stop: n2, from: 3s }], for: 4s }",
+        "healthy: 3s",
+    ];
+    with_service(&phases, |scene, policy, down| {
+        policy("always");
+        let run = scene.run(&[]);
+        assert_eq!(run.exit, 0, "{}", run.story());
+        assert_eq!((run.faults().len(), down.try_iter().count()), (6, 3));
+    });
 }
 
 #[test]
