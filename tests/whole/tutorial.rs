@@ -3,20 +3,11 @@
 use std::path::Path;
 use std::process::Command;
 
+use crate::manual::commands;
 use crate::scene::Scene;
 use crate::shared;
 
 const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
-
-/// Each `$ command` of the page, with the first word of the output shown under it.
-fn commands() -> Vec<(&'static str, Option<&'static str>)> {
-    let lines: Vec<&str> = TUTORIAL.lines().collect();
-    let command = |pair: &[&'static str]| {
-        let output = Some(pair[1]).filter(|line| !line.starts_with(['$', '`']));
-        Some((pair[0].strip_prefix("$ ")?, output.and_then(|line| line.split(' ').next())))
-    };
-    lines.windows(2).filter_map(command).collect()
-}
 
 #[test]
 fn the_tutorial_goes_from_a_violation_to_a_pass() {
@@ -27,7 +18,7 @@ fn the_tutorial_goes_from_a_violation_to_a_pass() {
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
     let mut directory = scene.path().to_path_buf();
     let mut outcomes = Vec::new();
-    for (command, shown) in commands() {
+    for (command, shown) in commands(TUTORIAL) {
         if let Some(name) = command.strip_prefix("cd ") {
             directory.push(name);
             continue;
@@ -48,6 +39,7 @@ fn the_tutorial_goes_from_a_violation_to_a_pass() {
     }
     assert_eq!(outcomes, ["FAIL", "PASS"]);
     // The CI job runs the command that has just passed.
-    let (last, _) = commands().into_iter().rfind(|(_, shown)| *shown == Some("PASS")).unwrap();
+    let (last, _) =
+        commands(TUTORIAL).into_iter().rfind(|(_, shown)| *shown == Some("PASS")).unwrap();
     assert!(TUTORIAL.contains(&format!("- run: {last}\n")));
 }

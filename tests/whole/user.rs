@@ -1,94 +1,13 @@
 //! An ordinary user runs all of it: no root, no sudo, no setting beforehand.
-//!
-//! When the tests run as root, the user is made for the test and taken away with it.
 
 use std::fs;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
-use nix::unistd::{User, geteuid};
 use serde_json::Value;
 
+use crate::ordinary::Ordinary;
 use crate::scene::Scene;
-use crate::support::splitbrain;
-
-/// Somebody who is not root, with a home and a binary of their own in the scene's folder.
-struct Ordinary {
-    binary: PathBuf,
-    home: PathBuf,
-    uid: u32,
-    /// Made for the test.
-    made: Option<User>,
-}
-
-impl Ordinary {
-    fn in_scene(scene: &Scene) -> Ordinary {
-        let home = scene.path().join("home");
-        fs::create_dir(&home).unwrap();
-        let binary = home.join("splitbrain");
-        fs::copy(splitbrain().get_program(), &binary).unwrap();
-        let made = geteuid().is_root().then(|| make_user(&home));
-        if let Some(user) = &made {
-            // The scene's own folder is for its owner only.
-            fs::set_permissions(scene.path(), fs::Permissions::from_mode(0o755)).unwrap();
-            let (uid, gid) = (Some(user.uid.as_raw()), Some(user.gid.as_raw()));
-            for path in [&home, &binary] {
-                chown(path, uid, gid).unwrap();
-            }
-        }
-        let uid = made.as_ref().map_or(geteuid(), |user| user.uid).as_raw();
-        Ordinary { binary, home, uid, made }
-    }
-
-    /// `splitbrain ARGUMENTS` as that user, from a login's environment.
-    fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = match &self.made {
-            None => Command::new(&self.binary),
-            Some(user) => {
-                let mut command = Command::new("setpriv");
-                command
-                    .arg(format!("--reuid={}", user.uid))
-                    .arg(format!("--regid={}", user.gid))
-                    .args(["--clear-groups", "--no-new-privs", "--inh-caps=-all"])
-                    .arg(&self.binary);
-                command
-            }
-        };
-        command
-            .args(arguments)
-            .env_clear()
-            .env("HOME", &self.home)
-            .env("PATH", "/usr/local/bin:/usr/bin:/bin")
-            .current_dir(&self.home);
-        command
-    }
-
-    fn say(&self, arguments: &[&str]) -> Output {
-        self.command(arguments).output().unwrap()
-    }
-}
-
-impl Drop for Ordinary {
-    fn drop(&mut self) {
-        if let Some(user) = &self.made {
-            let removed = Command::new("userdel").arg(&user.name).output();
-            assert!(removed.is_ok_and(|output| output.status.success()), "{} stays", user.name);
-        }
-    }
-}
-
-fn make_user(home: &Path) -> User {
-    let name = format!("splitbrain-test-{}", std::process::id());
-    let output = Command::new("useradd")
-        .args(["--no-create-home", "--shell", "/bin/sh", "--home-dir"])
-        .arg(home)
-        .arg(&name)
-        .output()
-        .expect("useradd of the package passwd");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    User::from_name(&name).unwrap().expect("the user that was made")
-}
 
 /// Every file and folder under `path`, itself included.
 fn all_files(path: &Path) -> Vec<PathBuf> {

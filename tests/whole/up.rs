@@ -1,0 +1,81 @@
+//! `up`, `inject`, `status` and `revert`.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use nix::sys::signal::Signal;
+use nix::unistd::geteuid;
+use serde_json::Value;
+
+use crate::manual::commands;
+use crate::ordinary::Ordinary;
+use crate::scene::{Scene, Started, cuts, faults};
+use crate::support::splitbrain;
+
+fn json(user: &Ordinary, arguments: &[&str]) -> (i32, Value) {
+    let output = user.say(&[arguments, &["--json"]].concat());
+    (output.status.code().unwrap(), serde_json::from_slice(&output.stdout).unwrap())
+}
+
+fn wait_until_up(up: &mut Started) {
+    up.until("the cluster is up", |up| up.stdout().contains("Press Ctrl-C"));
+}
+
+#[test]
+fn an_ordinary_user_runs_the_commands_of_the_manual() {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    let commands = commands(include_str!("../../docs/up.md"));
+    let [(start, _), during @ .., (replay, _)] = &commands[..] else { panic!("{commands:?}") };
+    let mut up = scene.start_as(user.shell(&format!("exec {start}")));
+    wait_until_up(&mut up);
+    let (_, status) = json(&user, &["status"]);
+    let mut node = TcpStream::connect(status["nodes"][1]["address"].as_str().unwrap()).unwrap();
+    node.write_all(b"GET /version HTTP/1.0\r\n\r\n").unwrap();
+    let mut version = String::new();
+    node.read_to_string(&mut version).unwrap();
+    assert!(version.contains("etcdserver"), "{version}");
+    for (command, shown) in during {
+        let output = user.shell(command).output().unwrap();
+        let is_as_shown = output.stdout.starts_with(shown.unwrap_or_default().as_bytes());
+        assert!(output.status.success() && is_as_shown, "{command}: {output:?}");
+    }
+    up.signal(Signal::SIGINT);
+    assert_eq!(up.end(), 0, "{}{}", up.stdout(), up.stderr());
+    let run = user.home.join("results/up-etcd/latest");
+    assert_eq!((cuts(&run).len(), faults(&run).len()), (1, 1));
+    let plan = String::from_utf8(user.shell(replay).output().unwrap().stdout).unwrap();
+    assert!(plan.contains("isolate the leader") && plan.contains("delay 20ms"), "{plan}");
+    scene.assert_nothing_is_left();
+}
+
+#[test]
+fn bad_requests_change_nothing_and_a_kill_leaves_nothing() {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    let mut up = scene.start_as(user.command(&["up"]));
+    wait_until_up(&mut up);
+    for (request, error) in [
+        (["inject", "kill: n9"], "unknown node `n9`"),
+        (["inject", "{ kill: n1, from: 1s }"], "does not support `from`"),
+        (["inject", "load: { memory: 50% }"], "--allow"),
+        (["revert", "7"], "not in effect"),
+    ] {
+        let (exit, response) = json(&user, &request);
+        assert!(exit == 254 && response["error"].as_str().unwrap().contains(error), "{response}");
+    }
+    assert_eq!(json(&user, &["inject", "pause: n2"]).1["id"], 1);
+    assert_eq!(json(&user, &["inject", "partition: { isolate: n3 }"]).0, 0);
+    let (_, status) = json(&user, &["status"]);
+    assert_eq!(status["nodes"][1]["state"], "paused");
+    assert_eq!(status["blocked"].as_array().unwrap().len(), 4);
+    if geteuid().is_root() {
+        let other = splitbrain().arg("revert").current_dir(&user.home).output().unwrap();
+        assert!(String::from_utf8_lossy(&other.stderr).contains("another user"), "{other:?}");
+    }
+    up.signal(Signal::SIGKILL);
+    up.ended();
+    scene.assert_nothing_is_left();
+    assert!(TcpStream::connect(status["nodes"][0]["address"].as_str().unwrap()).is_err());
+    assert_eq!(json(&user, &["status"]).0, 254);
+}
