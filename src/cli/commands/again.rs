@@ -124,11 +124,13 @@ fn find_nodes_again(plan: &mut Plan) -> Result<(), Exit> {
     Ok(())
 }
 
-/// What was cut otherwise than in the recorded run, because another node led.
+/// The partitions that differ from the recorded run, because another node led or a trigger fired at
+/// another time. If their number differs too, only the first: the later ones no longer correspond.
 pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
     let pairs =
         before.iter().zip(cuts).enumerate().filter(|(_, (before, cut))| **before != cut.name);
     pairs
+        .take(if before.len() == cuts.len() { usize::MAX } else { 1 })
         .map(|(number, (before, cut))| {
             let number = number + 1;
             format!(
@@ -212,6 +214,9 @@ mod tests {
             ["note: partition 1 was `isolate n1 (primary)`, but `isolate n2 (primary)` in the \
                  recorded run"]
         );
+        let before = vec!["isolate n2".to_string(); 3];
+        assert_eq!(differences(&before, &vec![cut.clone(); 3]).len(), 3);
+        assert_eq!(differences(&before, &vec![cut.clone(); 4]).len(), 1);
         assert!(
             differences(std::slice::from_ref(&cut.name), std::slice::from_ref(&cut)).is_empty()
         );

@@ -109,7 +109,7 @@ const TIMING: [(&str, &str); 7] = [
     ("{ pause: one, until: others-end }", "ends when the other faults of the phase have ended"),
     (
         "{ kill: one, when: { log: TEXT, plus: 1s } }",
-        "starts 1s after the event (for other events: `{ event: new-leader, plus: 1s }`)",
+        "starts 1s after the event, which may also be `event: new-leader`",
     ),
 ];
 

@@ -100,7 +100,9 @@ pub(super) fn play(
     }
     match conclude_keeping(&folder, plan, node_data) {
         Ok(conclusion) => {
-            for difference in again::differences(&cut_before, &conclusion.data.partitions) {
+            // The rows as recorded: the analysis merges them with overlapping faults.
+            let rows = folder.partitions().unwrap_or_default();
+            for difference in again::differences(&cut_before, &rows) {
                 screen::say(format!("splitbrain: {difference}"));
             }
             Ok(conclusion)

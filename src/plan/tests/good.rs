@@ -55,10 +55,11 @@ fn what_may_be_left_out() {
 #[test]
 fn every_fault_plans_as_its_example_has_it() {
     let workload = with(WORKLOAD, "convergent, available", "convergent");
+    let target = format!("{TARGET}admin: {{ transfer-leader: store move }}\n");
     for fault in KINDS {
         let written = format!("{}: {}", fault.name, fault.example);
         let workload = with(&workload, "partition: { isolate: one }", &written);
-        let plan = good(&workload, TARGET, &[], None);
+        let plan = good(&workload, &target, &[], None);
         let [planned] = &plan.workload.phases[1].faults()[..] else { panic!("{written}") };
         assert_eq!(planned.fault, fault.name);
     }

@@ -23,11 +23,11 @@ fn read([plan, partitions]: [&str; 2]) -> (Plan, Vec<partition::Partition>) {
 
 /// What each phase that cuts has drawn, with its lengths.
 fn cuts(plan: &Plan) -> Vec<(Vec<Vec<Name>>, Duration, Duration)> {
-    let cut = |phase: &Phase| match phase {
-        Phase::Faults { drawn, .. } => Some((drawn.clone(), phase.length(), phase.longest())),
-        _ => None,
+    let cut = |phase: &Phase| {
+        let drawn = phase.faults().into_iter().map(|fault| fault.drawn).collect();
+        (drawn, phase.length(), phase.longest())
     };
-    plan.workload.phases.iter().filter_map(cut).collect()
+    plan.workload.phases.iter().filter(|phase| phase.is_fault()).map(cut).collect()
 }
 
 #[test]
