@@ -134,9 +134,8 @@ files:
     -Dcassandra.jmx.local.port=7199
     -Dcassandra-foreground=yes
   nodetool: |
-    exec java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '{tools}/lib/cassandra-5.0.6/*' \
-      -Duser.home={data} -Dlogback.configurationFile=file://{data}/logback.xml \
-      org.apache.cassandra.tools.NodeTool "$@"
+    exec java @{data}/jvm.options -Xms16m -XX:-AlwaysPreTouch -Duser.home={data} \
+      -cp '{tools}/lib/cassandra-5.0.6/*' org.apache.cassandra.tools.NodeTool "$@"
 start: >
   exec java @{data}/jvm.options -cp '{data}:{tools}/lib/cassandra-5.0.6/*'
   org.apache.cassandra.service.CassandraDaemon

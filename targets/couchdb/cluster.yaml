@@ -93,6 +93,10 @@ prepare: |
     done
   done
 ready: { http: "http://{ip}:5984/registers", contains: '"db_name":"registers"', within: 60s }
+admin:
+  compact: >
+    curl -sS --fail-with-body -u admin:splitbrain -X POST -H 'Content-Type: application/json'
+    http://{ip}:5984/registers/_compact
 version: |
   ls /opt/couchdb/lib 2> /dev/null | sed -n 's/^couch-/CouchDB /p' | grep . ||
   sed -n 's/.*"version": "\(.*\)".*/PouchDB Server \1/p' \

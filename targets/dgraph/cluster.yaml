@@ -53,6 +53,15 @@ ready:
   command: curl -s -m 5 http://{ip}:6080/state | sed 's/.*"zeros"//' | grep -o ':5080"' | wc -l
   contains: "3"
   within: 90s
+admin:
+  # An export, which runs in the background. Its task is polled until it ends.
+  snapshot: |
+    ask() {{ curl -sS -H 'Content-Type: application/graphql' http://{ip}:8080/admin -d "$1"; }}
+    task=$(ask 'mutation {{ export(input: {{ format: "rdf" }}) {{ taskId }} }}' | tee /dev/stderr | grep -o '0x[0-9a-f]*') || exit 1
+    while status=$(ask '{{ task(input: {{ id: "'$task'" }}) {{ status }} }}'); do
+      case $status in *Success*) exit 0;; *Queued*|*Running*) sleep 0.2;; *) break;; esac
+    done
+    echo "$status"; exit 1
 version: grep -ao -m 1 'hypermodeinc/dgraph/v25.v[0-9.]*' "$(command -v dgraph)" | sed 's/.*v//; q'
 
 http:

@@ -38,6 +38,7 @@ needs:
       version: 2.5.0
       before: 2025-04-15
       checksum: "sha256:2bdadf6b748fac8806eff9861b1d36bd3ade31f491cf3ba4e96b32be0bdfac73"
+  - { program: node, debian: nodejs, for: admin }
 lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{{ _id: {index}, host: '{ip}:27017' }}", join: ", " }
@@ -56,9 +57,29 @@ prepare: >
   --eval "rs.initiate({{ _id: 'splitbrain', members: [{members}] }})"
 admin:
   # The old primary cannot be elected for 5 s, and waits at most 4 s for a secondary to catch up.
-  transfer-leader: mongosh --quiet --host {ip} --eval 'rs.stepDown(5, 4)'
-  snapshot: >
-    mongosh --quiet --host {ip} --eval 'db.adminCommand({{ fsync: 1 }})'
-  compact: >
-    mongosh --quiet --host {ip} splitbrain --eval 'db.runCommand({{ compact: "registers", force: true }})'
+  transfer-leader: node {data}/command.js admin replSetStepDown=5 secondaryCatchUpPeriodSecs=4
+  snapshot: node {data}/command.js admin fsync=1
+  compact: node {data}/command.js splitbrain compact=registers force=1
+files:
+  # Sends one command as an OP_MSG. mongosh takes seconds to start, which would delay the fault.
+  command.js: |
+    const [database, ...fields] = process.argv.slice(2)
+    const int = (number) => Buffer.from(Int32Array.of(number).buffer)
+    const sized = (...parts) => Buffer.concat([int(4 + Buffer.concat(parts).length), ...parts])
+    const element = ([name, value]) => /^\d+$/.test(value)
+      ? [Buffer.from(`\x10${{name}}\0`), int(value)]
+      : [Buffer.from(`\x02${{name}}\0`), int(value.length + 1), Buffer.from(`${{value}}\0`)]
+    const elements = [...fields, `$db=${{database}}`].flatMap((field) => element(field.split('=')))
+    const socket = require('net').connect(27017, '{ip}')
+    socket.write(sized(int(1), int(0), int(2013), int(0), Buffer.of(0), sized(...elements, Buffer.of(0))))
+    let response = Buffer.alloc(0)
+    process.exitCode = 1
+    socket.on('data', (bytes) => {{
+      response = Buffer.concat([response, bytes])
+      if (response.length < 4 || response.length < response.readInt32LE()) return
+      const text = response.toString('latin1')
+      console.log(text.match(/\x02errmsg\0[^]{{4}}([^\0]*)/)?.[1] ?? '')
+      // The field `ok` with the double 1.
+      process.exit(text.includes('\x01ok\0\0\0\0\0\0\0\xf0\x3f') ? 0 : 1)
+    }})
 version: mongod --version | sed -n 's/^db version v//p'

@@ -10,6 +10,12 @@ settings:
   confirms: ["true", "false"]         # publisher confirms
   partition-handling: [ignore, pause_minority, autoheal]   # cluster_partition_handling
 when:
+  - setting: { queue: quorum }
+    admin:
+      # Moves the leader of every queue.
+      transfer-leader: >
+        /usr/lib/rabbitmq/bin/rabbitmqctl -n rabbit@{node} eval
+        "[rabbit_quorum_queue:transfer_leadership(Q, 'rabbit@{to}') || Q <- rabbit_amqqueue:list()]."
   - setting: { queue: mirrored }
     needs:
       - program: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*

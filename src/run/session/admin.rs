@@ -54,7 +54,9 @@ impl Operator for RecipeOperator {
         if status.success() {
             return Ok(());
         }
-        let last = output.lines().map(str::trim).rfind(|line| !line.is_empty());
+        // Indented lines are stack frames.
+        let last =
+            output.lines().rfind(|line| line.starts_with(|first: char| !first.is_whitespace()));
         let last = text::fit(&text::plain(last.unwrap_or("no output")), OUTPUT_WIDTH);
         Err(format!("the command failed on {node} ({status}): {last}"))
     }

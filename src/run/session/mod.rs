@@ -153,7 +153,9 @@ impl Session {
         self.shared.objects.seal();
         let commanded = self.shared.clock.now();
         let ongoing = kind.inject(context).await.map_err(|error| failed(&name, error))?;
-        let began = self.shared.clock.now();
+        // A one-off command has its effect while it runs.
+        let is_one_off = kind.is_command() && kind.is_brief(&options);
+        let began = if is_one_off { commanded } else { self.shared.clock.now() };
         self.shared.objects.seal();
         let record = FaultRecord {
             fault: kind.name.into(),
