@@ -178,6 +178,12 @@ pub enum Reply {
 #[derive(Clone, Default)]
 pub struct ClientClock(Option<Arc<dyn Fn() -> i64 + Send + Sync>>);
 
+impl std::fmt::Debug for ClientClock {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("ClientClock").field(&self.now()).finish()
+    }
+}
+
 impl ClientClock {
     /// `skew` returns the current offset in nanoseconds. Negative means behind.
     pub fn skewed(skew: impl Fn() -> i64 + Send + Sync + 'static) -> ClientClock {
@@ -189,6 +195,23 @@ impl ClientClock {
         let skew = self.0.as_ref().map_or(0, |skew| skew());
         let (now, offset) = (SystemTime::now(), Duration::from_nanos(skew.unsigned_abs()));
         if skew < 0 { now - offset } else { now + offset }
+    }
+}
+
+/// The clocks that a driver was [given](Driver::set_clock), by node. Clones share their state.
+#[cfg(any(feature = "cassandra", feature = "kafka"))]
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ClientClocks(Arc<RwLock<BTreeMap<Name, ClientClock>>>);
+
+#[cfg(any(feature = "cassandra", feature = "kafka"))]
+impl ClientClocks {
+    pub fn set(&self, node: &Name, clock: ClientClock) {
+        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(node.clone(), clock);
+    }
+
+    /// The host's clock if the node has none of its own.
+    pub fn of(&self, node: &Name) -> ClientClock {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).get(node).cloned().unwrap_or_default()
     }
 }
 

@@ -25,7 +25,9 @@ use self::collections::{Collections, TABLES, TYPES};
 use self::session::{Levels, Open, Session};
 use self::timestamps::{Times, Timestamps};
 use self::twins::Twins;
-use crate::driver::{Client, ClientClock, Cluster, Driver, Node, Reply, Request, TableState};
+use crate::driver::{
+    Client, ClientClock, ClientClocks, Cluster, Driver, Node, Reply, Request, TableState,
+};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -45,8 +47,7 @@ pub struct CassandraDriver {
     login: Login,
     levels: Levels,
     times: Times,
-    /// The clocks of the nodes that may be skewed.
-    clocks: Mutex<HashMap<Name, ClientClock>>,
+    clocks: ClientClocks,
     /// Registers are rows of two columns.
     in_twins: bool,
     /// Whether those of data types are there.
@@ -80,7 +81,7 @@ impl CassandraDriver {
             login,
             levels: Levels { read, write },
             times: if times == Some(1) { Times::Milliseconds } else { Times::Microseconds },
-            clocks: Mutex::default(),
+            clocks: ClientClocks::default(),
             in_twins: columns == Some(1),
             tables: OnceCell::new(),
             sessions: Mutex::default(),
@@ -96,9 +97,7 @@ impl CassandraDriver {
         let session = all.entry(place).or_insert_with(|| {
             let limit = cluster.surroundings.connect_limit();
             let (login, address) = (self.login.clone(), node.address(PORT));
-            let clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
-            let clock = clocks.get(&node.name).cloned().unwrap_or_default();
-            let times = Arc::new(Timestamps::new(self.times, clock));
+            let times = Arc::new(Timestamps::new(self.times, self.clocks.of(&node.name)));
             Arc::new(Session::new(login, address, self.levels, times, limit))
         });
         session.clone()
@@ -134,7 +133,7 @@ impl Driver for CassandraDriver {
     }
 
     fn set_clock(&self, node: &Name, clock: ClientClock) {
-        self.clocks.lock().unwrap_or_else(PoisonError::into_inner).insert(node.clone(), clock);
+        self.clocks.set(node, clock);
     }
 
     fn types(&self) -> Vec<&str> {

@@ -285,8 +285,9 @@ impl KafkaClient {
     }
 
     async fn send(&mut self, leader: &Node, request: &Request, text: &str) -> Outcome {
+        let now = self.driver.clocks.of(&self.own).now();
         let message =
-            match requests::produce(&request.key, text, self.driver.acks, self.timeout_ms()) {
+            match requests::produce(&request.key, text, now, self.driver.acks, self.timeout_ms()) {
                 Ok(message) => message,
                 Err(error) => return Outcome::Ended(Reply::Fail(error.to_string())),
             };

@@ -23,7 +23,7 @@ use self::brokers::{Brokers, unmatched};
 use self::client::KafkaClient;
 use self::topics::Topics;
 use self::wire::Connection;
-use crate::driver::{Client, Cluster, Driver, Node};
+use crate::driver::{Client, ClientClock, ClientClocks, Cluster, Driver, Node};
 use crate::leaders::leads_most;
 use crate::login::Login;
 use crate::primary::answers;
@@ -40,6 +40,7 @@ pub struct KafkaDriver {
     acks: i16,
     brokers: Arc<Brokers>,
     topics: Arc<Topics>,
+    clocks: ClientClocks,
 }
 
 impl KafkaDriver {
@@ -60,6 +61,7 @@ impl KafkaDriver {
             acks: [-1, 1][acks],
             brokers: Arc::default(),
             topics: Arc::default(),
+            clocks: ClientClocks::default(),
         })
     }
 
@@ -121,6 +123,10 @@ impl Driver for KafkaDriver {
     async fn prepare_keys(&self, cluster: &Cluster, keys: &[Name]) -> Result<(), String> {
         let Some(node) = cluster.nodes.first() else { return Ok(()) };
         KafkaClient::new(self.clone(), cluster.clone(), node.name.clone()).prepare(keys).await
+    }
+
+    fn set_clock(&self, node: &Name, clock: ClientClock) {
+        self.clocks.set(node, clock);
     }
 
     fn types(&self) -> Vec<&str> {

@@ -66,10 +66,11 @@ pub fn create(topics: &[Name], replicas: i16, timeout_ms: i32) -> CreateTopicsRe
 pub fn produce(
     topic: &str,
     message: &str,
+    now: SystemTime,
     acks: i16,
     timeout_ms: i32,
 ) -> anyhow::Result<ProduceRequest> {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
+    let now = now.duration_since(SystemTime::UNIX_EPOCH)?;
     let record = Record {
         transactional: false,
         control: false,
@@ -163,7 +164,7 @@ mod tests {
 
     #[test]
     fn what_was_sent_is_polled_and_what_is_cut_off_comes_another_time() {
-        let sent = produce("k", "7", -1, 1000).unwrap();
+        let sent = produce("k", "7", SystemTime::now(), -1, 1000).unwrap();
         let batch = sent.topic_data[0].partition_data[0].records.clone().unwrap();
         let cut_off = &batch[..batch.len() - 1];
         let both = Bytes::from([&batch[..], cut_off].concat());
