@@ -8,6 +8,10 @@ failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
+  snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
+when:
+  - setting: { snapshot-count: ["1000", "100"] }
+    environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
 claim: { verdict: CP, says: "CP: linearizable reads, refuses without a majority" }
 matrix:
   # On two CPUs shared with another cluster, requests pile up after the leader is isolated.

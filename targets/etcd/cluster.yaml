@@ -10,7 +10,10 @@ settings:
   lease: ["10", "2"]            # lease TTL of locks, in seconds
   pre-vote: ["true", "false"]    # the default is false in 3.4 and true from 3.5
   n: [3, 5, 2, 1]                # nodes
+  snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
 when:
+  - setting: { snapshot-count: ["1000", "100"] }
+    environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
   - { setting: { n: 5 }, nodes: 5 }
   - { setting: { n: 2 }, nodes: 2 }
   - { setting: { n: 1 }, nodes: 1 }
