@@ -41,6 +41,15 @@ fn an_interrupt_takes_everything_out_at_once() {
 }
 
 #[test]
+fn preloaded_keys_are_deleted_whatever_the_data_type() {
+    let world = Foreign::new(Access::Loopback);
+    let workload = "type: set\npreload: { keys: 200, value-size: 1KiB }\nphases: [healthy: 2s]\n";
+    let run = world.scene_of(workload).run(&[]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+    world.is_as_it_was_within(Duration::ZERO).unwrap();
+}
+
+#[test]
 fn everything_is_taken_out_after_a_kill() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();

@@ -63,3 +63,20 @@ fn a_stutter_ends_at_the_heal_and_a_skew_too_small_to_measure_is_no_pass() {
     assert!(time("healed") - time("heal_commanded") < 10_000_000_000, "{stutter}");
     assert_eq!(drift["effect"]["unverified"]["reason"], "no-clock-change");
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn cassandra_loses_the_writes_of_clients_whose_clock_is_behind() {
+    let scene = Scene::new();
+    let workload = "type: register\n\
+                    operations: { read: 2, write: 1 }\n\
+                    keys: 1\n\
+                    clients: 1\n\
+                    rate: 3/s\n\
+                    timeout: 3s\n\
+                    phases: [healthy: 3s, { clock: { node: n2, jump: -1m }, for: 12s }, healthy: 1s]\n\
+                    check: [linearizable]\n";
+    let workload = scene.file("skew.yaml", workload);
+    let run = crate::support::run(&scene.results(), &workload, "cassandra", &[]);
+    assert_eq!(run.finding("linearizable"), "invalid", "{}", run.story());
+}

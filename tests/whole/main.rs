@@ -2,6 +2,7 @@
 //!
 //! One binary, so that `--test-threads=1` keeps clusters from sharing the cores.
 
+mod admin;
 mod advice;
 mod audit;
 mod brokers;
