@@ -10,6 +10,7 @@ mod go;
 mod host;
 mod maven;
 mod npm;
+mod pypi;
 mod work;
 
 use std::collections::{BTreeSet, HashMap};
@@ -106,7 +107,8 @@ impl Installation {
                 self.packages.insert(package.clone());
                 return;
             }
-            Origin::Install(_) => return self.by_hand.push(need.clone()),
+            manual if manual.is_manual() => return self.by_hand.push(need.clone()),
+            Origin::Install(_) => (pypi::CLIENT, Origin::Debian("python3-pip".into())),
             Origin::Go(_) => ("go", Origin::Install("Go 1.21 or later: https://go.dev/dl".into())),
             Origin::Maven(_) => ("mvn", Origin::Debian("maven".into())),
             Origin::Npm(_) => ("npm", Origin::Debian("npm".into())),
@@ -238,7 +240,10 @@ fn install(folder: &Path, need: &Need, bars: &MultiProgress) -> Result<(), Error
             conda::install(&work, &need.program, package, &place)?;
             place.clone()
         }
-        Origin::Debian(_) | Origin::Install(_) => return Ok(()),
+        Origin::Debian(_) | Origin::Install(_) => match need.from.pypi() {
+            Some(package) => pypi::install(&work, &need.program, &package)?,
+            None => return Ok(()),
+        },
     };
     if made != place {
         work.place(&made, &place)?;

@@ -50,6 +50,7 @@ mod own_target;
 mod partition;
 mod phases;
 pub mod printed;
+pub(crate) mod pypi;
 mod random;
 mod recipe;
 mod registry;

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::document::{Entry, Kind, Node};
 use super::fields::{Fields, Reader, Schema};
+use super::pypi::PypiPackage;
 use super::shape::Shape;
 use super::site::is_false;
 
@@ -100,12 +101,15 @@ impl fmt::Display for Origin {
             Origin::Conda(conda) => {
                 write!(f, "conda-forge package {} {}", conda.package, conda.version)
             }
-            Origin::Install(text) => f.write_str(text),
+            Origin::Install(text) => match self.pypi() {
+                Some(pypi) => write!(f, "PyPI package {} {}", pypi.package, pypi.version),
+                None => f.write_str(text),
+            },
         }
     }
 }
 
-const SOURCES: [&str; 6] = ["debian", "go", "maven", "npm", "conda", "install"];
+const SOURCES: [&str; 7] = ["debian", "go", "maven", "npm", "conda", "pypi", "install"];
 pub const NEED: Schema = Schema {
     what: "an entry of `needs`",
     fields: &[
@@ -132,6 +136,11 @@ pub const NEED: Schema = Schema {
             "conda",
             "{ package: store, version: 1.2.3, build: h8ca7601_0, checksum: \"sha256:...\" }",
             Shape::Fields(&CONDA),
+        ),
+        (
+            "pypi",
+            "{ package: store, version: 1.2.3, checksum: \"sha256:...\" }",
+            Shape::Fields(&PYPI),
         ),
         ("install", "installation instructions for the user", Shape::Text),
     ],
@@ -173,6 +182,14 @@ const CONDA: Schema = Schema {
         ("package", "mongodb", Shape::Text),
         ("version", "8.0.23", Shape::Text),
         ("build", "h8ca7601_0", Shape::Text),
+        ("checksum", "\"sha256:...\"", Shape::Text),
+    ],
+};
+const PYPI: Schema = Schema {
+    what: "a PyPI package",
+    fields: &[
+        ("package", "pysyncobj", Shape::Text),
+        ("version", "0.3.17", Shape::Text),
         ("checksum", "\"sha256:...\"", Shape::Text),
     ],
 };
@@ -224,6 +241,7 @@ fn need(reader: &Reader, item: &Node) -> Option<Need> {
         "maven" => Origin::Maven(maven(reader, source)?),
         "npm" => Origin::Npm(npm(reader, source)?),
         "conda" => Origin::Conda(conda(reader, source)?),
+        "pypi" => pypi(reader, source)?.into(),
         _ => Origin::Install(text(reader, &fields, "install")?),
     };
     Some(Need { program: program?, or, only_for_members, from })
@@ -237,7 +255,7 @@ fn check_place(reader: &Reader, node: &Node, program: &str, source: &str) {
         "go" | "npm" | "conda" => {
             (!program.contains(['/', '{']), "a name on PATH, such as `consul`")
         }
-        "maven" => (
+        "maven" | "pypi" => (
             inside.is_some_and(|path| !path.contains(['{', '}']) && !path.contains("..")),
             "a directory under `{tools}`, such as `{tools}/lib/cassandra-5.0.6`",
         ),
@@ -320,6 +338,14 @@ fn conda(reader: &Reader, entry: &Entry) -> Option<CondaPackage> {
     let checksum = checked(reader, &fields, "checksum", is_sha256);
     let (package, version) = (package?, version?);
     Some(CondaPackage { package, version, build: build?, checksum: checksum? })
+}
+
+fn pypi(reader: &Reader, entry: &Entry) -> Option<PypiPackage> {
+    let fields = reader.fields(&entry.value, &entry.key_bytes, &PYPI)?;
+    let package = checked(reader, &fields, "package", PypiPackage::is_word);
+    let version = checked(reader, &fields, "version", PypiPackage::is_word);
+    let checksum = checked(reader, &fields, "checksum", is_sha256);
+    Some(PypiPackage { package: package?, version: version?, checksum: checksum? })
 }
 
 /// One exact version: `1.21.0`, `2.0.0-rc1`.

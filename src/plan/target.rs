@@ -17,7 +17,7 @@ use super::layer::{Layer, Members, Probe, START};
 use super::login;
 use super::model::{NodePlan, Ready, ReadyProbe, Target};
 use super::names::instead_of;
-use super::needs::{Need, Origin};
+use super::needs::Need;
 use super::recipe::{Condition, Recipe};
 use super::site::{Clients, Process, Server, Site};
 use super::template::{SECOND_IP, TARGET_DIR, Template};
@@ -154,8 +154,7 @@ impl Recipe {
         let optional = || self.when.iter().flat_map(|entry| &entry.needs);
         let is_installable = |need: &&Need| {
             let competes = |other: &Need| other.program == need.program && other.from != need.from;
-            !matches!(need.from, Origin::Install(_))
-                && !self.needs.iter().chain(optional()).any(competes)
+            !need.from.is_manual() && !self.needs.iter().chain(optional()).any(competes)
         };
         self.needs.iter().chain(optional().filter(is_installable)).cloned().collect()
     }

@@ -15,8 +15,8 @@ use crate::backend::access::docker;
 use crate::cli::PlanArguments;
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
-    Able, Mistakes, Need, OWN_TARGETS, Origin, Plan, Registry, Request, SectionMistake, Target,
-    load, load_needs, load_target, quoted,
+    Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, load,
+    load_needs, load_target, quoted,
 };
 use crate::sandbox::MemoryGroups;
 use crate::support::exit::Exit;
@@ -152,7 +152,7 @@ pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
     for Need { program, from, .. } in &missing {
         text += &format!("\n  {program} is missing: {from}");
     }
-    if missing.iter().any(|need| !matches!(need.from, Origin::Install(_))) {
+    if missing.iter().any(|need| !need.from.is_manual()) {
         let target = quoted(written);
         text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
     }
