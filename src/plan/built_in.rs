@@ -77,6 +77,22 @@ const OTHERS: &[(&str, &str)] = &[
         "findings/confirmed-messages",
         include_str!("../../workloads/findings/confirmed-messages.yaml"),
     ),
+    ("findings/leader-transfer", include_str!("../../workloads/findings/leader-transfer.yaml")),
+    ("findings/galera-prepare", include_str!("../../workloads/findings/galera-prepare.yaml")),
+    (
+        "findings/pysyncobj-power-cut",
+        include_str!("../../workloads/findings/pysyncobj-power-cut.yaml"),
+    ),
+    (
+        "findings/pysyncobj-snapshot",
+        include_str!("../../workloads/findings/pysyncobj-snapshot.yaml"),
+    ),
+    ("findings/etcd-leases", include_str!("../../workloads/findings/etcd-leases.yaml")),
+    (
+        "findings/redis-empty-restart",
+        include_str!("../../workloads/findings/redis-empty-restart.yaml"),
+    ),
+    ("findings/redis-py-retries", include_str!("../../workloads/findings/redis-py-retries.yaml")),
     ("findings/unclean-election", include_str!("../../workloads/findings/unclean-election.yaml")),
 ];
 
@@ -120,5 +136,11 @@ pub fn read(name: &str, seed: u64) -> Option<Draft> {
 pub const OWN_TARGETS: &[(&str, &str)] = &[
     ("findings/etcd-3.5", include_str!("../../workloads/findings/targets/etcd-3.5.yaml")),
     ("findings/nats-2.10", include_str!("../../workloads/findings/targets/nats-2.10.yaml")),
+    (
+        "findings/galera-pymysql",
+        include_str!("../../workloads/findings/targets/galera-pymysql.yaml"),
+    ),
+    ("findings/pysyncobj", include_str!("../../workloads/findings/targets/pysyncobj.yaml")),
+    ("findings/redis-py", include_str!("../../workloads/findings/targets/redis-py.yaml")),
     ("findings/postgres-12.3", include_str!("../../workloads/findings/targets/postgres-12.3.yaml")),
 ];

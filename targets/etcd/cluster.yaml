@@ -7,7 +7,7 @@ failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
-  lease: ["10", "2"]            # lease TTL of locks, in seconds
+  lease: ["10", "2", "60"]      # lease TTL of locks, in seconds
   pre-vote: ["true", "false"]    # the default is false in 3.4 and true from 3.5
   n: [3, 5, 2, 1]                # nodes
   snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
@@ -35,7 +35,8 @@ sysctl:
 start: >
   exec etcd --name {node} --data-dir {data}/etcd
   --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
-  --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
+  --listen-client-urls http://{ip}:2379,http://127.0.0.1:2379
+  --advertise-client-urls http://{ip}:2379
   --initial-cluster ${{MEMBERS:-{members}}} --initial-cluster-state ${{STATE:-new}}
   --heartbeat-interval 100 --election-timeout 1000 --pre-vote={pre-vote}
   --log-outputs stderr --logger zap

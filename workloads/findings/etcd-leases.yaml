@@ -1,0 +1,16 @@
+# yaml-language-server: $schema=../schema.json
+# An etcd leader whose disk stalls revokes the leases of clients that renewed them
+# in time, so two clients hold one lock (etcd-io/etcd#15247, 2023).
+target: etcd
+set: { lease: 10 }
+control: { set: { lease: 60 } }       # longer than the stall
+
+type: lock
+keys: 15
+hold: 25s
+clients: 5                            # per node, without a rate limit
+phases:
+  - healthy: 3s
+  - { disk: { node: primary, slow: 14s }, for: 15s }
+  - healthy: 20s
+check: [linearizable]

@@ -1,0 +1,21 @@
+# yaml-language-server: $schema=../schema.json
+# rqlite's `linearizable` reads are stale after a leader with slow links hands
+# over. No packet is lost and no node is paused.
+target: rqlite
+set: { read: linearizable }
+control: { set: { read: strong } }
+type: register
+operations: { read: 2, write: 1 }
+keys: 1
+clients: 3
+rate: 30/s
+phases:
+  - healthy: 2s
+  - repeat: 8
+    phases:
+      - faults:
+          - { link: { node: primary, delay: 200ms } }
+          - { admin: transfer-leader, from: 1s }
+        for: 3s
+      - healthy: 1s
+check: [linearizable]

@@ -1,0 +1,18 @@
+# yaml-language-server: $schema=../schema.json
+# A deposed PySyncObj leader acknowledges its own uncommitted writes while it
+# receives a snapshot of several chunks.
+target: findings/pysyncobj
+set: { compact-after: 300, ballast: 1000000, snapshot-chunks: commit }
+control: { set: { compact-after: 300, ballast: 1000000, snapshot-chunks: wait } }
+
+type: register
+clients: 3
+rate: 25/s
+phases:
+  - healthy: 2s
+  - repeat: 3
+    phases:
+      - { partition: { isolate: primary }, for: 7s }
+      - healthy: 4s
+  - settle: 10s
+check: [linearizable]

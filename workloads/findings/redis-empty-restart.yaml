@@ -1,0 +1,17 @@
+# yaml-language-server: $schema=../schema.json
+# A Redis primary without persistence restarts empty before Sentinel notices, and
+# its replicas copy the empty data set (redis/redis#1297, 2013).
+target: redis-sentinel
+set: { appendonly: "no" }
+control: { set: { appendonly: "yes", appendfsync: always } }
+
+type: register
+writes-per-key: 20
+clients: 2
+rate: 20/s
+phases:
+  - healthy: 5s
+  - { kill: primary, for: 300ms }
+  - healthy: 8s
+  - settle: 10s
+check: [durable]
