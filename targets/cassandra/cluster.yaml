@@ -133,7 +133,7 @@ files:
     -Dlogback.configurationFile=file://{data}/logback.xml
     -Dcassandra.jmx.local.port=7199
     -Dcassandra-foreground=yes
-  nodetool: |
+  admin/nodetool: |
     exec java @{data}/jvm.options -Xms16m -XX:-AlwaysPreTouch -Duser.home={data} \
       -cp '{tools}/lib/cassandra-5.0.6/*' org.apache.cassandra.tools.NodeTool "$@"
 start: >
@@ -160,10 +160,10 @@ prepare: >
   (key text PRIMARY KEY, value text, nothing boolean)'
   'QUERY SELECT key FROM splitbrain.registers' | grep ROWS && exit; done; exit 1
 admin:
-  flush: sh {data}/nodetool flush splitbrain
-  snapshot: sh {data}/nodetool snapshot splitbrain
+  flush: sh {data}/admin/nodetool flush splitbrain
+  snapshot: sh {data}/admin/nodetool snapshot splitbrain
   # A major compaction only merges what has been flushed.
-  compact: sh {data}/nodetool flush splitbrain && sh {data}/nodetool compact splitbrain
-  repair: sh {data}/nodetool repair --full splitbrain
+  compact: sh {data}/admin/nodetool flush splitbrain && sh {data}/admin/nodetool compact splitbrain
+  repair: sh {data}/admin/nodetool repair --full splitbrain
 version: >
   ls {tools}/lib/cassandra-5.0.6 | sed -n 's/^cassandra-all-\(.*\)\.jar$/\1/p'

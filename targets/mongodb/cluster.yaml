@@ -57,12 +57,12 @@ prepare: >
   --eval "rs.initiate({{ _id: 'splitbrain', members: [{members}] }})"
 admin:
   # The old primary cannot be elected for 5 s, and waits at most 4 s for a secondary to catch up.
-  transfer-leader: node {data}/command.js admin replSetStepDown=5 secondaryCatchUpPeriodSecs=4
-  snapshot: node {data}/command.js admin fsync=1
-  compact: node {data}/command.js splitbrain compact=registers force=1
+  transfer-leader: node {data}/admin/command.js admin replSetStepDown=5 secondaryCatchUpPeriodSecs=4
+  snapshot: node {data}/admin/command.js admin fsync=1
+  compact: node {data}/admin/command.js splitbrain compact=registers force=1
 files:
   # Sends one command as an OP_MSG. mongosh takes seconds to start, which would delay the fault.
-  command.js: |
+  admin/command.js: |
     const [database, ...fields] = process.argv.slice(2)
     const int = (number) => Buffer.from(Int32Array.of(number).buffer)
     const sized = (...parts) => Buffer.concat([int(4 + Buffer.concat(parts).length), ...parts])

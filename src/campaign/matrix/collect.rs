@@ -80,7 +80,8 @@ pub fn collect(
 }
 
 /// Whether target and workload are the same, apart from what cannot change the measurement: the seed,
-/// the target file's location, required programs, the version query, error patterns and comments.
+/// the target file's location, required programs, the version query, error patterns, comments, and the
+/// scripts of admin operations.
 fn measures_the_same(one: &Plan, other: &Plan) -> bool {
     let target = |plan: &Plan| {
         let mut target =
@@ -88,12 +89,15 @@ fn measures_the_same(one: &Plan, other: &Plan) -> bool {
         // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
         let count = target.nodes.len();
         target.settings.retain(|_, value| value.parse() != Ok(count));
+        // So may a setting whose first value leaves the server as it was.
+        target.settings.retain(|_, value| value != "default");
         if let Some(section) = target.driver_config.as_object_mut() {
             section.remove("version");
         }
         for node in &mut target.nodes {
             if let Site::Sandbox(server) = &mut node.site {
                 server.errors.clear();
+                server.files.retain(|path, _| !path.starts_with("admin/"));
                 server.files.values_mut().for_each(|text| *text = without_comments(text));
             }
         }
