@@ -4,16 +4,21 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::scene::{Scene, events, faults, text};
+use crate::scene::{Scene, events, faults, text, workload};
 
 const SERVE: &str = "exec {self} reference-node";
 const NODE: &str = "n3";
+
+/// These tests are about processes, and need few operations.
+fn light(scene: &Scene, phases: &[&str]) -> String {
+    scene.file("light.yaml", &workload(phases).replace("rate: 50/s", "rate: 10/s"))
+}
 
 /// Runs fault phases between a healthy start and the final reads. Returns the run's directory and output.
 #[track_caller]
 fn run(scene: &Scene, target: &str, phases: &[&str], exit: i32) -> (PathBuf, String) {
     let phases = [&["healthy: 1s"], phases, &["healthy: 2s", "settle: 10s"]].concat();
-    let mut run = scene.start(&["run", &scene.workload(&phases), "--target", target]);
+    let mut run = scene.start(&["run", &light(scene, &phases), "--target", target]);
     let code = run.end();
     let output = format!("{}{}", run.stdout(), run.stderr());
     assert_eq!(code, exit, "{output}");
@@ -73,7 +78,7 @@ fn a_wipe_leaves_only_the_recipes_files() {
     let phase = "{ faults: [{ disk: { node: n3, errors: write }, for: 1s }, \
                  { power-cut: { node: n3, wipe: true }, from: 500ms }], for: 1500ms }";
     let phases = ["healthy: 1s", phase, "healthy: 1s"];
-    let mut run = scene.start(&["run", &scene.workload(&phases), "--target", &target]);
+    let mut run = scene.start(&["run", &light(&scene, &phases), "--target", &target]);
     run.end();
     let seen = faults(&run.run())[1]["seen"].to_string();
     assert!(seen.contains("data file") && !seen.contains(" 0 data"), "{seen}");
@@ -83,7 +88,8 @@ fn a_wipe_leaves_only_the_recipes_files() {
 #[test]
 fn wiping_all_nodes_loses_acknowledged_writes() {
     let phase = "{ kill: { node: all, wipe: true }, for: 500ms }";
-    let (folder, _) = run(&Scene::new(), "reference", &[phase, "healthy: 2s"], 1);
+    let scene = Scene::new();
+    let (folder, _) = run(&scene, "reference", &[phase, "healthy: 2s"], 1);
     assert!(faults(&folder)[0]["seen"].as_str().unwrap().ends_with("no node kept its data"));
 }
 
@@ -96,7 +102,7 @@ fn a_node_that_refuses_to_start_without_its_data_is_no_finding_and_no_pass() {
     );
     let target = scene.target(&[(SERVE, &start)]);
     let phases = ["healthy: 1s", "{ restart: { node: n3, wipe: true }, for: 2s }", "settle: 1s"];
-    let mut run = scene.start(&["run", &scene.workload(&phases), "--target", &target]);
+    let mut run = scene.start(&["run", &light(&scene, &phases), "--target", &target]);
     assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
     assert!(text(&run.run().join("findings.json")).contains("Its data was wiped"));
 }
@@ -130,7 +136,8 @@ fn a_command_that_another_fault_makes_fail_is_no_harness_error() {
     };
     let interrupted =
         command("[ {ip} = 10.77.0.3 ] || exit 127; sleep 1; false", "", ", from: 200ms");
-    let (folder, _) = run(&Scene::new(), "reference", &[&interrupted], 0);
+    let scene = Scene::new();
+    let (folder, _) = run(&scene, "reference", &[&interrupted], 0);
     assert!(text(&folder.join("faults.jsonl")).contains("took the node down during `command`"));
     let (_, output) = run(&Scene::new(), "reference", &[&command("false", ", from: 1s", "")], 2);
     assert!(output.contains("`command` failed while another fault"), "{output}");
@@ -141,7 +148,8 @@ fn a_command_that_another_fault_makes_fail_is_no_harness_error() {
 fn overlapping_clock_skews_add_up() {
     let phase = "{ faults: [{ clock: { node: n3, jump: 1h } }, \
                  { clock: { node: n3, jump: 10s }, from: 500ms, for: 1s }], for: 2500ms }";
-    let (folder, _) = run(&Scene::new(), "reference", &[phase], 0);
+    let scene = Scene::new();
+    let (folder, _) = run(&scene, "reference", &[phase], 0);
     let offset = |fault: &Value| {
         let seen = fault["seen"].as_str().unwrap().split(' ');
         seen.filter_map(|word| word.parse::<f64>().ok()).sum::<f64>().round()

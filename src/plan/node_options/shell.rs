@@ -37,10 +37,11 @@ pub fn fill(
             copied = start + word.len() + 2;
             continue;
         }
+        let is_typo = before.ends_with(" -h ") || nearest(word, known()).is_some();
         let is_literal = is_script
             || AWK_STATEMENTS.contains(&word)
             || !word.starts_with(|first: char| first.is_ascii_alphabetic())
-            || (calls(&TEMPLATE_USERS) && nearest(word, known()).is_none());
+            || (calls(&TEMPLATE_USERS) && !is_typo);
         if !is_literal && !AT_RUN_TIME.contains(&word) {
             let quote = quote.unwrap_or('\'');
             let accepted = instead_of(word, known());
@@ -134,7 +135,8 @@ mod tests {
             ("ctl {host}:1 {host}", "{host}", "{''host}"),
             ("awk '{print}' | grep \"{peer}\"", "{peer}", "{\"\"peer}"),
             ("awk -v to={address} '{print}'", "{address}", "{''address}"),
-            ("redis-cli -h {ipp}", "{ipp}", "{''ipp}"),
+            ("redis-cli -h {host}", "{host}", "{''host}"),
+            ("redis-cli get {noed}", "{noed}", "{''noed}"),
         ] {
             let invalid = filled(command).unwrap_err();
             let [InvalidOption { message, accepted, .. }] = &invalid[..] else {
