@@ -122,6 +122,13 @@ pub struct Witness {
     pub instead: Option<String>,
 }
 
+impl Witness {
+    /// Whether every operation is known to be needed.
+    pub fn is_minimal(&self) -> bool {
+        !self.sentence.contains(crate::words::NOT_MINIMAL)
+    }
+}
+
 /// One checker's answer on one run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Finding {

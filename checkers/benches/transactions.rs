@@ -83,11 +83,7 @@ fn run(workload: &str, special: &str, count: usize) {
             println!("  {}\n  {}", finding.summary, witness.sentence);
             assert!(special.contains("stale"), "{finding:?}");
         }
-        // Of blind writes an order is not always found.
-        Validity::Unknown { reason } => {
-            println!("  {reason}");
-            assert_eq!(load, Load::BlindRegisters);
-        }
+        Validity::Unknown { reason } => panic!("{reason}"),
     }
 }
 

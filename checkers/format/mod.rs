@@ -7,6 +7,7 @@
 //! - lines of text in which Jepsen tells its events: `history.txt`, its console (`jepsen_log.rs`)
 //! - a table with a header (`table.rs`)
 //! - whole operations, as users of Porcupine write them down (`calls.rs`, `etcd.rs`)
+//! - the text format of Plume, PolySI and AWDIT ([`plume`])
 //!
 //! Each may be UTF-8 or UTF-16 and have comments and blank lines (`text.rs`). Whatever can be read
 //! is read; what cannot is a [`Problem`] with its line. A history whose end is missing is a history
@@ -30,6 +31,7 @@ mod keyed;
 mod maps;
 mod names;
 mod order;
+pub mod plume;
 mod recorded;
 mod steps;
 mod table;
@@ -57,7 +59,7 @@ pub enum Format {
     /// Also JSON objects that stand over several lines, and whole operations.
     JsonArray,
     Edn,
-    /// Also `history.txt`, and a table.
+    /// Also the other line formats: `history.txt`, a table and [`plume`].
     JepsenLog,
 }
 
@@ -114,7 +116,8 @@ pub enum FormatError {
         "not a history: the file starts with `{beginning}`. Supported formats: JSON Lines \
          ({{\"index\":0,\"time\":...), a JSON array of such events, Jepsen's EDN ({{:type :invoke, \
          ...), history.txt and log (0 :invoke :read nil), CSV with a header \
-         (process,type,f,value) and Porcupine operations ({{\"ClientId\":0,\"Input\":...)"
+         (process,type,f,value), Plume text (w(key,value,session,transaction)) and \
+         Porcupine operations ({{\"ClientId\":0,\"Input\":...)"
     )]
     Unknown { beginning: String },
     #[error("not a history: no event could be parsed; {first}")]
@@ -137,6 +140,9 @@ pub fn read(bytes: &[u8]) -> Result<Reading, FormatError> {
 pub fn detect(bytes: &[u8]) -> Result<Format, FormatError> {
     if text::utf16(bytes).is_some() {
         return Err(FormatError::Utf16);
+    }
+    if plume::is_plume(bytes) {
+        return Ok(Format::JepsenLog);
     }
     recorded::form(text::without_mark(bytes)).map(|form| form.format())
 }

@@ -6,7 +6,7 @@ use super::order::{Arranged, Basis, arrange};
 use super::table::Header;
 use super::{
     Format, FormatError, Joiner, Problem, ProblemKind, Reading, calls, jepsen, jepsen_log,
-    json_array, jsonl, table, text,
+    json_array, jsonl, plume, table, text,
 };
 use crate::history::Process;
 use crate::words::{count, few};
@@ -112,6 +112,9 @@ fn is_over_lines(text: &[u8]) -> bool {
 /// As [`read`](super::read).
 pub fn read_recorded(bytes: &[u8]) -> Result<Recorded, FormatError> {
     let text = text::decode(bytes);
+    if plume::is_plume(&text) {
+        return plume::Table::parse(&text).into_recorded();
+    }
     let form = form(&text)?;
     join(form.format(), form.parse(&text::without_comments(text)), 1)
 }

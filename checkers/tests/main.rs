@@ -31,6 +31,7 @@ mod set_oracle;
 mod stack_oracle;
 mod staleness_oracle;
 mod support;
+mod transactions_blind;
 mod transactions_mutations;
 mod transactions_named;
 mod transactions_oracle;

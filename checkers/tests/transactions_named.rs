@@ -325,7 +325,7 @@ fn appends_that_nobody_saw_are_after_what_was_read() {
 }
 
 #[test]
-fn blind_writes_are_decided_by_trying_their_orders() {
+fn blind_writes_are_decided_by_a_search() {
     // Of z, 2 and 5 see another as the last, and both after the writers of x and y.
     let mut lines = "0 txn [[w x 1] [w y 1]]                          0..9
          1 txn [[w x 2] [w y 2]]                          0..9
@@ -336,15 +336,17 @@ fn blind_writes_are_decided_by_trying_their_orders() {
         .to_owned();
     let finding = |lines: &str| RW_REGISTER.run(&notation::history(lines), &Options::default());
     let first = finding(&lines).validity.witness().unwrap().sentence.clone();
-    assert!(first.starts_with("No version order: T1"), "{first}");
-    assert!(first.contains("each of the 8 possible orders creates a cycle"), "{first}");
-    // More orders than are tried.
-    lines.extend((6..10).map(|process| format!("\n{process} txn [[w z {process}]] 0..9")));
+    assert!(first.starts_with("No version order: every order of the writes"), "{first}");
+    assert!(first.contains("If T1 commits before T2") && first.contains("If T2 commits before T1"));
+    // Further blind writes hide nothing.
+    lines.extend((6..30).map(|process| format!("\n{process} txn [[w z {process}]] 0..9")));
     let result = analyse(&notation::history(&lines), RwRegister, &Options::default()).unwrap();
-    let is_open = |model| matches!(result.standing(model), Standing::Unknown { .. });
-    assert!(is_open(Model::Serializable), "{result:#?}");
+    assert!(
+        matches!(result.standing(Model::Serializable), Standing::Refuted { .. }),
+        "{result:#?}"
+    );
     assert_eq!(*result.standing(Model::ReadCommitted), Standing::NotRefuted);
-    assert!(finding(&lines).summary.contains("incomplete for 3 keys"), "{:?}", finding(&lines));
+    assert_eq!(finding(&lines).validity.witness().unwrap().operations.len(), 6);
 }
 
 #[test]

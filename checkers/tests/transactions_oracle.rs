@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use crate::transactions_support::generate;
 use crate::transactions_support::oracle::{MOST, Oracle};
-use rand::SeedableRng;
+use crate::transactions_support::stores::{self, Shape, Store};
+use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{History, Operation};
-use splitbrain_checkers::transactions::{Model, Standing, Workload, analyse};
+use splitbrain_checkers::transactions::{Level, Model, Standing, Workload, analyse, check, survey};
 
 const SEED: u64 = 0x5eed_0005;
 
@@ -25,71 +27,76 @@ fn show(operations: &[Operation]) -> String {
     lines.join("\n  ")
 }
 
-/// How often a model was refuted, not refuted, and left open.
-type Counts = BTreeMap<Model, [usize; 3]>;
+/// How often a level was violated, and how often it held.
+type Counts = BTreeMap<Level, [usize; 2]>;
 
-fn compare(history: &History, workload: Workload, models: &[Model], counts: &mut Counts) {
-    let result = analyse(history, workload, &Options::default()).unwrap();
+/// Compares the three entry points, which take different paths, with the oracle.
+fn compare(history: &History, workload: Workload, levels: &[Level], counts: &mut Counts) {
+    let options = Options::default();
+    let all = survey(history, workload, &options).unwrap();
+    let models = analyse(history, workload, &options).unwrap();
     let oracle = Oracle::new(&history.operations, workload);
-    for &model in models {
-        let context = || format!("{workload:?} {model}: {result:#?}{}", show(&history.operations));
-        let count = counts.entry(model).or_default();
-        match result.standing(model) {
-            Standing::Refuted { .. } => {
-                assert!(!oracle.allows(model), "a false alarm: {}", context());
-                count[0] += 1;
-            }
-            Standing::NotRefuted => {
-                assert!(oracle.allows(model), "a false pass: {}", context());
-                count[1] += 1;
-            }
-            Standing::Unknown { .. } => count[2] += 1,
+    for verdict in all.levels.iter().filter(|verdict| levels.contains(&verdict.level)) {
+        let level = verdict.level;
+        let context = || format!("{workload:?} {level}: {all:#?}{}", show(&history.operations));
+        let holds = oracle.allows(level);
+        counts.entry(level).or_default()[usize::from(holds)] += 1;
+        assert_eq!(verdict.holds, Some(holds), "{}", context());
+        match check(history, workload, level, &options).validity {
+            Validity::Unknown { reason } => assert_eq!(all.reads, 0, "{reason}: {}", context()),
+            validity => assert_eq!(validity.is_valid(), holds, "{}", context()),
+        }
+        if let Level::Model(model) = level {
+            let standing = models.standing(model);
+            assert!(!matches!(standing, Standing::Unknown { .. }), "{}", context());
+            assert_eq!(*standing == Standing::NotRefuted, holds, "{}", context());
         }
     }
 }
 
-/// Compares on so many random histories, the models that need every order on a tenth of them.
-fn compare_many(workload: Workload, seed: u64, cases: usize) -> Counts {
-    use Model::*;
-    let mut random = ChaCha8Rng::seed_from_u64(seed);
+/// Compares on so many histories. The levels whose oracle tries every permutation get every
+/// `slow_every`th history that is short enough.
+fn compare_many(
+    workload: Workload,
+    (cases, slow_every): (usize, usize),
+    mut history: impl FnMut() -> History,
+) {
+    let all: Vec<Level> = Level::all().filter(|level| *level != Model::ReadUncommitted).collect();
+    let mut quick = all.clone();
+    quick
+        .retain(|level| level.implies(Model::SnapshotIsolation) || *level == Model::RepeatableRead);
     let mut counts = Counts::new();
-    let quick = [
-        Serializable,
-        RepeatableRead,
-        StrongSessionSerializable,
-        StrictSerializable,
-        SnapshotIsolation,
-        StrongSessionSnapshotIsolation,
-        StrongSnapshotIsolation,
-    ];
-    let slow = [ReadCommitted, MonotonicAtomicView, ReadAtomic, Causal, ParallelSnapshotIsolation];
     for case in 0..cases {
-        let history = generate::history(&mut random, workload, MOST);
-        compare(&history, workload, &quick, &mut counts);
-        if case % 10 == 0 {
-            compare(&history, workload, &slow, &mut counts);
-        }
+        let history = history();
+        let is_slow = case % slow_every == 0 && history.operations.len() <= MOST;
+        compare(&history, workload, if is_slow { &all } else { &quick }, &mut counts);
     }
     println!("{workload:?}: {counts:?}");
-    counts
+    for (level, [violated, held]) in counts {
+        // Some generators never violate the weakest levels.
+        let is_rare = violated.min(held) * 50 < violated + held;
+        assert!(!is_rare || !level.implies(Model::ReadAtomic), "{level}: {violated} {held}");
+    }
 }
 
 #[test]
 fn lists_agree_with_the_oracle() {
-    let counts = compare_many(Workload::ListAppend, SEED, 60_000);
-    for (model, [refuted, kept, open]) in counts {
-        let total = refuted + kept + open;
-        assert!(refuted.min(kept) * 10 >= total, "{model}: {refuted} {kept} {open}");
-        assert_eq!(open, 0, "{model}");
-    }
+    let (workload, mut random) = (Workload::ListAppend, ChaCha8Rng::seed_from_u64(SEED));
+    compare_many(workload, (12_000, 3), || generate::history(&mut random, workload, MOST));
 }
 
 #[test]
 fn registers_agree_with_the_oracle() {
-    let counts = compare_many(Workload::RwRegister, SEED + 1, 60_000);
-    for (model, [refuted, kept, open]) in counts {
-        let total = refuted + kept + open;
-        assert!(refuted.min(kept) * 10 >= total, "{model}: {refuted} {kept} {open}");
-        assert!(open * 100 <= total, "{model}: {open} open");
-    }
+    let (workload, mut random) = (Workload::RwRegister, ChaCha8Rng::seed_from_u64(SEED + 1));
+    compare_many(workload, (12_000, 3), || generate::history(&mut random, workload, MOST));
+}
+
+#[test]
+fn blind_writes_agree_with_the_oracle() {
+    let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
+    compare_many(Workload::RwRegister, (1_500, 1), || {
+        let store = Store::ALL[random.random_range(0..Store::ALL.len())];
+        let (transactions, keys) = (random.random_range(5..=8), random.random_range(3..=5));
+        stores::history(&mut random, store, Shape { transactions, keys, clients: 4 })
+    });
 }

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 
 use crate::transactions_support::generate;
 use crate::transactions_support::oracle::{MOST, Oracle};
+use crate::transactions_support::stores::{self, Shape, Store};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::finding::{Relation, Witness};
-use splitbrain_checkers::history::{History, Operation, Outcome, Value};
-use splitbrain_checkers::transactions::{
-    LIST_APPEND, Model, RW_REGISTER, Standing, Workload, analyse,
-};
+use splitbrain_checkers::history::{Operation, Outcome, Value};
+use splitbrain_checkers::transactions::{Level, Model, Workload, check};
 
 const SEED: u64 = 0x5eed_0006;
 
@@ -63,10 +62,8 @@ fn alone(all: &[Operation], kept: &[Operation], workload: Workload) -> Vec<Opera
     kept.iter().map(strike).collect()
 }
 
-/// Asserts that a witness proves what it says, and that nothing less does; gives how many
-/// transactions could be left out for a reason that the check does not see: where an order of
-/// writes is unknown it says so, and refutes less than trying every order would.
-fn assert_proves(all: &[Operation], witness: &Witness, workload: Workload, model: Model) -> usize {
+/// Asserts that a counterexample violates the level, and that no part of it does.
+fn assert_proves(all: &[Operation], witness: &Witness, workload: Workload, model: Level) {
     let context = || {
         let shown: Vec<String> = all.iter().map(ToString::to_string).collect();
         let kept: Vec<String> = witness.operations.iter().map(ToString::to_string).collect();
@@ -75,18 +72,11 @@ fn assert_proves(all: &[Operation], witness: &Witness, workload: Workload, model
     let operations = &witness.operations;
     let all_kept = alone(all, operations, workload);
     assert!(!Oracle::new(&all_kept, workload).allows(model), "{}", context());
-    let mut unseen = 0;
     for left_out in 0..operations.len() {
         let mut rest = operations.clone();
         rest.remove(left_out);
         let rest = alone(all, &rest, workload);
-        if !Oracle::new(&rest, workload).allows(model) {
-            let history = History { operations: rest, ..History::default() };
-            let rest = analyse(&history, workload, &Options::default()).unwrap();
-            let is_open = matches!(rest.standing(model), Standing::Unknown { .. });
-            assert!(is_open, "without {left_out}: {}", context());
-            unseen += 1;
-        }
+        assert!(Oracle::new(&rest, workload).allows(model), "without {left_out}: {}", context());
     }
     assert!(operations.is_sorted_by_key(|operation| operation.invoke), "{}", context());
     for arrow in &witness.arrows {
@@ -103,7 +93,6 @@ fn assert_proves(all: &[Operation], witness: &Witness, workload: Workload, model
     for name in 1..=operations.len() {
         assert!(witness.sentence.contains(&format!("T{name}")), "{}", context());
     }
-    unseen
 }
 
 fn writes(operation: &Operation) -> bool {
@@ -112,27 +101,32 @@ fn writes(operation: &Operation) -> bool {
 
 fn witnesses(workload: Workload, seed: u64) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let checker = if workload == Workload::ListAppend { LIST_APPEND } else { RW_REGISTER };
-    let (mut sizes, mut unseen) = ([0; MOST + 1], 0);
-    for _ in 0..10_000 {
-        let history = generate::history(&mut random, workload, MOST);
-        for model in [
-            Model::ReadCommitted,
-            Model::Causal,
-            Model::SnapshotIsolation,
-            Model::Serializable,
-            Model::StrictSerializable,
-        ] {
-            let options = Options { isolation: Some(model), ..Options::default() };
-            let finding = checker.run(&history, &options);
+    let mut sizes = [0; MOST + 1];
+    let models = [
+        Model::ReadCommitted,
+        Model::Causal,
+        Model::ParallelSnapshotIsolation,
+        Model::SnapshotIsolation,
+        Model::Serializable,
+        Model::StrictSerializable,
+    ];
+    let sessions = [Level::StrongSessionReadAtomic, Level::StrongSessionCausal];
+    for case in 0..6_000 {
+        let history = if workload == Workload::RwRegister && case % 4 == 0 {
+            let shape = Shape { transactions: MOST, keys: 4, clients: 4 };
+            stores::history(&mut random, Store::ALL[case / 4 % Store::ALL.len()], shape)
+        } else {
+            generate::history(&mut random, workload, MOST)
+        };
+        for level in models.map(Level::from).into_iter().chain(sessions) {
+            let finding = check(&history, workload, level, &Options::default());
             if let Some(witness) = finding.validity.witness() {
                 sizes[witness.operations.len()] += 1;
-                unseen += assert_proves(&history.operations, witness, workload, model);
+                assert_proves(&history.operations, witness, workload, level);
             }
         }
     }
-    println!("witnesses by size: {sizes:?}, {unseen} not smallest");
-    assert!(unseen * 1000 <= sizes.iter().sum::<usize>(), "{unseen}");
+    println!("witnesses by size: {sizes:?}");
     assert!(sizes[1] > 100 && sizes[2] > 1_000 && sizes[3] > 100, "{sizes:?}");
 }
 

@@ -1,89 +1,102 @@
 //! One history, analysed: its versions, and what is wrong.
 
-use super::cycle::{ANTI, LINK, OVERWRITES, PROCESS, READS, REAL_TIME};
+use super::accesses::Accesses;
+use super::decide::{Decisions, proves};
 use super::graph::Graph;
+use super::level::Level;
 use super::model::Model;
 use super::parse::Parsed;
-use super::replay::replay;
+use super::search::Depth;
 use super::tally::Tally;
 use super::versions::Versions;
-use super::{Workload, guess, internal, keywise, lists, registers, search, sights, unread};
+use super::{Workload, internal, keywise, lists, registers, search, unread};
 use crate::checker::Options;
 use crate::history::{History, Operation, Value};
-use crate::limits::Limits;
 
 pub(super) struct Analysis<'h> {
     pub history: &'h History,
     pub parsed: Parsed<'h>,
     pub versions: Versions,
     pub tally: Tally,
-    /// The strongest model for which a serial order was found where the versions give none.
-    pub replayed: Option<Model>,
-    /// The models that allow some order of blind writes.
-    pub guessed: Vec<Model>,
-    /// The strongest model that allows some order of the writes that nobody read.
-    pub ordered: Option<Model>,
+    pub decisions: Decisions,
 }
 
 impl<'h> Analysis<'h> {
-    /// An error says which operation is no transaction of the workload.
+    /// Decides the requested levels, which are in the order of [`Level::all`]. An error says which
+    /// operation is no transaction of the workload.
     pub fn new(
         history: &'h History,
         workload: Workload,
+        requested: &[Level],
         options: &Options<'_>,
     ) -> Result<Self, String> {
         let mut parsed = Parsed::new(history, workload)?;
         let mut tally = Tally::default();
-        let mut versions = match workload {
+        let versions = match workload {
             Workload::ListAppend => lists::resolve(&mut parsed, &mut tally),
             Workload::RwRegister => registers::resolve(&mut parsed, &mut tally, &options.initial),
         };
         internal::find(&parsed, &versions, &mut tally);
-        let mut graph = Graph::new(&parsed, &versions);
-        search::cycles(&parsed, &versions, &graph, &options.limits, &mut tally);
-        let ordered = unread::find(&parsed, &versions, &graph, &options.limits, &mut tally);
-        if versions.undecided > 0 && versions.ambiguous == 0 {
-            versions.sights = sights::find(&parsed, &versions);
-            if !versions.sights.is_empty() {
-                graph = Graph::new(&parsed, &versions);
-                search::cycles(&parsed, &versions, &graph, &options.limits, &mut tally);
-            }
-        }
-        let mut analysis = Analysis {
-            history,
-            parsed,
-            versions,
-            tally,
-            replayed: None,
-            guessed: Vec::new(),
-            ordered,
-        };
-        if analysis.versions.undecided > 0 && analysis.versions.ambiguous == 0 {
-            analysis.replayed = analysis.replay(&graph, &options.limits);
-            let Analysis { parsed, versions, tally, replayed, .. } = &mut analysis;
-            let strict = Model::StrictSerializable;
-            if *replayed != Some(strict) {
-                if !tally.contradicts(strict) {
-                    keywise::find(history, parsed, versions, options, tally);
-                }
-                analysis.guessed = guess::find(parsed, versions, &options.limits, tally);
-            }
-        }
+        let decisions = Decisions::new(requested);
+        let mut analysis = Analysis { history, parsed, versions, tally, decisions };
+        analysis.decide(requested, options);
         Ok(analysis)
     }
 
-    fn replay(&self, graph: &Graph, limits: &Limits<'_>) -> Option<Model> {
-        let keys = OVERWRITES | READS | ANTI | LINK;
-        let mut orders = [
-            (Model::StrictSerializable, keys | PROCESS | REAL_TIME),
-            (Model::StrongSessionSerializable, keys | PROCESS),
-            (Model::Serializable, keys),
-        ]
-        .into_iter()
-        .filter(|(model, _)| !self.tally.contradicts(*model));
-        orders
-            .find(|(_, kinds)| replay(&self.parsed, &self.versions, graph, *kinds, limits))
-            .map(|o| o.0)
+    fn decide(&mut self, requested: &[Level], options: &Options<'_>) {
+        let Some(&strongest) = requested.last() else { return };
+        let (depth, limits) = (Depth::of(strongest), &options.limits);
+        let mut accesses = None;
+        // A level that holds needs no list of anomalies. With a known version order, the graph is
+        // the quicker way to show that a strong level holds.
+        if (depth == Depth::Weak || self.versions.undecided > 0)
+            && !self.tally.contradicts(strongest)
+            && !self.tally.contradicts(Model::ReadCommitted)
+            && proves(
+                accesses.insert(Accesses::new(&self.parsed, &self.versions)),
+                strongest,
+                limits,
+            )
+        {
+            self.decisions.hold(strongest);
+            return;
+        }
+        self.find_cycles(strongest, options);
+        let Analysis { history, parsed, versions, tally, decisions } = self;
+        if decisions.open(tally).is_empty() || tally.contradicts(Model::ReadCommitted) {
+            return;
+        }
+        let accesses = accesses.unwrap_or_else(|| Accesses::new(parsed, versions));
+        decisions.decide_weak(&accesses, limits, tally);
+        if decisions.open(tally).contains(&Model::StrictSerializable.into())
+            && versions.undecided > 0
+            && versions.ambiguous == 0
+        {
+            keywise::find(history, parsed, versions, options, tally);
+        }
+        decisions.search(&accesses, limits, tally);
+    }
+
+    /// Finds the cycles among the known dependencies. If the version order is known, a strong level
+    /// that they do not violate holds.
+    fn find_cycles(&mut self, strongest: Level, options: &Options<'_>) {
+        let Analysis { parsed, versions, tally, decisions, .. } = self;
+        let (depth, limits) = (Depth::of(strongest), &options.limits);
+        let graph = Graph::new(parsed, versions);
+        search::cycles(parsed, versions, &graph, depth, limits, tally);
+        let ordered = unread::find(parsed, versions, &graph, strongest, limits, tally);
+        if versions.undecided > 0 || tally.is_cut {
+            return;
+        }
+        for level in Level::all().filter(|level| !tally.contradicts(*level)) {
+            // Only the snapshot isolation levels depend on the order of writes that nobody read.
+            let is_ordered = versions.unordered == 0
+                || level.implies(Model::RepeatableRead)
+                || ordered.is_some_and(|ordered| Level::from(ordered).implies(level));
+            if is_ordered && (Depth::Keys..=depth).contains(&Depth::of(level)) {
+                decisions.hold(level);
+            }
+        }
     }
 
     pub fn operation(&self, transaction: u32) -> &'h Operation {

@@ -42,6 +42,20 @@ impl Link {
     }
 }
 
+/// A path with each run of process order or of real time as one link. Both are transitive.
+pub(super) fn contract(links: impl Iterator<Item = Link>) -> Vec<Link> {
+    let mut path: Vec<Link> = Vec::new();
+    for link in links {
+        match path.last_mut() {
+            Some(last) if last.kind == link.kind && link.kind & (PROCESS | REAL_TIME) != 0 => {
+                last.to = link.to;
+            }
+            _ => path.push(link),
+        }
+    }
+    path
+}
+
 /// Which anti-dependencies a cycle may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Allowed {

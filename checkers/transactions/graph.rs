@@ -133,34 +133,9 @@ fn dependencies(parsed: &Parsed<'_>, versions: &Versions) -> Vec<(u32, u32)> {
             before(parsed, versions, number, next, 2, &mut edges);
         }
     }
-    seen_order(parsed, versions, &mut edges);
-    process_order(parsed, versions, &mut edges);
+    let sessions = session_predecessors(parsed, versions).into_iter().zip(0..);
+    edges.extend(sessions.filter(|pair| pair.0 != NONE).map(|(from, to)| (from, to | 3 << 30)));
     edges
-}
-
-/// Who saw two blind writes puts their writers in order, and whoever read the first before both.
-fn seen_order(parsed: &Parsed<'_>, versions: &Versions, edges: &mut Vec<(u32, u32)>) {
-    if versions.sights.is_empty() {
-        return;
-    }
-    let mut after: FxHashMap<u32, Vec<u32>> = FxHashMap::default();
-    for &(one, other) in versions.sights.keys() {
-        after.entry(one).or_default().push(parsed.writer(other));
-    }
-    for (version, writers) in &mut after {
-        // Edges have one order, whatever that of the table is.
-        writers.sort_unstable();
-        let writer = parsed.writer(*version);
-        edges
-            .extend(writers.iter().filter(|after| **after != writer).map(|after| (writer, *after)));
-    }
-    for reader in parsed.acknowledged() {
-        for step in parsed.steps_of(reader).iter().filter(|step| !step.is_write) {
-            let writers = after.get(&step.value).into_iter().flatten();
-            let others = writers.filter(|after| **after != reader);
-            edges.extend(others.map(|after| (reader, *after | 2 << 30)));
-        }
-    }
 }
 
 /// Puts a transaction before the writes that come next.
@@ -199,23 +174,25 @@ fn before(
     }
 }
 
-/// Each transaction comes after the last one that its process saw the end of. What was never
-/// answered may have happened after all else that its process did, so nothing comes after it.
-fn process_order(parsed: &Parsed<'_>, versions: &Versions, edges: &mut Vec<(u32, u32)>) {
+/// By transaction: the last acknowledged one of its process before it, or [`NONE`]. An
+/// unacknowledged transaction may commit after the rest of its session, so it precedes nothing.
+pub(super) fn session_predecessors(parsed: &Parsed<'_>, versions: &Versions) -> Vec<u32> {
+    let mut predecessors = vec![NONE; parsed.transactions.len()];
     let mut last: FxHashMap<u64, (u32, Time)> = FxHashMap::default();
-    for (number, transaction) in (0..).zip(&parsed.transactions) {
+    for (number, transaction) in (0_u32..).zip(&parsed.transactions) {
         if !versions.is_committed[number as usize] {
             continue;
         }
         if let Some((before, complete)) = last.get(&transaction.process)
             && *complete <= transaction.invoke
         {
-            edges.push((*before, number | 3 << 30));
+            predecessors[number as usize] = *before;
         }
         if transaction.outcome == Outcome::Ok {
             last.insert(transaction.process, (number, transaction.complete));
         }
     }
+    predecessors
 }
 
 /// By transaction, how many began no later than it ended: so the first that began after.

@@ -157,11 +157,7 @@ impl Search<'_, '_> {
 
 /// The reads that show what others wrote, with their positions and the last such version: all of a
 /// list, also those after an append of its own; of a register those before it was written.
-pub(super) fn foreign_reads(
-    parsed: &Parsed<'_>,
-    versions: &Versions,
-    reader: u32,
-) -> Vec<(usize, Step)> {
+fn foreign_reads(parsed: &Parsed<'_>, versions: &Versions, reader: u32) -> Vec<(usize, Step)> {
     let mut written = FxHashSet::default();
     let mut reads = Vec::new();
     for (position, step) in parsed.steps_of(reader).iter().enumerate() {

@@ -1,8 +1,7 @@
-//! Isolation of transactions, from read uncommitted to strict serializable: which models a history
-//! refutes, which it does not, and why. O(n) for a history of n micro-operations (elements of
-//! lists that were read included) with nothing wrong.
+//! Transaction isolation, from read uncommitted to strict serializable. [`check`] decides one
+//! [`Level`] and gives a counterexample. [`survey`] and [`analyse`] decide all of them.
 //!
-//! The method is that of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from
+//! Anomalies are named by the method of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from
 //! experimental observations", VLDB 14(3), 2020): infer from what was read in which order each
 //! key was written, draw a graph of who has to come before whom, and look for cycles, the kind of
 //! which says what went wrong (Adya, "Weak consistency: a generalized theory and optimistic
@@ -30,9 +29,7 @@
 //!
 //! **Registers** (`rw-register`). The initial value is the first version; a transaction that read
 //! a key and then wrote it put its version after the one that it read. Nothing else is assumed:
-//! a write without a read before it may stand anywhere. If that could matter, then what readers of
-//! several keys show of its place is used, and the models that depend on it are said to be kept only
-//! if a serial order is found ([below](#blind-writes)).
+//! a write without a read before it may stand anywhere ([blind writes](#blind-writes)).
 //!
 //! # Edges
 //!
@@ -51,7 +48,8 @@
 //! serializable < strong session serializable < strict serializable; monotonic atomic view <
 //! repeatable read < serializable; and snapshot isolation < strong session snapshot isolation <
 //! strong snapshot isolation < strict serializable, of which the first is also implied by strong
-//! session serializable.
+//! session serializable. Strong session read atomic < strong session causal < strong session
+//! snapshot isolation, and the first two imply read atomic and causal.
 //!
 //! | anomaly | weakest models refuted | because |
 //! | --- | --- | --- |
@@ -70,6 +68,8 @@
 //! | G-single: one rw, else ww and wr | parallel snapshot isolation, repeatable read | ww is seen as well, by NOCONFLICT |
 //! | long fork, G-nonadjacent: no two rw in a row | snapshot isolation, repeatable read | its cycles have two rw in a row |
 //! | G2-item: any cycle | repeatable read | Adya's PL-2.99; of keys, the same as PL-3 |
+//! | session order violation | strong session read atomic | earlier transactions of the process are seen |
+//! | causality-violation-process | strong session causal | the same, transitively |
 //! | G0, G1c, G-single, G-nonadjacent -process | strong session snapshot isolation | process order is seen |
 //! | G2-item-process | strong session serializable | |
 //! | key not linearizable | strict serializable | an order of all transactions is one of each key |
@@ -97,22 +97,17 @@
 //!
 //! # Blind writes
 //!
-//! If the order of a register's versions is unknown, no cycle proves nothing, and to decide is
-//! NP-complete. Four things are tried. Who read one key from T1 and another from T2, which wrote
-//! both, has seen that T2 came first (`sights.rs`), and cycles with such edges refute read atomic,
-//! repeatable read and what implies them. A serial order is looked for by running the transactions
-//! one after the other (`replay.rs`); if it is found, the model was kept. Else each key by itself
-//! has to be linearizable, or strict serializable is refuted (`keywise.rs`). Last, orders of the
-//! writes are taken for known: that of the times, which is mostly what happened, and where there are
-//! few, every one, which decides all (`guess.rs`).
+//! If the order of a register's versions is unknown, an acyclic graph proves nothing.
 //!
-//! # Beyond the paper
+//! - Read committed to strong session causal are decided in polynomial time (`weak/`), and never
+//!   depend on a version order.
+//! - For strict serializable, each key by itself has to be linearizable (`keywise.rs`).
+//! - From parallel snapshot isolation up the problem is NP-complete. A search with clause learning
+//!   decides it (`polygraph/`), first with real-time order and session order, which make it easier.
+//!   The result is unknown only if the search reaches one of the [limits](crate::limits).
 //!
-//! Blind writes are decided where that is possible; appends that nobody saw have edges; what is
-//! said of a model is *not refuted* only after a complete check, else *unknown*; models without
-//! real time are judged in the same pass; real time and groups of unordered writes take O(n) edges
-//! (see `graph.rs`); lists are compared with the longest one and not copied; a witness is reduced
-//! to the smallest set of transactions that proves it.
+//! A history in which every time is zero has no real-time order. The two levels that need one are
+//! then violated or unknown.
 //!
 //! ```
 //! # use splitbrain_checkers::checker::Options;
@@ -132,58 +127,45 @@
 //! assert_eq!(all.strongest, [Model::StrongSnapshotIsolation]);
 //! ```
 
+mod accesses;
 mod analysis;
 mod anomaly;
+mod checkers;
 mod components;
 mod cycle;
+mod decide;
 mod display;
 mod graph;
-mod guess;
 mod internal;
 mod keywise;
+mod level;
 mod lists;
 mod missed;
 mod model;
 mod parse;
+mod plume;
+mod polygraph;
 mod project;
 mod reason;
 mod registers;
-mod replay;
 mod search;
-mod sights;
 mod story;
+mod survey;
 mod tally;
+mod topological;
 mod unread;
 mod verdict;
 mod versions;
+mod weak;
 mod witness;
 
 pub use anomaly::{Anomaly, Order};
+pub use checkers::{LIST_APPEND, RW_REGISTER};
 pub(crate) use components::components;
 pub(crate) use display::Shown;
 pub(crate) use graph::compress;
+pub use level::Level;
 pub use model::Model;
-pub use verdict::{AnomalyCount, ModelVerdict, Standing, Transactions, Workload, analyse};
-
-use crate::checker::{Checker, Scope};
-
-/// Transactions of reads and appends to lists.
-pub const LIST_APPEND: Checker = Checker {
-    name: "list-append",
-    check: "serializable",
-    about: "isolation of list-append transactions, serializable by default; O(n)",
-    functions: &["txn"],
-    scope: Scope::Whole(|history, options| {
-        verdict::finding(history, Workload::ListAppend, options)
-    }),
-};
-
-/// Transactions of reads and writes of registers.
-pub const RW_REGISTER: Checker = Checker {
-    name: "rw-register",
-    about: "isolation of read-write register transactions, serializable by default; O(n)",
-    scope: Scope::Whole(|history, options| {
-        verdict::finding(history, Workload::RwRegister, options)
-    }),
-    ..LIST_APPEND
-};
+pub use plume::prove_plume;
+pub use survey::{LevelVerdict, Survey, survey};
+pub use verdict::{AnomalyCount, ModelVerdict, Standing, Transactions, Workload, analyse, check};

@@ -44,7 +44,7 @@ impl Model {
     ];
 
     /// As an option has it: `snapshot-isolation`.
-    pub fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             ReadUncommitted => "read-uncommitted",
             ReadCommitted => "read-committed",

@@ -100,6 +100,13 @@ impl<'h> Parsed<'h> {
         Ok(parser.parsed)
     }
 
+    /// False if several transactions all have the time zero, as in Plume's format.
+    pub fn has_times(&self) -> bool {
+        let is_timed =
+            |t: &Transaction| t.invoke.0 > 0 || (t.complete.0 > 0 && t.complete != Time::MAX);
+        self.transactions.len() < 2 || self.transactions.iter().any(is_timed)
+    }
+
     pub fn steps_of(&self, transaction: u32) -> &[Step] {
         &self.steps[self.range(transaction)]
     }

@@ -43,26 +43,6 @@ pub(super) fn reasons(parsed: &Parsed<'_>, versions: &Versions, link: Link) -> V
     reasons
 }
 
-/// Why an edge is there that only somebody who saw both writes shows, and who that is.
-pub(super) fn sight(parsed: &Parsed<'_>, versions: &Versions, link: Link) -> Option<(Reason, u32)> {
-    let is_source = |is_write: bool| match link.kind {
-        OVERWRITES => is_write,
-        ANTI => !is_write,
-        _ => false,
-    };
-    if versions.sights.is_empty() || !reasons(parsed, versions, link).is_empty() {
-        return None;
-    }
-    let sources = parsed.steps_of(link.from).iter().filter(|step| is_source(step.is_write));
-    sources.flat_map(|one| parsed.steps_of(link.to).iter().map(move |other| (one, other))).find_map(
-        |(one, other)| {
-            let pair = (one.value, other.value);
-            let reader = versions.sights.get(&pair).filter(|_| other.is_write)?;
-            Some((Reason { key: one.key, version: one.value, next: other.value }, *reader))
-        },
-    )
-}
-
 /// The write of that transaction that follows the version.
 fn follower(
     parsed: &Parsed<'_>,

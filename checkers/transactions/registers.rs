@@ -35,19 +35,6 @@ pub(super) fn resolve(parsed: &mut Parsed<'_>, tally: &mut Tally, initial: &Valu
     versions
 }
 
-/// The versions as they would be if each write had replaced the one that is given for it. No value
-/// may be ambiguous.
-pub(super) fn in_order(parsed: &Parsed<'_>, known: &Versions, before: &[u32]) -> Versions {
-    let mut versions = Versions {
-        is_committed: known.is_committed.clone(),
-        seen_by: known.seen_by.clone(),
-        ..Versions::new(parsed)
-    };
-    follow(parsed, &mut versions, before);
-    place(parsed, &mut versions, before);
-    versions
-}
-
 fn read(
     parsed: &mut Parsed<'_>,
     versions: &mut Versions,
@@ -128,7 +115,7 @@ fn replaced(parsed: &Parsed<'_>, versions: &Versions, tally: &mut Tally) -> Vec<
 }
 
 /// Whether a write left a version of its key.
-pub(super) fn is_version(parsed: &Parsed<'_>, versions: &Versions, write: u32) -> bool {
+fn is_version(parsed: &Parsed<'_>, versions: &Versions, write: u32) -> bool {
     let write = &parsed.writes[write as usize];
     write.is_final
         && versions.is_committed[write.transaction as usize]

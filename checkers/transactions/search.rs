@@ -16,9 +16,6 @@
 //! one edge of process order, and then with at least one of real time, unless what that could
 //! refute is refuted already.
 //!
-//! Where [sights](super::sights) add edges, all is done again with them, and only cycles that need
-//! one are new.
-//!
 //! All is linear in the size of the tangle but for the choice of the shortest cycle, and for the
 //! questions whether a tangle has a cycle with exactly one rw, and what was [missed](missed): those
 //! search from each transaction. They end when they have looked at [`WORK`] edges; what was not
@@ -30,9 +27,10 @@ use super::cycle::{
     ANTI, Allowed, Form, Kinds, Link, OVERWRITES, PROCESS, READS, REAL_TIME, Tangle,
 };
 use super::graph::Graph;
+use super::level::Level;
 use super::model::Model;
 use super::parse::{NONE, Parsed};
-use super::reason::{common_key, sight};
+use super::reason::common_key;
 use super::tally::{Proof, Tally};
 use super::versions::Versions;
 use super::{Workload, missed};
@@ -53,26 +51,44 @@ const TIED: [(Kinds, Allowed); 5] = [
     (KEYS, Allowed::Any),
 ];
 
+/// Which cycles can violate a level. Each depth includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Depth {
+    /// G0, G1c and [missed](missed) writes.
+    Weak,
+    Keys,
+    Process,
+    RealTime,
+}
+
+impl Depth {
+    pub fn of(level: Level) -> Depth {
+        match level {
+            _ if Level::StrongSessionCausal.implies(level) => Depth::Weak,
+            _ if level.has_real_time() => Depth::RealTime,
+            _ if level.has_sessions() => Depth::Process,
+            _ => Depth::Keys,
+        }
+    }
+}
+
 /// Finds the cycles of the graph.
 pub(super) fn cycles(
     parsed: &Parsed<'_>,
     versions: &Versions,
     graph: &Graph,
+    depth: Depth,
     limits: &Limits<'_>,
     tally: &mut Tally,
 ) {
     let mut local = vec![NONE; graph.groups_end as usize];
-    if tangles(graph, KEYS | PROCESS | REAL_TIME).is_empty() {
+    if depth == Depth::RealTime && tangles(graph, KEYS | PROCESS | REAL_TIME).is_empty() {
         return;
     }
-    let is_new =
-        |links: &[Link]| versions.sights.is_empty() || needs_sight(parsed, versions, links);
     for nodes in tangles(graph, KEYS) {
         let mut tangle = Tangle::new(graph, nodes, &mut local);
-        if versions.sights.is_empty() {
-            missed::find(parsed, versions, &tangle, tally);
-        }
-        if let Some(links) = worst(&mut tangle, limits, tally).filter(|links| is_new(links)) {
+        missed::find(parsed, versions, &tangle, tally);
+        if let Some(links) = worst(&mut tangle, depth, limits, tally) {
             let anomaly = name(parsed, versions, &links, Order::Keys);
             if anomaly == Anomaly::NonadjacentAntiDependencies(Order::Keys) && is_long_fork(&links)
             {
@@ -97,14 +113,14 @@ pub(super) fn cycles(
             [Model::StrongSnapshotIsolation, Model::StrictSerializable],
         ),
     ] {
-        if tally.contradicts(weaker) {
+        if tally.contradicts(weaker) || depth < Depth::of(weaker.into()) {
             continue;
         }
         let forms = if tally.contradicts(stronger) { &TIED[..4] } else { &TIED };
         for nodes in tangles(graph, KEYS | more) {
             let mut tangle = Tangle::new(graph, nodes, &mut local);
             let found = worst_tied(&mut tangle, forms, tie, more, limits, tally);
-            if let Some(links) = found.filter(|links| is_new(links)) {
+            if let Some(links) = found {
                 tally.add(name(parsed, versions, &links, order), Proof::Cycle(links));
             }
         }
@@ -123,7 +139,12 @@ pub(super) fn tangles(graph: &Graph, kinds: Kinds) -> Vec<Vec<u32>> {
 }
 
 /// A cycle of the first form that the tangle has, without process order and real time.
-fn worst(tangle: &mut Tangle, limits: &Limits<'_>, tally: &mut Tally) -> Option<Vec<Link>> {
+fn worst(
+    tangle: &mut Tangle,
+    depth: Depth,
+    limits: &Limits<'_>,
+    tally: &mut Tally,
+) -> Option<Vec<Link>> {
     let form = |first, rest, allowed| Form { first, rest, allowed };
     for (first, rest) in [(OVERWRITES, OVERWRITES), (READS, OVERWRITES | READS)] {
         let form = form(first, rest, Allowed::Any);
@@ -131,6 +152,9 @@ fn worst(tangle: &mut Tangle, limits: &Limits<'_>, tally: &mut Tally) -> Option<
         if let Some(links) = shortest(tangle, &starts, form, limits, tally) {
             return Some(links);
         }
+    }
+    if depth == Depth::Weak {
+        return None;
     }
     let nonadjacent = form(ANTI, KEYS, Allowed::Nonadjacent);
     let starts = tangle.on_cycles(nonadjacent);
@@ -172,12 +196,13 @@ fn shortest(
 ) -> Option<Vec<Link>> {
     let mut best: Option<Vec<Link>> = None;
     let end = tangle.work.saturating_add(WORK.min(limits.steps));
-    for start in starts {
+    for (tried, start) in starts.iter().enumerate() {
         let limit = best.as_ref().map_or(usize::MAX, Vec::len);
         if limit == 2 {
             break;
         }
-        if tangle.work > end || limits.is_over() {
+        // The first start is always tried, so that no limit hides a G0.
+        if tried > 0 && (tangle.work > end || limits.is_over()) {
             tally.is_cut |= best.is_none();
             break;
         }
@@ -196,8 +221,6 @@ fn name(parsed: &Parsed<'_>, versions: &Versions, links: &[Link], order: Order) 
     let is_adjacent = links.iter().zip(next).any(|(one, other)| is_anti(one) && is_anti(other));
     let has_reads = links.iter().any(|link| link.kind == READS);
     match count {
-        // The order comes from having seen all of a transaction.
-        0 if order == Order::Keys && needs_sight(parsed, versions, links) => Anomaly::FracturedRead,
         0 if has_reads => Anomaly::CircularInformation(order),
         0 if order != Order::Keys => Anomaly::DirtyWrite(order),
         0 if parsed.workload == Workload::RwRegister => match common_key(parsed, versions, links) {
@@ -214,11 +237,6 @@ fn name(parsed: &Parsed<'_>, versions: &Versions, links: &[Link], order: Order) 
         _ if is_adjacent => Anomaly::AntiDependencies(order),
         _ => Anomaly::NonadjacentAntiDependencies(order),
     }
-}
-
-/// Whether a cycle is there only by what was seen of blind writes.
-fn needs_sight(parsed: &Parsed<'_>, versions: &Versions, links: &[Link]) -> bool {
-    links.iter().any(|link| sight(parsed, versions, *link).is_some())
 }
 
 /// Whether two readers saw two writers in opposite orders.

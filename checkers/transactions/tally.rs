@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use super::anomaly::Anomaly;
 use super::cycle::Link;
-use super::model::Model;
+use super::level::Level;
+use super::polygraph::Case;
+use super::weak::Dependency;
 
 /// What proves an anomaly. Transactions, keys and writes by number.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,8 +36,11 @@ pub(super) enum Proof {
     /// of the pair leads to the first, and how the first leads to the second. Links of overwrites
     /// that no read shows follow from the others of the tangle.
     EitherOrder { pair: [u32; 2], ways: [Vec<Link>; 2], tangle: Vec<u32> },
-    /// Whichever of so many orders these blind writes came in, something is wrong.
-    Orders { writes: Vec<u32>, count: usize },
+    /// Every order of the blind writes matches one of these cases.
+    Orders(Vec<Case>),
+    /// A cycle in the commit order that a weak level requires, or one forced edge to the initial
+    /// state.
+    CommitOrder(Vec<Dependency>),
     /// What these transactions did to the key is not linearizable, in words.
     Key { key: u32, transactions: Vec<u32>, sentence: String },
     /// The reader saw one write of a transaction and an older version than its other write.
@@ -50,7 +55,8 @@ impl Proof {
             Proof::Missed { links, .. } => links.len() + 1,
             Proof::EitherOrder { ways: [one, other], .. } => one.len() + other.len(),
             Proof::Key { transactions, .. } => transactions.len(),
-            Proof::Orders { writes, .. } => writes.len(),
+            Proof::Orders(cases) => cases.iter().map(|case| case.cycle.len()).sum(),
+            Proof::CommitOrder(dependencies) => dependencies.len() + 1,
             Proof::Garbage { .. } | Proof::Duplicate { .. } | Proof::Internal { .. } => 1,
             Proof::DirtyUpdate { .. } => 3,
             _ => 2,
@@ -67,6 +73,9 @@ pub(super) struct Found {
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     pub found: BTreeMap<Anomaly, Found>,
+    /// The weakest of the weak session levels that is violated, although it holds without
+    /// sessions. [`Anomaly`] is exhaustive and has no variant for this.
+    pub session: Option<(Level, Proof)>,
     /// Whether a search was cut short, so that what was not found may be there.
     pub is_cut: bool,
     /// Whether there is a cycle of overwrites through a transaction of which it is not sure that
@@ -90,17 +99,45 @@ impl Tally {
         }
     }
 
-    /// Whether something was found that the model forbids.
-    pub fn contradicts(&self, model: Model) -> bool {
-        self.found.keys().any(|anomaly| anomaly.contradicts(model))
+    /// Everything that was found, the most severe first, with its count and proof.
+    pub fn all(&self) -> impl Iterator<Item = (Violation, usize, &Proof)> {
+        let anomalies = self.found.iter().map(|(a, f)| (Violation::Anomaly(*a), f.count, &f.proof));
+        let session = self.session.iter().map(|(level, p)| (Violation::Session(*level), 1, p));
+        anomalies.chain(session)
     }
 
-    /// What contradicts the model and has the shortest proof; of several the most severe.
-    pub fn shortest(&self, model: Model) -> Option<(Anomaly, &Proof)> {
-        self.found
-            .iter()
-            .filter(|(anomaly, _)| anomaly.contradicts(model))
-            .min_by_key(|(_, found)| found.proof.size())
-            .map(|(anomaly, found)| (*anomaly, &found.proof))
+    /// The part of [`Self::all`] that the level forbids.
+    pub fn against(&self, level: Level) -> impl Iterator<Item = (Violation, usize, &Proof)> {
+        self.all().filter(move |(violation, ..)| match *violation {
+            Violation::Anomaly(anomaly) => anomaly.refutes().iter().any(|m| level.implies(*m)),
+            Violation::Session(weakest) => level.implies(weakest),
+        })
+    }
+
+    pub fn contradicts(&self, level: impl Into<Level>) -> bool {
+        self.against(level.into()).next().is_some()
+    }
+
+    /// The violation of the level with the shortest proof; of several the most severe.
+    pub fn shortest(&self, level: Level) -> Option<(Violation, &Proof)> {
+        let found = self.against(level).map(|(violation, _, proof)| (violation, proof));
+        found.min_by_key(|(_, proof)| proof.size())
+    }
+}
+
+/// An entry of the [`Tally`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Violation {
+    Anomaly(Anomaly),
+    Session(Level),
+}
+
+impl Violation {
+    pub fn name(self) -> String {
+        match self {
+            Violation::Anomaly(anomaly) => anomaly.name(),
+            Violation::Session(Level::StrongSessionCausal) => "causality-violation-process".into(),
+            Violation::Session(_) => "session-order-violation".into(),
+        }
     }
 }

@@ -21,6 +21,7 @@ use rustc_hash::FxHashSet;
 use super::anomaly::{Anomaly, Order};
 use super::cycle::{Allowed, Form, Kinds, OVERWRITES, PROCESS, REAL_TIME, Tangle};
 use super::graph::Graph;
+use super::level::Level;
 use super::model::Model;
 use super::parse::{NONE, Parsed};
 use super::search::{KEYS, WORK, tangles};
@@ -59,12 +60,13 @@ const QUESTIONS: [Question; 4] = [
     ),
 ];
 
-/// The strongest model that allows some order of the writes that nobody read, if there is a
-/// question; notes those that allow none.
+/// The strongest model up to `strongest` that allows some order of the writes that nobody read, if
+/// there is a question; notes those that allow none.
 pub(super) fn find(
     parsed: &Parsed<'_>,
     versions: &Versions,
     graph: &Graph,
+    strongest: Level,
     limits: &Limits<'_>,
     tally: &mut Tally,
 ) -> Option<Model> {
@@ -78,7 +80,7 @@ pub(super) fn find(
     let mut refuted = Vec::new();
     let mut found = None;
     for (model, kinds, allowed, anomaly) in QUESTIONS {
-        if tally.contradicts(model) {
+        if tally.contradicts(model) || !strongest.implies(model) {
             continue;
         }
         let form = Form { first: OVERWRITES, rest: kinds, allowed };

@@ -4,8 +4,10 @@ use serde::Serialize;
 
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
+use super::level::Level;
 use super::model::Model;
-use super::versions::Versions;
+use super::tally::Violation;
+use super::weak;
 use super::witness::witness;
 use crate::checker::Options;
 use crate::finding::{Finding, Validity};
@@ -22,6 +24,15 @@ pub enum Workload {
 }
 
 impl Workload {
+    /// The workload of the checker with this name; `None` if it does not check isolation.
+    pub fn of(checker: &str) -> Option<Workload> {
+        match checker {
+            "list-append" => Some(Workload::ListAppend),
+            "rw-register" => Some(Workload::RwRegister),
+            _ => None,
+        }
+    }
+
     /// What its micro-operations look like.
     pub(super) fn form(self) -> &'static str {
         match self {
@@ -74,13 +85,28 @@ pub struct Transactions {
     pub strongest: Vec<Model>,
 }
 
+/// Stands for a violation of a weak session level, which has no [`Anomaly`] of its own.
+const SESSION: Anomaly = Anomaly::NoVersionOrder(Model::StrongSessionSnapshotIsolation);
+
 impl Transactions {
     fn new(analysis: &Analysis<'_>) -> Self {
         let Analysis { parsed, versions, tally, .. } = analysis;
         let anomalies = tally.found.iter();
+        let mut anomalies: Vec<AnomalyCount> = anomalies
+            .map(|(anomaly, found)| AnomalyCount { anomaly: *anomaly, count: found.count })
+            .collect();
+        if tally.session.is_some() {
+            anomalies.push(AnomalyCount { anomaly: SESSION, count: 1 });
+        }
+        let standing = |model: Model| match holds(analysis, model.into()) {
+            Ok(()) => Standing::NotRefuted,
+            Err(NotHeld::Violated(Violation::Anomaly(by))) => Standing::Refuted { by },
+            Err(NotHeld::Violated(Violation::Session(_))) => Standing::Refuted { by: SESSION },
+            Err(NotHeld::Unknown(reason)) => Standing::Unknown { reason },
+        };
         let models: Vec<ModelVerdict> = Model::ALL
             .into_iter()
-            .map(|model| ModelVerdict { model, standing: standing(analysis, model) })
+            .map(|model| ModelVerdict { model, standing: standing(model) })
             .collect();
         let kept: Vec<Model> = models
             .iter()
@@ -94,9 +120,7 @@ impl Transactions {
             committed: versions.is_committed.iter().filter(|committed| **committed).count(),
             keys: parsed.keys.len(),
             reads: parsed.reads.len(),
-            anomalies: anomalies
-                .map(|(anomaly, found)| AnomalyCount { anomaly: *anomaly, count: found.count })
-                .collect(),
+            anomalies,
             strongest: kept.iter().copied().filter(is_strongest).collect(),
             models,
         }
@@ -109,125 +133,103 @@ impl Transactions {
     }
 }
 
-/// Takes a history of transactions apart; an error says which operation is none.
+/// Decides every [`Model`]; [`survey`](super::survey) decides every [`Level`].
+///
+/// # Errors
+/// A sentence that names an operation that is no transaction of the workload.
 pub fn analyse(
     history: &History,
     workload: Workload,
     options: &Options<'_>,
 ) -> Result<Transactions, String> {
-    let analysis = Analysis::new(history, workload, options)?;
+    let analysis = Analysis::new(history, workload, &Model::ALL.map(Level::from), options)?;
     Ok(Transactions::new(&analysis))
 }
 
-fn standing(analysis: &Analysis<'_>, model: Model) -> Standing {
-    let by = analysis.tally.found.keys().find(|anomaly| anomaly.contradicts(model));
-    if let Some(by) = by {
-        return Standing::Refuted { by: *by };
+/// Why a level is not known to hold.
+pub(super) enum NotHeld {
+    Violated(Violation),
+    Unknown(String),
+}
+
+/// The answer for a level that the analysis was asked to decide.
+pub(super) fn holds(analysis: &Analysis<'_>, level: Level) -> Result<(), NotHeld> {
+    let Analysis { parsed, versions, tally, decisions, .. } = analysis;
+    if let Some((violation, ..)) = tally.against(level).next() {
+        return Err(NotHeld::Violated(violation));
     }
-    let is_kept = |stronger: Model| {
-        stronger.implies(model)
-            && !analysis.tally.contradicts(stronger)
-            && open_question(analysis, stronger).is_none()
+    let reason = if versions.ambiguous > 0 {
+        format!("values are not unique in {}", count(versions.ambiguous, "key"))
+    } else if level.has_real_time() && !parsed.has_times() {
+        "the history has no times, so real-time order cannot be checked".to_owned()
+    } else if decisions.holds(level) {
+        return Ok(());
+    } else if level == Model::ReadUncommitted {
+        if !tally.has_unsure_overwrites && !tally.found.contains_key(&Anomaly::IncompatibleOrder) {
+            return Ok(());
+        }
+        "reads of uncommitted values leave the version order unknown".to_owned()
+    } else {
+        let limit = decisions.spent.map_or("a limit was reached".into(), |spent| spent.to_string());
+        match versions.undecided {
+            keys @ 1.. if !weak::decides(level) => format!(
+                "{limit} while ordering the blind writes of {}; read each key before writing it",
+                count(keys, "key")
+            ),
+            _ => limit,
+        }
     };
-    match open_question(analysis, model) {
-        Some(reason) if !Model::ALL.into_iter().any(is_kept) => Standing::Unknown { reason },
-        _ => Standing::NotRefuted,
-    }
+    Err(NotHeld::Unknown(reason))
 }
 
-/// Why a model that nothing contradicts may still not have been kept.
-fn open_question(analysis: &Analysis<'_>, model: Model) -> Option<String> {
-    use Model::*;
-    let Analysis { versions, tally, replayed, guessed, ordered, .. } = analysis;
-    if replayed.is_some_and(|replayed| replayed.implies(model)) || guessed.contains(&model) {
-        return None;
-    }
-    let Versions { ambiguous, undecided, unordered, .. } = *versions;
-    let incomplete =
-        |keys: usize| format!("the version order is incomplete for {}", count(keys, "key"));
-    let is_ordered = ordered.is_some_and(|ordered| ordered.implies(model));
-    if ambiguous > 0 {
-        let keys = count(ambiguous, "key");
-        return Some(format!("values are not unique in {keys}"));
-    }
-    match model {
-        ReadUncommitted => {
-            let is_unsure = tally.has_unsure_overwrites
-                || tally.found.contains_key(&Anomaly::IncompatibleOrder);
-            return is_unsure
-                .then(|| "reads of uncommitted values leave the version order unknown".to_owned());
-        }
-        ReadCommitted => return None,
-        _ => {}
-    }
-    if tally.is_cut {
-        return Some("the dependency graph has too many cycles to search".to_owned());
-    }
-    match model {
-        ParallelSnapshotIsolation
-        | SnapshotIsolation
-        | StrongSessionSnapshotIsolation
-        | StrongSnapshotIsolation
-            if undecided == 0 && unordered > 0 && !is_ordered =>
-        {
-            Some(format!("{}; read each key after its last write", incomplete(unordered)))
-        }
-        _ if undecided > 0 => {
-            Some(format!("{}; read each key before writing it", incomplete(undecided)))
-        }
-        _ => None,
-    }
-}
-
-/// The finding of a check of the isolation that the options ask for.
-pub(super) fn finding(history: &History, workload: Workload, options: &Options<'_>) -> Finding {
-    let model = options.isolation.unwrap_or(Model::Serializable);
+/// Checks one level, and computes only what that level needs. `options.isolation` is ignored.
+pub fn check(
+    history: &History,
+    workload: Workload,
+    level: Level,
+    options: &Options<'_>,
+) -> Finding {
     let operations = history.operations.len();
-    let analysis = match Analysis::new(history, workload, options) {
+    let finding = |validity, summary, violations| {
+        let check = level.name().to_owned();
+        Finding { check, validity, summary, operations, violations, keys: Vec::new() }
+    };
+    let unknown = |reason: String| finding(Validity::Unknown { reason: reason.clone() }, reason, 0);
+    let analysis = match Analysis::new(history, workload, &[level], options) {
         Ok(analysis) => analysis,
-        Err(reason) => {
-            let summary = reason.clone();
-            let validity = Validity::Unknown { reason };
-            let check = model.name().to_owned();
-            return Finding { check, validity, summary, operations, violations: 0, keys: vec![] };
+        Err(reason) => return unknown(reason),
+    };
+    let Analysis { parsed, tally, .. } = &analysis;
+    match (holds(&analysis, level), witness(&analysis, level, options)) {
+        (_, Some(witness)) => {
+            let violations = tally.against(level).map(|(_, count, _)| count).sum();
+            let names = tally.against(level).map(|(violation, ..)| violation.name()).collect();
+            let validity = Validity::Invalid { witness: Box::new(witness) };
+            finding(validity, anomalies(violations, names), violations)
         }
-    };
-    let result = Transactions::new(&analysis);
-    let validity = match result.standing(model) {
-        Standing::Refuted { .. } => match witness(&analysis, model, options) {
-            Some(witness) => Validity::Invalid { witness: Box::new(witness) },
-            None => {
-                Validity::Unknown { reason: "found an anomaly but no counterexample".to_owned() }
-            }
-        },
-        Standing::Unknown { reason } => Validity::Unknown { reason: reason.clone() },
-        Standing::NotRefuted if result.reads == 0 => Validity::Unknown {
-            reason: "not exercised: no acknowledged transaction read a key".to_owned(),
-        },
-        Standing::NotRefuted => Validity::Valid,
-    };
-    let violated: Vec<&AnomalyCount> =
-        result.anomalies.iter().filter(|found| found.anomaly.contradicts(model)).collect();
-    let violations = violated.iter().map(|found| found.count).sum();
-    let summary = match &validity {
-        Validity::Valid => {
-            format!(
-                "{} on {}",
-                count(result.transactions, "transaction"),
-                count(result.keys, "key")
-            )
+        (Err(NotHeld::Violated(_)), None) => {
+            unknown("found an anomaly but no counterexample".into())
         }
-        Validity::Unknown { reason } => reason.clone(),
-        Validity::Invalid { .. } => anomalies(violations, &violated),
-    };
-    let check = model.name().to_owned();
-    Finding { check, summary, operations, violations, keys: Vec::new(), validity }
+        (Err(NotHeld::Unknown(reason)), None) => unknown(reason),
+        (Ok(()), None) if parsed.reads.is_empty() => {
+            unknown("not exercised: no acknowledged transaction read a key".into())
+        }
+        (Ok(()), None) => {
+            let summary = checked(level, parsed.transactions.len(), parsed.keys.len());
+            finding(Validity::Valid, summary, 0)
+        }
+    }
+}
+
+/// The summary of a level that holds.
+pub(super) fn checked(level: Level, transactions: usize, keys: usize) -> String {
+    let caveat = if level.with_sessions().is_some() { ", ignoring session order" } else { "" };
+    format!("{} on {}{caveat}", count(transactions, "transaction"), count(keys, "key"))
 }
 
 /// `4 anomalies (G1a, G2-item)`: the most severe kinds that fit a summary.
-fn anomalies(total: usize, found: &[&AnomalyCount]) -> String {
+fn anomalies(total: usize, mut names: Vec<String>) -> String {
     const NAMES_BYTES_MAX: usize = 36;
-    let mut names: Vec<String> = found.iter().map(|found| found.anomaly.name()).collect();
     names.dedup();
     let all = names.len();
     while names.len() > 1 && names.join(", ").len() > NAMES_BYTES_MAX {

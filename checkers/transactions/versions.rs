@@ -2,7 +2,6 @@
 //! however it was found out.
 
 use super::parse::{INITIAL, NONE, Parsed};
-use super::sights::Sights;
 use crate::history::Outcome;
 
 /// What follows a version.
@@ -48,8 +47,6 @@ pub(super) struct Versions {
     /// By transaction: an acknowledged one that read something of it; [`NONE`] if there is none
     /// or it is not needed, as the transaction is acknowledged itself.
     pub seen_by: Vec<u32>,
-    /// What readers show of the order of blind writes.
-    pub sights: Sights,
     /// By key: who read its longest list.
     pub shown_by: Vec<u32>,
     /// How many keys have a value that was written twice, so that they say nothing.
@@ -73,7 +70,6 @@ impl Versions {
             is_last: Vec::new(),
             is_committed: parsed.transactions.iter().map(|t| t.outcome == Outcome::Ok).collect(),
             seen_by: vec![NONE; transactions],
-            sights: Sights::default(),
             shown_by: vec![NONE; keys],
             ambiguous: parsed.is_ambiguous.iter().filter(|is_ambiguous| **is_ambiguous).count(),
             undecided: 0,

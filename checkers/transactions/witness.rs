@@ -5,54 +5,106 @@
 
 use super::Workload;
 use super::analysis::Analysis;
-use super::cycle::{ANTI, Link, OVERWRITES};
-use super::model::Model;
+use super::cycle::{ANTI, Link, OVERWRITES, READS};
+use super::level::Level;
 use super::parse::{INITIAL, NONE, elements};
+use super::polygraph::Case;
 use super::project::project;
-use super::reason::{Reason, reasons, sight};
+use super::reason::{Reason, reasons};
 use super::story;
 use super::tally::Proof;
 use super::versions::Next;
+use super::weak::Dependency;
 use crate::checker::Options;
 use crate::finding::{Arrow, Witness};
+use crate::limits::Limits;
 use crate::minimise::minimise;
 
 /// Of more transactions than this not every subset is tried.
-const MOST_TO_MINIMISE: usize = 500;
+const MOST_TO_MINIMISE: usize = 2_000;
 
-/// The proof that the model was not kept; `None` if nothing shows that.
+/// The step limit for checking one subset.
+const STEPS_PER_SUBSET: u64 = 10_000;
+
+/// The counterexample to the level; `None` if no violation was found.
 pub(super) fn witness(
     analysis: &Analysis<'_>,
-    model: Model,
+    level: Level,
     options: &Options<'_>,
 ) -> Option<Witness> {
-    let found = analysis.tally.shortest(model)?;
+    let found = analysis.tally.shortest(level)?;
     let mut candidates = evidence(analysis, found.1);
     candidates.sort_unstable();
     candidates.dedup();
-    let workload = analysis.parsed.workload;
-    let mut refuted = |kept: &[u32]| {
-        let alone = project(analysis, kept);
-        Analysis::new(&alone, workload, options)
-            .is_ok_and(|analysis| analysis.tally.contradicts(model))
-    };
-    if candidates.len() > MOST_TO_MINIMISE || !refuted(&candidates) {
+    minimal(analysis, &candidates, level, options).or_else(|| {
         let told = story::tell(analysis, &candidates, found, options.clock);
         let mut witness = assemble(analysis, &candidates, found.1, told);
         witness.sentence += crate::words::NOT_MINIMAL;
-        return Some(witness);
+        Some(witness)
+    })
+}
+
+/// A minimal counterexample among the candidates; `None` if a limit prevents finding one.
+fn minimal(
+    analysis: &Analysis<'_>,
+    candidates: &[u32],
+    level: Level,
+    options: &Options<'_>,
+) -> Option<Witness> {
+    let workload = analysis.parsed.workload;
+    let is_over = || options.limits.is_over();
+    // The step limit bounds each subset, so the best one so far can be analysed after the deadline.
+    let steps = options.limits.steps.min(STEPS_PER_SUBSET);
+    let options =
+        &Options { limits: Limits { steps, is_over: None, ..options.limits }, ..options.clone() };
+    let mut is_undecided = false;
+    let mut is_violated = |kept: &[u32]| {
+        if kept.len() < candidates.len() && is_over() {
+            is_undecided = true;
+            return false;
+        }
+        let alone = project(analysis, kept);
+        Analysis::new(&alone, workload, &[level], options).is_ok_and(|alone| {
+            is_undecided |= alone.decisions.spent.is_some();
+            alone.tally.contradicts(level)
+        })
+    };
+    if candidates.len() > MOST_TO_MINIMISE || !is_violated(candidates) {
+        return None;
     }
-    let kept = minimise(&candidates, &mut refuted);
+    let mut kept = minimise(candidates, &mut is_violated);
+    kept.sort_unstable();
     let alone = project(analysis, &kept);
-    let alone = Analysis::new(&alone, workload, options).ok()?;
-    let found = alone.tally.shortest(model)?;
+    let alone = Analysis::new(&alone, workload, &[level], options).ok()?;
+    let found = alone.tally.shortest(level)?;
     let all: Vec<u32> = (0..alone.parsed.transactions.len() as u32).collect();
     let told = story::tell(&alone, &all, found, options.clock);
     let mut witness = assemble(&alone, &all, found.1, told);
-    let mut order = kept;
-    order.sort_unstable();
-    witness.operations = order.iter().map(|number| analysis.operation(*number).clone()).collect();
+    witness.operations = kept.iter().map(|number| analysis.operation(*number).clone()).collect();
+    if is_undecided {
+        witness.sentence += crate::words::NOT_MINIMAL;
+    }
     Some(witness)
+}
+
+/// The edges of a proof of a weak level: each forced edge, and the path that forces it.
+fn links_of(dependencies: &[Dependency]) -> Vec<Link> {
+    let mut links = Vec::new();
+    for dependency in dependencies {
+        match *dependency {
+            Dependency::Known(link) => links.push(link),
+            Dependency::Forced { visible, writer, reader, ref path, .. } => {
+                links.extend(path);
+                if writer == INITIAL {
+                    links.push(Link { from: reader, to: visible, kind: ANTI });
+                } else {
+                    links.push(Link { from: writer, to: reader, kind: READS });
+                    links.push(Link { from: visible, to: writer, kind: OVERWRITES });
+                }
+            }
+        }
+    }
+    links
 }
 
 fn assemble(
@@ -66,9 +118,12 @@ fn assemble(
     let links = match proof {
         Proof::Cycle(links) | Proof::Missed { links, .. } => links.clone(),
         Proof::EitherOrder { ways, .. } => ways.concat(),
+        Proof::CommitOrder(dependencies) => links_of(dependencies),
+        Proof::Orders(cases) => cases.iter().flat_map(|case| &case.cycle).copied().collect(),
         _ => Vec::new(),
     };
-    for link in links {
+    let mut drawn = rustc_hash::FxHashSet::default();
+    for link in links.into_iter().filter(|link| drawn.insert((link.from, link.to, link.kind))) {
         if let (Some(from), Some(to)) = (position(link.from), position(link.to)) {
             arrows.push(Arrow { from, to, relation: link.relation() });
         }
@@ -141,8 +196,18 @@ fn evidence(analysis: &Analysis<'_>, proof: &Proof) -> Vec<u32> {
                 needed.extend(version.filter(|_| step.key == *key).map(|w| w.transaction));
             }
         }
-        // Any may have a part in it; those that have none are found out by trying.
-        Proof::Orders { .. } => needed.extend(0..parsed.transactions.len() as u32),
+        Proof::CommitOrder(dependencies) => {
+            for link in links_of(dependencies) {
+                needed.push(link.to);
+                linked(analysis, link, &mut needed);
+            }
+        }
+        Proof::Orders(cases) => {
+            for Case { assumed, cycle } in cases {
+                needed.extend(assumed.iter().flat_map(|(first, second)| [first, second]));
+                cycle.iter().for_each(|link| linked(analysis, *link, &mut needed));
+            }
+        }
         Proof::LostUpdate { one, other, version, .. } => {
             needed.extend([*one, *other]);
             needed.extend(parsed.writes.get(*version as usize).map(|write| write.transaction));
@@ -168,12 +233,6 @@ fn linked(analysis: &Analysis<'_>, link: Link, needed: &mut Vec<u32>) {
     let Analysis { parsed, versions, .. } = analysis;
     needed.push(link.from);
     let Some(Reason { key, version, .. }) = reasons(parsed, versions, link).first().copied() else {
-        if let Some((Reason { version, next, .. }, reader)) = sight(parsed, versions, link) {
-            needed.extend([parsed.writer(version), parsed.writer(next), reader]);
-            let reads = parsed.steps_of(reader).iter().filter(|step| !step.is_write);
-            let versions = reads.filter_map(|step| parsed.writes.get(step.value as usize));
-            needed.extend(versions.map(|write| write.transaction));
-        }
         return;
     };
     match parsed.workload {

@@ -183,7 +183,6 @@ pub enum Load {
     Lists,
     /// Each is read before it is written, so that the order of its versions is known.
     Registers,
-    #[allow(dead_code, reason = "the benchmark uses it")]
     BlindRegisters,
 }
 

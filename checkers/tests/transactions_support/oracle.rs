@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use splitbrain_checkers::history::{Operation, Outcome, Value};
-use splitbrain_checkers::transactions::{Model, Workload};
+use splitbrain_checkers::transactions::{Level, Model, Workload};
 
 use super::transaction::{Micro, Transaction, transaction};
 
@@ -30,9 +30,15 @@ impl Oracle {
         Oracle { workload, all }
     }
 
-    /// Whether the history is one that the model allows.
-    pub fn allows(&self, model: Model) -> bool {
+    /// Whether the history is one that the level allows.
+    pub fn allows(&self, level: Level) -> bool {
         use Model::*;
+        let model = match level {
+            Level::Model(model) => model,
+            Level::StrongSessionReadAtomic => return self.arbitrated(ReadAtomic, true),
+            Level::StrongSessionCausal => return self.arbitrated(Causal, true),
+            _ => panic!("no oracle for {level}"),
+        };
         match model {
             RepeatableRead | Serializable => self.serial(|_, _| false),
             StrongSessionSerializable => self.serial(|one, other| self.in_session(one, other)),
@@ -45,7 +51,7 @@ impl Oracle {
             StrongSnapshotIsolation => self.snapshots(|one, other| {
                 self.in_session(one, other) || self.in_real_time(one, other)
             }),
-            _ => self.arbitrated(model),
+            _ => self.arbitrated(model, false),
         }
     }
 
@@ -174,19 +180,19 @@ impl Oracle {
     }
 
     /// Some set of unanswered transactions committed, and some arbitration order explains all.
-    fn arbitrated(&self, model: Model) -> bool {
+    fn arbitrated(&self, model: Model, has_sessions: bool) -> bool {
         let unanswered: Vec<usize> = (0..self.all.len()).filter(|i| !self.all[*i].is_ok).collect();
         (0..1_u32 << unanswered.len()).any(|set| {
             let chosen = unanswered.iter().enumerate().filter(|(bit, _)| set & 1 << bit != 0);
             let mut members: Vec<usize> =
                 (0..self.all.len()).filter(|i| self.all[*i].is_ok).collect();
             members.extend(chosen.map(|(_, i)| *i));
-            permutations(&mut members, 0, &mut |order| self.explains(order, model))
+            permutations(&mut members, 0, &mut |order| self.explains(order, model, has_sessions))
         })
     }
 
     /// Whether this arbitration order of what committed explains all reads.
-    fn explains(&self, order: &[usize], model: Model) -> bool {
+    fn explains(&self, order: &[usize], model: Model, has_sessions: bool) -> bool {
         use Model::*;
         // The writes of every key: who, what, and whether its transaction wrote no more to it.
         let mut versions: BTreeMap<&Value, Vec<(usize, &Value, bool)>> = BTreeMap::new();
@@ -228,6 +234,13 @@ impl Oracle {
         }
         if model == ReadCommitted {
             return true;
+        }
+        for (position, &i) in order.iter().enumerate().filter(|_| has_sessions) {
+            if order[position + 1..].iter().any(|j| self.in_session(*j, i)) {
+                return false;
+            }
+            let earlier = order[..position].iter().filter(|j| self.in_session(**j, i));
+            visible[i] |= earlier.fold(0_u32, |set, j| set | 1_u32 << *j);
         }
         let directly = visible.clone();
         if model == ParallelSnapshotIsolation {

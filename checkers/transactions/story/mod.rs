@@ -1,14 +1,17 @@
 //! Explains an anomaly in sentences that can be checked against the counterexample's transactions.
 
+mod orders;
+
 use std::collections::BTreeSet;
 
 use super::Workload;
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
 use super::cycle::{ANTI, Link, OVERWRITES, PROCESS, READS};
+use super::level::Level;
 use super::parse::{INITIAL, NONE, elements};
-use super::reason::{Reason, reasons, sight};
-use super::tally::Proof;
+use super::reason::{Reason, reasons};
+use super::tally::{Proof, Violation};
 use crate::clock::Clock;
 use crate::words::{cycle, few};
 
@@ -17,12 +20,12 @@ use crate::words::{cycle, few};
 pub(super) fn tell(
     analysis: &Analysis<'_>,
     transactions: &[u32],
-    (anomaly, proof): (Anomaly, &Proof),
+    (violation, proof): (Violation, &Proof),
     clock: Clock,
 ) -> String {
     let is_named = vec![false; transactions.len()];
     let mut teller = Teller { analysis, clock, transactions, is_named };
-    let told = teller.proof(anomaly, proof);
+    let told = teller.proof(violation, proof);
     let others: Vec<String> = (1..)
         .zip(&teller.is_named)
         .filter(|(_, is_named)| !**is_named)
@@ -32,11 +35,16 @@ pub(super) fn tell(
         [] => String::new(),
         others => format!(" The proof also involves {}.", few(others, "and")),
     };
-    format!("{}: {told}{others}", title(anomaly))
+    format!("{}: {told}{others}", title(violation))
 }
 
 /// Adya's name with its common name, or the common name alone.
-fn title(anomaly: Anomaly) -> String {
+fn title(violation: Violation) -> String {
+    let anomaly = match violation {
+        Violation::Anomaly(anomaly) => anomaly,
+        Violation::Session(Level::StrongSessionCausal) => return "Causality violation".into(),
+        Violation::Session(_) => return "Session order violation".into(),
+    };
     let adya = |common: &str| format!("{anomaly} ({common})");
     match anomaly {
         Anomaly::DirtyWrite(_) => adya("write cycle"),
@@ -96,7 +104,7 @@ impl Teller<'_, '_> {
         }
     }
 
-    fn proof(&mut self, anomaly: Anomaly, proof: &Proof) -> String {
+    fn proof(&mut self, violation: Violation, proof: &Proof) -> String {
         let Analysis { parsed, .. } = self.analysis;
         match *proof {
             Proof::Cycle(ref links) => self.cycle(links),
@@ -116,8 +124,8 @@ impl Teller<'_, '_> {
             }
             Proof::Read { reader, write } => {
                 let (writer, reader) = (self.name(parsed.writer(write)), self.name(reader));
-                let then = match anomaly {
-                    Anomaly::AbortedRead => "aborted",
+                let then = match violation {
+                    Violation::Anomaly(Anomaly::AbortedRead) => "aborted",
                     _ => "then wrote the key again",
                 };
                 format!(
@@ -175,20 +183,8 @@ impl Teller<'_, '_> {
                 let (key, names) = (self.key(key), few(&names, "and"));
                 format!("the operations of {names} on {key} violate real-time order. {sentence}")
             }
-            Proof::Orders { ref writes, count } => {
-                let told: Vec<String> = writes
-                    .iter()
-                    .map(|write| {
-                        let writer = self.name(parsed.writer(*write));
-                        format!("{writer} {}", self.write(*write))
-                    })
-                    .collect();
-                format!(
-                    "{}. No read shows the order of these writes, and each of the {count} \
-                     possible orders creates a cycle.",
-                    few(&told, "and")
-                )
-            }
+            Proof::Orders(ref cases) => self.cases(cases),
+            Proof::CommitOrder(ref dependencies) => self.commit_order(dependencies),
             Proof::LostUpdate { one, other, key, version } => {
                 let (key, found) = (self.key(key), self.version(version));
                 let (one, other) = (self.name(one), self.name(other));
@@ -199,8 +195,8 @@ impl Teller<'_, '_> {
             }
             Proof::Fractured { reader, seen, missed } => {
                 let (writer, reader) = (self.name(parsed.writer(seen)), self.name(reader));
-                let but = match anomaly {
-                    Anomaly::ObservedTransactionVanishes => "but then missed",
+                let but = match violation {
+                    Violation::Anomaly(Anomaly::ObservedTransactionVanishes) => "but then missed",
                     _ => "but had missed",
                 };
                 let (seen, missed) = (self.write(seen), self.write(missed));
@@ -259,10 +255,7 @@ impl Teller<'_, '_> {
         let reason = reasons(parsed, versions, link).first().copied();
         let (from, to) = (self.name(link.from), self.name(link.to));
         let Some(Reason { key, version, next }) = reason else {
-            return match sight(parsed, versions, link) {
-                Some(sight) => self.seen(link, (&from, &to), sight),
-                None => self.in_time(link, &from, &to),
-            };
+            return self.in_time(link, &from, &to);
         };
         let name = self.key(key);
         let is_list = parsed.workload == Workload::ListAppend;
@@ -289,25 +282,6 @@ impl Teller<'_, '_> {
             }
         };
         format!("{from} precedes {to}, because {because}.")
-    }
-
-    /// An edge that is known from a third transaction, which saw both writers.
-    fn seen(
-        &mut self,
-        link: Link,
-        (from, to): (&str, &str),
-        (Reason { key, version, next }, reader): (Reason, u32),
-    ) -> String {
-        let (key, reader) = (self.key(key), self.name(reader));
-        let [older, newer] = [version, next].map(|write| self.analysis.written(write));
-        let did = match link.kind {
-            OVERWRITES => format!("wrote {older:#} to {key}"),
-            _ => format!("read {older:#} from {key}"),
-        };
-        format!(
-            "{from} precedes {to}, because {from} {did} and {to}'s {newer:#} is newer ({reader} \
-             saw both writers and read {newer:#})."
-        )
     }
 
     /// Both orders of a pair, and the cycle that each closes.

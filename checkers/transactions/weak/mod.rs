@@ -1,0 +1,132 @@
+//! Decides the levels from read committed to strong session causal in polynomial time.
+//!
+//! If T reads a key from W, every other writer of that key that is visible to T commits before W.
+//! A level holds if and only if these forced edges, the known dependencies and, where it counts,
+//! session order have no cycle (Biswas and Enea, "On the complexity of checking transactional
+//! consistency", OOPSLA 2019). The levels differ in which writers are visible:
+//!
+//! | level | visible to a read of T |
+//! | --- | --- |
+//! | read committed | none |
+//! | monotonic atomic view | those that T read from earlier |
+//! | read atomic | those that T reads from; with sessions also its predecessors |
+//! | causal | the transitive closure of that |
+
+mod atomic;
+mod causal;
+mod proof;
+
+use super::accesses::Accesses;
+use super::graph::compress;
+use super::level::Level;
+use super::model::Model;
+use super::parse::{INITIAL, NONE};
+use super::topological;
+use crate::limits::{Limits, Spent};
+pub(super) use proof::Dependency;
+
+/// Whether [`violation`] decides the level.
+pub(super) fn decides(level: Level) -> bool {
+    Level::StrongSessionCausal.implies(level) && level.implies(Model::ReadCommitted)
+}
+
+/// A cycle that violates the level, or one read of an overwritten initial value. From read atomic
+/// up, every transaction must be internally consistent.
+pub(super) fn violation(
+    accesses: &Accesses,
+    level: Level,
+    limits: &Limits<'_>,
+) -> Result<Option<Vec<Dependency>>, Spent> {
+    let mut graph = CommitGraph {
+        accesses,
+        has_sessions: level.has_sessions(),
+        is_transitive: level.implies(Model::Causal),
+        forced: Vec::new(),
+        starts: Vec::new(),
+        edges: Vec::new(),
+    };
+    if level.implies(Model::MonotonicAtomicView) && !graph.is_transitive {
+        atomic::from_reads(accesses, level.implies(Model::ReadAtomic), &mut graph.forced);
+        if graph.has_sessions {
+            atomic::from_sessions(accesses, &mut graph.forced);
+        }
+    }
+    let mut order = accesses.likely_order.clone();
+    loop {
+        let is_initial = |edge: &&Forced| accesses.writer_of(edge.version) == INITIAL;
+        if let Some(edge) = graph.forced.iter().find(is_initial) {
+            return Ok(Some(vec![graph.explain(*edge)]));
+        }
+        graph.index();
+        let predecessor = |node, index| graph.predecessor(node, index);
+        order = match topological::sort(accesses.transactions(), order, predecessor) {
+            Ok(order) => order,
+            Err(node) => return Ok(Some(graph.cycle(node))),
+        };
+        if !graph.is_transitive {
+            return Ok(None);
+        }
+        let contradicted = causal::contradicted_edges(&graph, &order, limits)?;
+        if contradicted.is_empty() {
+            return Ok(None);
+        }
+        graph.forced.extend(contradicted);
+        if graph.forced.len() * 2 * size_of::<Forced>() > limits.memory_bytes {
+            return Err(Spent::Memory);
+        }
+    }
+}
+
+/// `visible` commits before the writer of `version`: it wrote the same key, and it is visible to
+/// `reader`, which read `version`.
+#[derive(Debug, Clone, Copy)]
+struct Forced {
+    visible: u32,
+    reader: u32,
+    version: u32,
+}
+
+/// The constraints on the commit order.
+struct CommitGraph<'a> {
+    accesses: &'a Accesses,
+    has_sessions: bool,
+    is_transitive: bool,
+    forced: Vec<Forced>,
+    /// Known and forced edges by target, as indices into both lists one after the other.
+    starts: Vec<u32>,
+    edges: Vec<u32>,
+}
+
+impl CommitGraph<'_> {
+    fn index(&mut self) {
+        let known = self.accesses.known.iter().map(|link| link.to);
+        let forced = self.forced.iter().map(|edge| self.accesses.writer_of(edge.version));
+        let pairs: Vec<(u32, u32)> = known.chain(forced).zip(0..).collect();
+        (self.starts, self.edges) = compress(self.accesses.transactions() as usize, &pairs);
+    }
+
+    /// The directly visible transactions: the session predecessor, then the writer of each read.
+    fn visible(&self, node: u32, index: usize) -> Option<u32> {
+        match index {
+            0 if self.has_sessions => Some(self.accesses.previous[node as usize]),
+            0 => Some(NONE),
+            _ => Some(self.accesses.writer_of(*self.accesses.reads_of(node).get(index - 1)?)),
+        }
+    }
+
+    /// The known or forced edge at an index after those of [`Self::visible`].
+    fn edge(&self, node: u32, index: usize) -> Option<usize> {
+        let offset = index.checked_sub(self.accesses.reads_of(node).len() + 1)?;
+        let at = self.starts[node as usize] as usize + offset;
+        (at < self.starts[node as usize + 1] as usize).then(|| self.edges[at] as usize)
+    }
+
+    fn predecessor(&self, node: u32, index: usize) -> Option<u32> {
+        self.visible(node, index).or_else(|| {
+            let (edge, known) = (self.edge(node, index)?, &self.accesses.known);
+            Some(
+                known.get(edge).map_or_else(|| self.forced[edge - known.len()].visible, |l| l.from),
+            )
+        })
+    }
+}
