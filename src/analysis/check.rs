@@ -137,7 +137,11 @@ fn finish(reading: &Reading, finding: Finding) -> Finding {
 
 /// Runs a check with limits of which one is time. The checkers are pure: it is here that there is a
 /// clock.
-fn within<T>(time: Duration, limits: Limits<'_>, check: impl FnOnce(Limits<'_>) -> T) -> T {
+pub(crate) fn within<T>(
+    time: Duration,
+    limits: Limits<'_>,
+    check: impl FnOnce(Limits<'_>) -> T,
+) -> T {
     let begun = Instant::now();
     let is_over = || begun.elapsed() >= time;
     check(Limits { is_over: Some(&is_over), ..limits })

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::history::History;
-use splitbrain_checkers::transactions::{self, Model, Standing, Transactions, Workload};
+use splitbrain_checkers::transactions::{self, Workload};
 
 /// What was found of the transactions of a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -16,7 +16,7 @@ pub struct Isolation {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Level {
-    pub level: Model,
+    pub level: transactions::Level,
     /// Whether a complete check found nothing that it forbids (`true`) or something (`false`); `None` if
     /// neither is known.
     pub held: Option<bool>,
@@ -53,22 +53,15 @@ pub fn isolation(
     options: &Options<'_>,
     unfinished: Option<&str>,
 ) -> Option<Isolation> {
-    let workload = match checker {
-        "list-append" => Workload::ListAppend,
-        "rw-register" => Workload::RwRegister,
-        _ => return None,
-    };
-    let found: Transactions = transactions::analyse(history, workload, options).ok()?;
+    let found = transactions::survey(history, Workload::of(checker)?, options).ok()?;
     let nothing_read = (found.reads == 0).then_some("no acknowledged transaction read a key");
     let unfinished = unfinished.or(nothing_read);
-    let levels = found.models.iter().map(|verdict| {
-        let (held, because) = match (&verdict.standing, unfinished) {
-            (Standing::Refuted { by }, _) => (Some(false), by.name()),
-            (Standing::Unknown { reason }, None) => (None, reason.clone()),
-            (_, Some(reason)) => (None, reason.to_string()),
-            (Standing::NotRefuted, None) => (Some(true), String::new()),
+    let levels = found.levels.iter().map(|verdict| {
+        let (held, because) = match unfinished {
+            Some(reason) if verdict.holds != Some(false) => (None, reason.to_string()),
+            _ => (verdict.holds, verdict.reason.clone()),
         };
-        Level { level: verdict.model, held, because }
+        Level { level: verdict.level, held, because }
     });
     Some(Isolation { transactions: found.committed, levels: levels.collect() })
 }
@@ -76,6 +69,7 @@ pub fn isolation(
 #[cfg(test)]
 pub mod tests {
     use splitbrain_checkers::notation;
+    use splitbrain_checkers::transactions::Model;
 
     use super::*;
 

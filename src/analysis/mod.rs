@@ -186,9 +186,12 @@ fn judge(recorded: &Recorded) -> Judged {
         whole_run(finding)
     });
     for check in &plan.workload.checks {
-        let (checker, isolation) = match check {
-            Check::Model(name) => (registry::find(name), None),
-            Check::Isolation(isolation) => (Some(data_type.checker()), Some(*isolation)),
+        let (checker, isolation) = match (check.level(), check) {
+            (Some(level), _) => {
+                let (checker, isolation) = level.select(data_type.checker());
+                (Some(checker), isolation)
+            }
+            (None, Check::Model(name)) => (registry::find(name), None),
             _ => continue,
         };
         let options = Options { isolation, initial: (data_type.beginning)(), ..options.clone() };

@@ -11,7 +11,7 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::Model as Isolation;
+use splitbrain_checkers::transactions::{Level, Model as Isolation};
 
 use super::Request;
 use super::expect::Expectation;
@@ -179,7 +179,8 @@ pub enum Check {
     Convergent,
     Available,
     Durable,
-    /// Another model of the data type; a name in the checkers' registry.
+    /// Another model of the data type, by its name in the checkers' registry, or an isolation level
+    /// that the next variant cannot express.
     Model(&'static str),
     /// What transactions were promised.
     Isolation(Isolation),
@@ -208,6 +209,19 @@ impl Check {
         common.chain(models.map(|name| (name, Check::Model(name)))).collect()
     }
 
+    /// The check of an isolation level.
+    pub fn of_level(level: Level) -> Check {
+        match level {
+            Level::Model(model) => Check::Isolation(model),
+            level => Check::Model(level.name()),
+        }
+    }
+
+    /// The isolation level that it checks, if any.
+    pub fn level(self) -> Option<Level> {
+        Level::find(self.as_str()).filter(|level| Check::of_level(*level) == self)
+    }
+
     /// The name in a workload.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -224,7 +238,7 @@ const ISOLATION: &str = "isolation ";
 /// By its name.
 impl Serialize for Check {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let kind = if matches!(self, Check::Isolation(_)) { ISOLATION } else { "" };
+        let kind = if self.level().is_some() { ISOLATION } else { "" };
         serializer.collect_str(&format_args!("{kind}{}", self.as_str()))
     }
 }
@@ -233,10 +247,7 @@ impl<'de> Deserialize<'de> for Check {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Check, D::Error> {
         let name = String::deserialize(deserializer)?;
         let check = match name.strip_prefix(ISOLATION) {
-            Some(name) => {
-                let mut all = Isolation::ALL.into_iter();
-                all.find(|isolation| isolation.name() == name).map(Check::Isolation)
-            }
+            Some(name) => Level::find(name).map(Check::of_level),
             None => {
                 let common = Check::COMMON.iter().find(|(common, _)| *common == name);
                 let model = || registry::find(&name).map(|checker| Check::Model(checker.name));

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Name};
-use splitbrain_checkers::transactions::Model as Isolation;
+use splitbrain_checkers::transactions::Level;
 
 use super::data::{self, DataFields};
 use super::document::{Entry, Kind, Node};
@@ -81,7 +81,7 @@ const ISOLATION: Schema = Schema {
     fields: &[(
         "isolation",
         "serializable",
-        Shape::Word(|| Isolation::ALL.map(Isolation::name).to_vec()),
+        Shape::Word(|| Level::all().map(Level::name).collect()),
     )],
 };
 const WORKLOAD: Schema = Schema { what: "a workload", fields: &FIELDS };
@@ -394,8 +394,8 @@ fn isolation(reader: &Reader, item: &Node, data_type: &DataType) -> Option<Check
         reader.refuse(&entry.key_bytes, message, "use `type: list-append`, or remove the check");
         return None;
     }
-    let known = Isolation::ALL.map(|isolation| (isolation.name(), isolation));
-    reader.word(&entry.value, "isolation", &known).map(Check::Isolation)
+    let known: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();
+    reader.word(&entry.value, "isolation", &known).map(Check::of_level)
 }
 
 /// How long clients run: all phases but the settling.

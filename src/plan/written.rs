@@ -88,7 +88,7 @@ pub fn written(workload: &Workload, target: &str, set: &[String], about: &str) -
         _ => true,
     };
     let checks = workload.checks.iter().filter(applies).map(|check| match check {
-        Check::Isolation(isolation) => format!("{{ isolation: {} }}", isolation.name()),
+        check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
         _ => check.as_str().to_string(),
     });
     text + &format!("\ncheck: [{}]\n", joined(checks))
@@ -270,7 +270,7 @@ mod tests {
         let workload = read_back(&format!(
             "type: list-append\npromise: 'no \"seat\": sold twice'\n\
              transaction: {{ length: 2..3, reads: 20%, appends: alone }}\n\
-             check: [list-append, {{ isolation: serializable }}]\n{phases}"
+             check: [list-append, {{ isolation: serializable }}, {{ isolation: strong-session-causal }}]\n{phases}"
         ));
         let set = ["pre-vote=true", "find-by=name", "n=5"].map(String::from);
         let path = "/a b/\u{85}\u{1f98a}\\\"$.yaml";

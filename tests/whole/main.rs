@@ -10,6 +10,7 @@ mod browser;
 mod bugs;
 mod built_in_recipes;
 mod check;
+mod check_isolation;
 mod ci;
 mod clocks;
 mod cost;

@@ -4,9 +4,13 @@ use std::time::Duration;
 
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::history::History;
+use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::transactions::{self, Workload};
 
 use super::{Beginning, initial_from_reads, within};
+
+/// The step limit of the searches, so that a note does not delay the result for long.
+const STEPS: u64 = 200_000;
 
 /// Two notes: every anomaly with its count, and the strongest isolation levels that hold. Empty
 /// for other models. This analyses the history again, within `time`.
@@ -16,22 +20,18 @@ pub(crate) fn isolation_notes(
     (beginning, options): (&Beginning, &Options<'_>),
     time: Duration,
 ) -> Vec<String> {
-    let workload = match checker.name {
-        "list-append" => Workload::ListAppend,
-        "rw-register" => Workload::RwRegister,
-        _ => return Vec::new(),
-    };
+    let Some(workload) = Workload::of(checker.name) else { return Vec::new() };
     let initial = match beginning {
         Beginning::Known(value) => value.clone(),
         Beginning::Unknown => initial_from_reads(history),
     };
-    let analysed = within(time, options.limits, |limits| {
-        transactions::analyse(history, workload, &Options { initial, limits, ..options.clone() })
+    let analysed = within(time, Limits { steps: STEPS, ..options.limits }, |limits| {
+        transactions::survey(history, workload, &Options { initial, limits, ..options.clone() })
     });
     let Ok(found) = analysed else { return Vec::new() };
     let anomalies: Vec<String> =
-        found.anomalies.iter().map(|found| format!("{} {}", found.count, found.anomaly)).collect();
-    let levels: Vec<&str> = found.strongest.iter().map(|level| level.name()).collect();
+        found.anomalies.iter().map(|(name, count)| format!("{count} {name}")).collect();
+    let levels: Vec<&str> = found.strongest().iter().map(|level| level.name()).collect();
     let levels = if levels.is_empty() { "none".to_owned() } else { levels.join(", ") };
     vec![
         format!("anomalies: {}", anomalies.join(", ")),

@@ -39,13 +39,17 @@ impl Isolated {
     /// What all runs say together: one anomaly refutes, however often there was none.
     pub fn isolation(&self) -> Option<Isolation> {
         let together = |one: Isolation, other: &Isolation| {
-            let worse = |(one, other): (Level, &Level)| match (one.held, other.held) {
-                (Some(false), _) | (None, None) | (None, Some(true)) => one,
-                (Some(true), Some(true)) | (_, Some(false)) | (Some(true), None) => other.clone(),
+            // Runs stored by earlier releases have fewer levels.
+            let worse = |one: Level| {
+                let other = other.levels.iter().find(|other| other.level == one.level)?;
+                Some(match (one.held, other.held) {
+                    (Some(false), _) | (None, None | Some(true)) => one,
+                    (Some(true), _) | (None, Some(false)) => other.clone(),
+                })
             };
             Isolation {
                 transactions: one.transactions + other.transactions,
-                levels: one.levels.into_iter().zip(&other.levels).map(worse).collect(),
+                levels: one.levels.into_iter().filter_map(worse).collect(),
             }
         };
         let mut found = self.found();

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use splitbrain_checkers::registry;
+use splitbrain_checkers::transactions::Level;
 
 use super::{fault, loading};
 use crate::cli::{ListArguments, Listing};
@@ -74,6 +75,10 @@ const WORKLOAD_CHECK: Kind = Kind {
 const MODEL: Kind = Kind {
     value: "models of a recorded history, for `splitbrain check --model`",
     heading: "models of a recorded history (`splitbrain check --model`)",
+};
+const LEVEL: Kind = Kind {
+    value: "isolation levels",
+    heading: "isolation levels (`check --isolation`, `{ isolation: LEVEL }` in a workload)",
 };
 
 /// Kinds of figures.
@@ -186,6 +191,7 @@ fn checkers() -> Vec<Entry> {
     let models = registry::CHECKERS.iter().map(|model| (model.name, model.about, MODEL));
     of_run
         .chain(models)
+        .chain(Level::all().map(|level| (level.name(), level.about(), LEVEL)))
         .map(|(name, about, kind)| Entry { kind: Some(kind), ..entry(name, about) })
         .collect()
 }

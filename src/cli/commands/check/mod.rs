@@ -2,6 +2,7 @@
 
 mod folder;
 mod likely;
+mod plume;
 mod print;
 mod remarks;
 mod runs;
@@ -16,6 +17,7 @@ use splitbrain_checkers::format::{self, FormatError, Problem, Reading, Recorded,
 use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::registry;
+use splitbrain_checkers::transactions::Level;
 
 use super::{fault, refuse};
 use crate::analysis::check::{
@@ -40,6 +42,9 @@ pub fn check(arguments: &CheckArguments) -> Exit {
     if is_folder && !arguments.together {
         return folder::check(checker, arguments);
     }
+    if let Some((finding, completions)) = plume::prove(checker, arguments) {
+        return print_valid(&finding, completions, checker, arguments);
+    }
     let recorded = match is_folder {
         true => runs::read_together(&arguments.history),
         false => read_file(&arguments.history),
@@ -52,7 +57,8 @@ pub fn check(arguments: &CheckArguments) -> Exit {
     if examined.finding.validity.is_invalid() {
         let options = options(arguments, examined.reading.clock);
         let (history, time) = (&examined.reading.history, arguments.time_limit);
-        let notes = isolation_notes(checker, history, (&arguments.initial, &options), time);
+        let beginning = beginning(arguments, &examined.notes);
+        let notes = isolation_notes(checker, history, (beginning, &options), time);
         examined.notes.extend(notes);
     }
     let Examined { reading, finding, notes } = &examined;
@@ -79,6 +85,31 @@ pub fn check(arguments: &CheckArguments) -> Exit {
     // The process ends here, and to free millions of operations one by one takes its time.
     std::mem::forget(examined);
     exit
+}
+
+/// Prints the result of [`plume::prove`] as the general path would.
+fn print_valid(
+    finding: &Finding,
+    completions: Completions,
+    checker: &Checker,
+    arguments: &CheckArguments,
+) -> Exit {
+    let mut notes = vec![format::plume::NOTE.to_owned()];
+    notes.extend(session_note(finding, checker, arguments));
+    if arguments.json {
+        let (invocations, notes) = (finding.operations, &notes);
+        let answer = Answer { finding, invocations, completions, problems: &[], notes, part: None };
+        match serde_json::to_string_pretty(&answer) {
+            Ok(text) => println!("{text}"),
+            Err(error) => return fault(error),
+        }
+        return Exit::Valid;
+    }
+    print::head(finding, checker, &completions, &notes).iter().for_each(|line| println!("{line}"));
+    if arguments.shrink.is_some() {
+        println!("{}", shrink::why_none(&finding.validity));
+    }
+    Exit::Valid
 }
 
 /// What to say to one who gave no model: those that suit the history, and all.
@@ -142,11 +173,31 @@ fn examine(
         return Err(Refusal::Misfit(what));
     }
     let options = options(arguments, reading.clock);
-    let beginning = &arguments.initial;
+    let beginning = beginning(arguments, &notes);
     let mut finding = run_from(checker, &reading, beginning, &options, arguments.time_limit)
         .map_err(Refusal::Misfit)?;
     remarks::remark(&mut finding, &reading.history.operations, (checker, beginning, &options));
+    notes.extend(session_note(&finding, checker, arguments));
     Ok(Examined { reading, finding, notes })
+}
+
+/// Plume's format defines the initial value itself.
+fn beginning<'a>(arguments: &'a CheckArguments, notes: &[String]) -> &'a Beginning {
+    static NIL: Beginning = Beginning::Known(Value::Nil);
+    if plume::is_source(notes) { &NIL } else { &arguments.initial }
+}
+
+/// Other tools include session order in read atomic and causal, so a pass here could mislead.
+fn session_note(
+    finding: &Finding,
+    checker: &Checker,
+    arguments: &CheckArguments,
+) -> Option<String> {
+    let stronger = Level::selected(checker, arguments.isolation)?.with_sessions()?.name();
+    finding
+        .validity
+        .is_valid()
+        .then(|| format!("to check session order, use --isolation {stronger}"))
 }
 
 fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {

@@ -8,7 +8,7 @@ use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Operation, Outcome};
 
-use super::{Completions, Examined};
+use super::{Completions, Examined, plume};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text::{columns, count, left, plain, right, thousands};
 
@@ -36,19 +36,28 @@ fn lines(examined: &Examined, checker: &Checker, width: Option<usize>) -> Vec<St
         let more = count(reading.problems.len() - PROBLEMS_SHOWN, "more problem", "more problems");
         head.push(format!("{more} (--json lists all)"));
     }
-    head.push(headline(finding, checker));
-    head.push(totals(&reading.history.operations));
-    head.extend(notes.iter().map(|note| format!("note: {note}")));
+    head.extend(self::head(finding, checker, &Completions::of(&reading.history.operations), notes));
     let mut lines: Vec<String> = head.into_iter().flat_map(prose).collect();
     if let Some(witness) = finding.validity.witness() {
         lines.push(String::new());
-        lines.extend(table(witness, reading.clock));
+        lines.extend(table(witness, reading.clock, plume::is_source(notes)));
         lines.push(String::new());
         lines.extend(prose(witness.sentence.clone()));
         let instead = witness.instead.iter().map(|text| format!("In a correct store, {text}."));
         lines.extend(instead.flat_map(prose));
     }
     lines
+}
+
+/// The result, the totals and the notes.
+pub(super) fn head(
+    finding: &Finding,
+    checker: &Checker,
+    completions: &Completions,
+    notes: &[String],
+) -> Vec<String> {
+    let notes = notes.iter().map(|note| format!("note: {note}"));
+    [headline(finding, checker), totals(completions)].into_iter().chain(notes).collect()
 }
 
 /// `invalid: not linearizable: 127 of 212 keys`.
@@ -68,15 +77,15 @@ fn headline(finding: &Finding, checker: &Checker) -> String {
     }
 }
 
-fn totals(operations: &[Operation]) -> String {
-    let Completions { ok, fail, info, open } = Completions::of(operations);
+fn totals(&Completions { ok, fail, info, open }: &Completions) -> String {
+    let all = count(ok + fail + info + open, "invocation", "invocations");
     let [ok, fail, info, open] = [ok, fail, info, open].map(|number| thousands(number as u64));
-    let all = count(operations.len(), "invocation", "invocations");
     format!("{all}: {ok} ok, {fail} fail, {info} info, {open} without completion")
 }
 
 /// The counterexample's operations, one per row. A column that is empty in every row is omitted.
-fn table(witness: &Witness, clock: Clock) -> Vec<String> {
+/// Without times, operations are located by their line.
+fn table(witness: &Witness, clock: Clock, by_line: bool) -> Vec<String> {
     let all = &witness.operations;
     let key = |operation: &Operation| {
         operation.key.as_deref().map(|key| abbreviate::name(key).into_owned())
@@ -86,10 +95,11 @@ fn table(witness: &Witness, clock: Clock) -> Vec<String> {
         .zip(all)
         .map(|(number, operation)| {
             let is_transaction = operation.f.as_str() == "txn";
+            let end = operation.complete.map_or("never".into(), |end| clock.instant(end));
             [
                 if is_transaction { format!("T{number}") } else { String::new() },
-                clock.instant(operation.invoke),
-                operation.complete.map_or("never".into(), |end| clock.instant(end)),
+                if by_line { operation.index.to_string() } else { clock.instant(operation.invoke) },
+                if by_line { String::new() } else { end },
                 operation.process.to_string(),
                 operation.node.as_deref().map(abbreviate::name).unwrap_or_default().into_owned(),
                 key(operation).filter(|_| one_key.is_none()).unwrap_or_default(),
@@ -99,8 +109,8 @@ fn table(witness: &Witness, clock: Clock) -> Vec<String> {
             .map(|cell| plain(&cell))
         })
         .collect();
-    let head =
-        ["", "start", "end", "process", "node", "key", "type", "operation"].map(String::from);
+    let start = if by_line { "line" } else { "start" };
+    let head = ["", start, "end", "process", "node", "key", "type", "operation"].map(String::from);
     let widths: Vec<(usize, usize)> = (0..head.len() - 1)
         .map(|column| (column, rows.iter().map(|row| columns(&row[column])).max().unwrap_or(0)))
         .filter(|(_, width)| *width > 0)

@@ -22,7 +22,7 @@ use splitbrain_checkers::history::{History, Operation, Time};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::shrink::{Shrunk, shrink_from};
 
-use super::{Examined, examine};
+use super::{Examined, examine, plume};
 use crate::cli::CheckArguments;
 use crate::support::text::{count, thousands};
 
@@ -69,6 +69,20 @@ pub(super) fn write(
     checker: &Checker,
     arguments: &CheckArguments,
 ) -> io::Result<Option<Part>> {
+    if let Some(witness) = examined.finding.validity.witness()
+        && plume::is_source(&examined.notes)
+    {
+        let (kept, whole) = (&witness.operations, &examined.reading.history.operations);
+        let text = plume::excerpt(kept, whole);
+        fs::write(file, &text)?;
+        return Ok(Some(Part {
+            file: file.to_path_buf(),
+            operations: kept.len(),
+            of: whole.len(),
+            is_smallest: witness.is_minimal(),
+            is_abridged: text != plume::excerpt(kept, kept),
+        }));
+    }
     let Some(shrunk) = smallest(examined, checker, arguments) else { return Ok(None) };
     fs::write(file, write_history(&shrunk.history, examined.reading.clock))?;
     let (part, whole) = (&shrunk.history.operations, &examined.reading.history.operations);

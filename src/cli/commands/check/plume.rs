@@ -1,0 +1,94 @@
+//! Histories in Plume's text format.
+
+use std::collections::HashSet;
+use std::fs::File;
+use std::io::Read;
+
+use splitbrain_checkers::checker::Checker;
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::format::plume::{self, Table};
+use splitbrain_checkers::history::{Operation, Outcome, Value};
+use splitbrain_checkers::limits::Limits;
+use splitbrain_checkers::transactions::{Level, Workload, prove_plume};
+
+use super::Completions;
+use crate::analysis::check::{read_bytes, within};
+use crate::cli::CheckArguments;
+
+/// How many bytes are read to recognise the format.
+const PEEK: u64 = 4096;
+
+/// Whether the notes are those of a history in this format.
+pub(super) fn is_source(notes: &[String]) -> bool {
+    notes.iter().any(|note| note == plume::NOTE)
+}
+
+/// The fast path for a valid, uncompressed file. Everything else, errors included, is left to the
+/// general path.
+pub(super) fn prove(
+    checker: &Checker,
+    arguments: &CheckArguments,
+) -> Option<(Finding, Completions)> {
+    let level = Level::selected(checker, arguments.isolation)?;
+    let path = &arguments.history;
+    // A pipe can be read only once.
+    if Workload::of(checker.name) != Some(Workload::RwRegister) || !path.is_file() {
+        return None;
+    }
+    let mut start = Vec::new();
+    File::open(path).ok()?.take(PEEK).read_to_end(&mut start).ok()?;
+    if !plume::is_plume(&start) {
+        return None;
+    }
+    let table = Table::parse(&read_bytes(path).ok()?);
+    let limits = Limits { memory_bytes: arguments.memory_limit, ..Limits::default() };
+    let finding = within(arguments.time_limit, limits, |it| prove_plume(&table, level, &it))?;
+    let (ok, fail) = table.outcomes();
+    Some((finding, Completions { ok, fail, info: 0, open: 0 }))
+}
+
+/// A counterexample as text, without its reads of other transactions' writes. JSON Lines cannot
+/// express session order without real-time order.
+pub(super) fn excerpt(kept: &[Operation], all: &[Operation]) -> String {
+    let indices: HashSet<u64> = kept.iter().map(|operation| operation.index).collect();
+    let others = all.iter().filter(|operation| !indices.contains(&operation.index));
+    let removed: HashSet<_> =
+        others.flat_map(steps).filter(|step| step.0 == "w").map(|step| (step.1, step.2)).collect();
+    let mut text = String::new();
+    for (number, operation) in (0_i64..).zip(kept) {
+        let id = if operation.outcome == Outcome::Ok { number } else { -1 };
+        for (f, key, value) in steps(operation).filter(|it| !removed.contains(&(it.1, it.2))) {
+            let value = if *value == Value::Nil { &Value::Int(0) } else { value };
+            text += &format!("{f}({key},{value},{},{id})\n", operation.process);
+        }
+    }
+    text
+}
+
+/// The function, key and value of each step.
+fn steps(operation: &Operation) -> impl Iterator<Item = (&str, &Value, &Value)> {
+    fn items(value: &Value) -> &[Value] {
+        if let Value::List(items) = value { items } else { &[] }
+    }
+    let all = if operation.outcome == Outcome::Ok { &operation.output } else { &operation.input };
+    items(all).iter().filter_map(|step| match items(step) {
+        [Value::Text(f), key, value] => Some((f.as_str(), key, value)),
+        _ => None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::format;
+
+    use super::*;
+
+    #[test]
+    fn an_excerpt_omits_reads_of_removed_writes() {
+        let text = "w(1,5,0,7)\nw(2,6,1,-1)\nr(1,5,0,8)\nr(2,6,0,8)\nr(3,0,0,8)\nr(3,9,0,8)\n";
+        let recorded = format::read_recorded(text.as_bytes()).unwrap();
+        assert!(is_source(&recorded.notes));
+        let all = &recorded.reading.history.operations;
+        assert_eq!(excerpt(&all[1..], all), "w(2,6,1,-1)\nr(2,6,0,1)\nr(3,0,0,1)\nr(3,9,0,1)\n");
+    }
+}
