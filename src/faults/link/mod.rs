@@ -6,6 +6,7 @@ mod regions;
 mod selection;
 mod values;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::{io, iter};
 
@@ -135,7 +136,13 @@ impl Injector for BadLinks {
     }
 
     fn label(&self, nodes: &str, options: &Options) -> Option<String> {
-        let is_implied = nodes == ALL_NODES || options.text("to").is_some_and(|to| to == nodes);
+        let is_implied = match self.default_nodes(options) {
+            Choice::Nodes(named) => {
+                let named: BTreeSet<&str> = named.iter().map(|name| name.as_str()).collect();
+                nodes == ALL_NODES || named == nodes.split(' ').collect::<BTreeSet<&str>>()
+            }
+            _ => nodes == ALL_NODES,
+        };
         is_implied.then(|| format!("link {options}"))
     }
 
@@ -201,6 +208,16 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_label_omits_nodes_that_the_options_name() {
+        let mut options = Options::default();
+        options.set("hold", true.into());
+        options.set("to", json!(["n2", "n1"]));
+        let label = |nodes| crate::faults::label(LINK.name, nodes, &options);
+        assert_eq!(label("n1 n2"), "link hold, to [n2, n1]");
+        assert_eq!(label("n3"), "link hold, to [n2, n1] on n3");
+    }
 
     #[test]
     fn a_cluster_has_to_have_such_links() {
