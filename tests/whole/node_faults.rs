@@ -77,7 +77,7 @@ fn a_wipe_leaves_only_the_recipes_files() {
     // The disk's own faults must not get in the way.
     let phase = "{ faults: [{ disk: { node: n3, errors: write }, for: 1s }, \
                  { power-cut: { node: n3, wipe: true }, from: 500ms }], for: 1500ms }";
-    let phases = ["healthy: 1s", phase, "healthy: 1s"];
+    let phases = ["healthy: 1s", phase, "settle: 2s"];
     let mut run = scene.start(&["run", &light(&scene, &phases), "--target", &target]);
     run.end();
     let seen = faults(&run.run())[1]["seen"].to_string();
