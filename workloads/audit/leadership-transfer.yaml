@@ -14,10 +14,10 @@ phases:
   - repeat: 5
     phases:
       - faults:
-          - { link: { node: primary, delay: 200ms } }
+          - { link: { to: primary, delay: 250ms }, until: { event: others-end, plus: 1s } }
           - { admin: transfer-leader, from: 1s }
         roles: fixed
-        for: 3s
+        for: 90s
       - healthy: 1s
   - settle: 60s
 

@@ -14,8 +14,8 @@ phases:
   - repeat: 5
     phases:
       - faults:
-          - { partition: { isolate: primary }, until: write-elsewhere }
           - { link: { delay: 100ms }, until: others-end }
+          - { partition: { isolate: primary }, from: 1s, until: write-elsewhere }
         roles: fixed
         for: 90s
       - healthy: 1s
