@@ -37,7 +37,7 @@ pub enum AnyCommand {
     /// Runs schedules with network, process, clock and disk faults and with operations such as a
     /// leadership transfer. They find stale reads and lost writes that clean partitions miss. Each
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
-    #[command(display_order = 2)]
+    #[command(display_order = 3)]
     Audit(Box<AuditArguments>),
     /// Start a cluster and keep it up, to inject faults by hand
     ///

@@ -83,6 +83,11 @@ impl Schedule {
         self.name == CLEAN_PARTITIONS
     }
 
+    /// Whether it tests little unless a new leader takes over.
+    pub fn is_about_failover(&self) -> bool {
+        ["slow-election", "pause-leader", "kill-leader"].contains(&self.name)
+    }
+
     /// Whether the limit applies to it. Only the clean partitions have enough operations for
     /// availability and latency percentiles, and sides between which to fail over.
     pub fn measures(&self, limit: &Limit) -> bool {

@@ -195,7 +195,8 @@ impl Execution<'_> {
         if data.scope.version.is_some() {
             self.state().subject.version.clone_from(&data.scope.version);
         }
-        Ok(ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?))
+        let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
+        Ok(result.requiring_failover(&self.state().results))
     }
 }
 

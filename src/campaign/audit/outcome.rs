@@ -90,20 +90,18 @@ pub fn decide(results: &[ScheduleResult], expected: &[Kind]) -> Outcome {
     Outcome { status, label, headline, cap, reasons, excused }
 }
 
-/// The reasons of its run, except those about the run's own CAP verdict.
+/// The reasons of its run, except those about the run's own CAP verdict, and why it was not tested if
+/// the run does not say so.
 fn reasons_of(result: &ScheduleResult) -> Vec<Reason> {
-    match (&result.run, result.gap()) {
-        (Some(run), _) => {
-            run.outcome.reasons.iter().filter(|it| it.source != Source::Verdict).cloned().collect()
-        }
-        (None, None | Some((Cause::Unsupported, _))) => Vec::new(),
-        (None, Some((_, why))) => vec![Reason {
-            source: Source::Incomplete,
-            name: result.name.clone(),
-            status: Status::Unknown,
-            message: why.into(),
-        }],
-    }
+    let of_run = || result.run.iter().flat_map(|run| &run.outcome.reasons);
+    let is_explained = of_run().any(|reason| reason.source != Source::Limit);
+    let gap = result.gap().filter(|_| result.is_open() && !is_explained).map(|(_, why)| Reason {
+        source: Source::Incomplete,
+        name: result.name.clone(),
+        status: Status::Unknown,
+        message: why.into(),
+    });
+    of_run().filter(|reason| reason.source != Source::Verdict).cloned().chain(gap).collect()
 }
 
 /// No expected verdict excuses a crash, a logged error, a violation of `durable`, a limit or an

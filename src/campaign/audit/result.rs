@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::availability::{Class, Outages};
 use splitbrain_checkers::finding::Validity;
 
-use super::battery::{FaultClass, Schedule};
+use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use crate::analysis::{CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -177,6 +177,22 @@ impl ScheduleResult {
             finding,
             run: Some(run),
         }
+    }
+
+    /// A clean run without a leader change tested no failover, if the target did fail over in the clean
+    /// partitions. `others` are the results so far.
+    pub fn requiring_failover(mut self, others: &[ScheduleResult]) -> ScheduleResult {
+        let changes = |it: &ScheduleResult| it.score().map(|score| score.effort.leader_changes);
+        let fails_over =
+            others.iter().any(|it| it.name == CLEAN_PARTITIONS && changes(it) > Some(0));
+        let is_required = Schedule::named(&self.name).is_some_and(Schedule::is_about_failover);
+        if fails_over && is_required && self.finding == Finding::Clean && changes(&self) == Some(0)
+        {
+            let reason =
+                "the leader did not change, although it did in the clean partitions".into();
+            self.finding = Finding::NotTested { cause: Cause::Undecided, reason };
+        }
+        self
     }
 
     pub fn anomalies(&self) -> &[Anomaly] {

@@ -1,6 +1,7 @@
 //! Scorecards of synthetic runs.
 
 use std::path::Path;
+use std::sync::LazyLock;
 
 use quick_junit::Report;
 use splitbrain_checkers::finding::Validity;
@@ -35,11 +36,12 @@ fn changed(change: impl FnOnce(&mut RunData)) -> RunData {
 
 /// An audit in which all other schedules are clean.
 fn card(results: &[ScheduleResult], expected: &[Kind]) -> Scorecard {
-    let clean = result("kill-all", synthetic::consistent());
+    static CLEAN: LazyLock<ScheduleResult> =
+        LazyLock::new(|| result("kill-all", synthetic::consistent()));
     let of = |schedule: &Schedule| {
         let given = results.iter().find(|result| result.name == schedule.name).cloned();
         let (name, class) = (schedule.name.into(), schedule.class);
-        given.unwrap_or(ScheduleResult { name, class, ..clean.clone() })
+        given.unwrap_or(ScheduleResult { name, class, ..CLEAN.clone() })
     };
     let subject = Subject {
         target: "etcd".into(),
@@ -148,6 +150,20 @@ fn cp_requires_every_supported_network_schedule() {
 }
 
 #[test]
+fn an_election_that_never_happened_was_not_tested_if_the_target_fails_over() {
+    let with_changes = |name: &str, changes: usize| {
+        let mut result = result(name, synthetic::consistent());
+        result.run.as_mut().unwrap().score.effort.leader_changes = changes;
+        result
+    };
+    for (clean, slow, exit) in [(1, 0, Exit::Unknown), (1, 1, Exit::Valid), (0, 0, Exit::Valid)] {
+        let others = [with_changes("clean-partitions", clean)];
+        let slow = with_changes("slow-election", slow).requiring_failover(&others);
+        assert_eq!(card(&[slow], &[]).exit(), exit, "{clean}");
+    }
+}
+
+#[test]
 fn an_unsupported_class_has_no_cells() {
     let card = card(&[not_tested("power-cut", Cause::Unsupported)], &[]);
     assert_eq!(cells(&card, FaultClass::Disk), None);
@@ -167,8 +183,8 @@ fn a_counterexample_outweighs_missing_evidence() {
 
 #[test]
 fn an_expected_verdict_excuses_neither_crashes_nor_limits_nor_unverified_faults() {
-    let ap = || result("clean-partitions", synthetic::lost_writes());
-    let exit = |data| card(&[ap(), result("kill-all", data)], &[Kind::AP]).exit();
+    let ap = result("clean-partitions", synthetic::lost_writes());
+    let exit = |data| card(&[ap.clone(), result("kill-all", data)], &[Kind::AP]).exit();
     assert_eq!(exit(synthetic::lost_writes()), Exit::Valid);
     let mut crashed = synthetic::stale_reads();
     crashed.findings[0].check = CRASH_FREE.into();
@@ -193,8 +209,9 @@ fn without_the_network_class_there_is_no_verdict_and_none_is_needed() {
 
 #[test]
 fn the_outputs_fit_and_escape_and_the_scorecard_reads_back() {
-    let mut results: Vec<ScheduleResult> =
-        BATTERY[..5].iter().map(|it| result(it.name, synthetic::hostile())).collect();
+    let violated = result("slow-election", synthetic::hostile());
+    let named = |it: &Schedule| ScheduleResult { name: it.name.into(), ..violated.clone() };
+    let mut results: Vec<ScheduleResult> = BATTERY[..5].iter().map(named).collect();
     let hostile = format!("<script>\u{1b}[31m{}\nlog", "x".repeat(200));
     results.push(ScheduleResult::not_tested(&BATTERY[5], Cause::Error, &hostile));
     let card = card(&results, &[]);

@@ -261,6 +261,15 @@ mod tests {
         }
     }
 
+    #[cfg(feature = "postgres")]
+    #[test]
+    fn an_existing_cluster_gets_partitions_but_no_slow_links_or_power_cuts() {
+        let all = unsupported("-t cockroachdb");
+        let is_left_out = |name| all.iter().any(|it| it.0 == name);
+        assert!(!is_left_out("clean-partitions") && !is_left_out("one-way-partitions"), "{all:?}");
+        assert!(is_left_out("slow-election") && is_left_out("power-cut"), "{all:?}");
+    }
+
     #[test]
     fn limits_go_to_the_schedules_that_measure_them() {
         let written = ["CP", "lost=0", "available(majority)>=99%"].map(String::from);
