@@ -59,14 +59,14 @@ admin:
   # The old primary cannot be elected for 5 s, and waits at most 4 s for a secondary to catch up.
   transfer-leader: node {data}/admin/command.js admin replSetStepDown=5 secondaryCatchUpPeriodSecs=4
   snapshot: node {data}/admin/command.js admin fsync=1
-  compact: node {data}/admin/command.js splitbrain compact=registers force=1
+  compact: node {data}/admin/command.js splitbrain compact=registers force=true
 files:
   # Sends one command as an OP_MSG. mongosh takes seconds to start, which would delay the fault.
   admin/command.js: |
     const [database, ...fields] = process.argv.slice(2)
     const int = (number) => Buffer.from(Int32Array.of(number).buffer)
     const sized = (...parts) => Buffer.concat([int(4 + Buffer.concat(parts).length), ...parts])
-    const element = ([name, value]) => /^\d+$/.test(value)
+    const element = ([name, value]) => value === 'true' ? [Buffer.from(`\x08${{name}}\0\x01`)] : /^\d+$/.test(value)
       ? [Buffer.from(`\x10${{name}}\0`), int(value)]
       : [Buffer.from(`\x02${{name}}\0`), int(value.length + 1), Buffer.from(`${{value}}\0`)]
     const elements = [...fields, `$db=${{database}}`].flatMap((field) => element(field.split('=')))
