@@ -95,7 +95,7 @@ impl Injector for Admin {
                 "`admin: snapshot` or `admin: { operation: snapshot, node: n1 }`",
             ),
             (Some(operation), Some(_)) if operation != TRANSFER_LEADER => {
-                invalid(TO, "only `transfer-leader` supports `to`", "`node:` to select the node")
+                invalid(TO, "only `transfer-leader` supports `to`", "use `node` to select the node")
             }
             (_, Some(to)) if !to.is_string() => invalid(TO, "`to` takes one node", "`to: n2`"),
             _ => Vec::new(),

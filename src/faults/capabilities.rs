@@ -45,8 +45,11 @@ impl Capabilities {
     }
 }
 
-/// The first option of the fault that refers to the recipe.
+/// The name of the fault or of its first option that refers to the recipe.
 fn recipe_option(spec: &FaultSpec) -> Option<&'static str> {
+    if spec.fault == super::admin::ADMIN.name {
+        return Some(super::admin::ADMIN.name);
+    }
     let is_set = |option: &&str| spec.options.value(option).is_some_and(|value| *value != false);
     [super::wipe::WIPE.0, super::process::PROCESS.0, super::restart::SET.0].into_iter().find(is_set)
 }
@@ -55,6 +58,8 @@ fn required(spec: &FaultSpec, cluster: &[Name]) -> Vec<Capability> {
     let is_unrecovered = spec.kind().is_some_and(|kind| kind.recovered_by() == RecoveredBy::Nobody);
     let client_hosts = spec.names_clients(cluster).then_some(Capability::ClientHosts);
     let recipe = recipe_option(spec).map(|_| Capability::Recipe);
-    let teardown = is_unrecovered.then_some(Capability::Teardown);
+    // A one-off command leaves nothing to revert.
+    let is_one_off = spec.is_brief() && spec.kind().is_some_and(|kind| kind.is_command());
+    let teardown = (is_unrecovered && !is_one_off).then_some(Capability::Teardown);
     teardown.into_iter().chain(client_hosts).chain(recipe).collect()
 }

@@ -158,9 +158,7 @@ fn problem(
     let (name, target) = (operation_of(fault)?, &cluster.description);
     let Some(declared) = cluster.admin.get(&name) else {
         let accepted = match cluster.admin.is_empty() {
-            true => {
-                "it has no admin operations. Add `admin` to the target file, or use `run`".into()
-            }
+            true => "add an `admin` section to the target file, or use `run`".into(),
             false => instead_of(&name, cluster.admin.keys().map(String::as_str)),
         };
         let message = format!("{target} does not support the admin operation `{name}`");

@@ -54,7 +54,7 @@ fn unsupported_operations_are_rejected() {
     let leaderless = format!("{SECTION}primary: false\n");
     for (fault, section, expected) in [
         ("compact", SECTION, "one of: rebalance, snapshot, transfer-leader"),
-        ("snapshot", "", "it has no admin operations"),
+        ("snapshot", "", "add an `admin` section"),
         ("{ node: n1 }", SECTION, "requires the name of an operation"),
         ("{ operation: snapshot, to: n2 }", SECTION, "only `transfer-leader` supports `to`"),
         ("{ operation: transfer-leader, to: n9 }", SECTION, "unknown node `n9`"),

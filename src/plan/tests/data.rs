@@ -43,6 +43,7 @@ fn what_the_type_or_the_target_cannot_do_is_rejected() {
     ] {
         let workload = format!("type: {data_type}\nphases: [{{ healthy: 3s }}]\n{fields}\n");
         let errors = load_texts(&workload, target, &[], None).unwrap_err().to_string();
+        let errors = errors.replace("\n  │", "");
         assert!(errors.contains(expected), "{fields}: {errors}");
     }
     good(&format!("{WORKLOAD}value-size: 1KiB\n"), &limited, &[], None);
