@@ -134,6 +134,9 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
     let all = workload.clients * nodes;
     let number = workload.clients;
     let where_they_are = match target.clients {
+        Clients::Beside if workload.faults().any(|it| it.names_clients(&target.node_names())) => {
+            format!("{number} per node, {all} in total, on a separate host for each node")
+        }
         Clients::Beside => {
             format!("{number} per node, {all} in total, partitioned together with their node")
         }

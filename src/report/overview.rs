@@ -11,6 +11,7 @@ use super::downtime;
 use super::labels::{self, State};
 use crate::analysis::{Level, RunData, Source, Status, TriggerNote, baseline, faults_of};
 use crate::faults::FaultRecord;
+use crate::faults::partition::REJECT_SUFFIX;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -196,6 +197,8 @@ fn fault_name(data: &RunData, window: &Partition) -> String {
         _ if window.cut.is_empty() => window.name.clone(),
         _ if !is_alone => format!("partition: {}", window.name),
         ..=1 => format!("partition {}", window.name),
+        // The sides do not show the mode.
+        _ if window.name.contains(REJECT_SUFFIX) => format!("partition {}", window.name),
         _ if window.cut.iter().any(|link| !is_blocked(window, &link.to, &link.from)) => {
             format!("partition {}", window.name)
         }

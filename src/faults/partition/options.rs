@@ -15,6 +15,8 @@ pub(super) const MODE: &str = "mode";
 pub(super) const PORT: &str = "port";
 /// `between` is stored as a one-way shape with this option, because the shapes are a released enum.
 pub(crate) const BOTH_WAYS: &str = "both-ways";
+/// Marks a rejecting partition in the name of a record of `partitions.jsonl`.
+pub(crate) const REJECT_SUFFIX: &str = " (mode reject)";
 
 /// Each port adds four rules per link.
 const MAX_PORTS: usize = 16;
@@ -94,7 +96,7 @@ impl Resolved {
             return Resolved { name, nodes, options, cut: Some(cut) };
         }
         if mode(&options) == Ok(Mode::Reject) {
-            cut.name += " (mode reject)";
+            cut.name += REJECT_SUFFIX;
         }
         Resolved { name: cut.name.clone(), nodes, options, cut: Some(cut) }
     }
