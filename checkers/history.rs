@@ -318,6 +318,12 @@ impl fmt::Display for Operation {
             (Function::Other(name), _, Outcome::Ok) if &**name == "contains" => {
                 write!(f, "contains({:#}) -> {:#}", self.input, self.output)
             }
+            // The input is always `[[poll]]`.
+            (Function::Other(name), _, Outcome::Ok)
+                if &**name == "poll" && matches!(self.input, Value::List(_)) =>
+            {
+                write!(f, "poll -> {:#}", self.output)
+            }
             (other, _, _) if self.input != Value::Nil => write!(f, "{other}({:#})", self.input),
             (other, _, _) if self.output != Value::Nil => write!(f, "{other} -> {:#}", self.output),
             (other, _, _) => write!(f, "{other}"),

@@ -60,7 +60,16 @@ pub(super) fn explain<'h>(
                 doer(at(poller)),
             );
             let polled = polled.map(|place| at(place.source));
-            (sentence, vec![send(message), polled, Some(at(poller))])
+            // The poll that shows where the consumer was.
+            let last = messages.places.iter().rfind(|place| {
+                !place.is_sent
+                    && place.process == at(poller).process
+                    && at(place.source).invoke < at(poller).invoke
+                    && messages.all[place.message as usize].key
+                        == messages.all[message as usize].key
+            });
+            let last = last.map(|place| at(place.source)).filter(|poll| poll.key.is_none());
+            (sentence, vec![send(message), polled, last, Some(at(poller))])
         }
         Violation::Invented { message, poller } => {
             let sent = send(message).filter(|sent| sent.outcome == Outcome::Fail);

@@ -67,7 +67,7 @@ impl Tails {
             for key in keys {
                 let Ends { latest, lowest } = &mut ends[key as usize];
                 *latest = (*latest).max(Some(began));
-                let is_final = began >= settled && !consumer.is_subscribed;
+                let is_final = began > settled && !consumer.is_subscribed;
                 let position = consumer.positions.get(&key).filter(|_| is_final);
                 *lowest = lowest.iter().copied().chain(position.map(|at| (*at, source))).min();
             }

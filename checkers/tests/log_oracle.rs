@@ -134,12 +134,11 @@ fn is_right(operations: &[Operation]) -> bool {
         let last = polled.iter().rfind(own).filter(|last| follows(last, &(0, 0, poll)));
         last.map(|last| last.0)
     };
-    let is_missing = |(offset, value, send): &Place<'_>| {
+    let is_missing = |(offset, value, _): &Place<'_>| {
         let last_send = operations.iter().filter(|o| o.f.as_str() == "send").map(end).max();
         !polled.iter().any(|other| other.1 == *value)
             && empty_polls(operations).any(|poll| {
-                Some(poll.invoke) >= last_send
-                    && poll.invoke > end(send)
+                Some(poll.invoke) > last_send
                     && position(poll).is_some_and(|position| position < *offset)
             })
     };
