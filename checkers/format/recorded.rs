@@ -91,6 +91,9 @@ pub(super) fn form(text: &[u8]) -> Result<Form, FormatError> {
             Some(header) => Ok(Form::Table(header)),
             None if jepsen_log::is_log(text) => Ok(Form::Log),
             None => {
+                if let Some(first) = table::missing_column(text) {
+                    return Err(FormatError::NoEvent { first });
+                }
                 let beginning = text.trim_ascii_start();
                 let beginning = String::from_utf8_lossy(&beginning[..beginning.len().min(40)]);
                 Err(FormatError::Unknown { beginning: beginning.escape_debug().collect() })

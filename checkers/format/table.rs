@@ -15,7 +15,7 @@ use std::ops::Range;
 use super::chunk::{Chunk, Entry};
 use super::fields::{Draft, Field, Named, field, whole_number};
 use super::names::Names;
-use super::{ProblemKind, parse_value};
+use super::{Problem, ProblemKind, parse_value};
 use crate::history::Value;
 
 /// Among so many lines the header is looked for.
@@ -45,6 +45,17 @@ pub(super) fn header(bytes: &[u8]) -> Option<Header> {
         }
     }
     None
+}
+
+/// Names the required column that the first line lacks, if it is otherwise a header.
+pub(super) fn missing_column(bytes: &[u8]) -> Option<Problem> {
+    let first = bytes.split(|byte| *byte == b'\n').next()?;
+    let names = first.split(|byte| b",;\t|".contains(byte));
+    let fields: Vec<Field> = names.filter_map(column).map(|(field, _)| field).collect();
+    let required = [(Field::Type, "type"), (Field::F, "f")];
+    let (_, name) = required.iter().find(|(field, _)| !fields.contains(field))?;
+    let message = format!("the header has no `{name}` column");
+    (fields.len() > 2).then_some(Problem { line: 1, kind: ProblemKind::Unreadable, message })
 }
 
 fn column(name: &[u8]) -> Option<Named> {
