@@ -157,7 +157,12 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
             items.pair_in_order();
             let order = order::check(&items.items);
             let blocked = cover::blocked(&items);
-            let violations = order.violations + blocked.len();
+            // One value that overtakes 500 is one violation, and so is one that 500 overtake.
+            let misplaced = match order.violations {
+                0 => 0,
+                overtaken => overtaken.min(order::overtakers(&items.items)),
+            };
+            let violations = misplaced + blocked.len();
             conclude(&teller, &items, violations, || {
                 if let Some(worst) = order.worst {
                     let ahead = order::evidence(&items, worst);

@@ -47,6 +47,21 @@ pub(super) fn check(items: &[Item]) -> Order {
     order
 }
 
+/// Counts the values that overtook another one.
+pub(super) fn overtakers(items: &[Item]) -> usize {
+    let mut ahead: Vec<(u64, u64)> =
+        items.iter().map(|item| (item.add_finish, item.remove_start)).collect();
+    ahead.sort_unstable();
+    for i in 1..ahead.len() {
+        ahead[i].1 = ahead[i].1.max(ahead[i - 1].1);
+    }
+    let overtook = |item: &&Item| {
+        let earlier = &ahead[..ahead.partition_point(|(finish, _)| *finish < item.add_start)];
+        earlier.last().is_some_and(|(_, last_out)| *last_out > item.remove_finish)
+    };
+    items.iter().filter(overtook).count()
+}
+
 /// The items that prove it together with the one that overtook them.
 ///
 /// If nobody returned the one that was ahead, a removal without an answer may have taken it; then

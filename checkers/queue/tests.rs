@@ -28,6 +28,20 @@ fn reason(lines: &str) -> String {
 }
 
 #[test]
+fn one_misplaced_value_is_one_violation() {
+    for (order, violations) in [([4, 1, 2, 3], 1), ([2, 3, 4, 1], 1), ([2, 1, 4, 3], 2)] {
+        let line = |(turn, value): (i32, i32)| {
+            let (enqueue, dequeue) = (2 * turn, 20 + 2 * turn);
+            format!(
+                "0 enqueue {turn} {enqueue}..{enqueue} \n 1 dequeue -> {value} {dequeue}..{dequeue}"
+            )
+        };
+        let lines: Vec<String> = (1..).zip(order).map(line).collect();
+        assert_eq!(check(&lines.join("\n")).violations, violations, "{order:?}");
+    }
+}
+
+#[test]
 fn what_came_from_nowhere_or_twice() {
     assert_eq!(
         refuted("0 dequeue -> 7 1..2"),
