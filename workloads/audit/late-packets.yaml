@@ -11,20 +11,29 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - repeat: 3
+  # The delay must be just below the leader's timeout: for 2 s, 5 s and 10 s.
+  - repeat: 4
     phases:
       - faults:
-          - { link: { to: primary, delay: 1500ms }, until: others-end }
+          - { link: { to: primary, delay: 1750ms }, until: others-end }
           - partition: { one-way: { from: [primary], to: [replicas] } }
-            from: 500ms
+            from: 200ms
             until: { event: write-elsewhere, plus: 1s }
         roles: fixed
         for: 90s
       - healthy: 1s
   - faults:
+      - { link: { to: primary, delay: 4s }, until: others-end }
+      - partition: { one-way: { from: [primary], to: [replicas] } }
+        from: 200ms
+        until: { event: write-elsewhere, plus: 1s }
+    roles: fixed
+    for: 90s
+  - healthy: 1s
+  - faults:
       - { link: { to: primary, delay: 9s }, until: others-end }
       - partition: { one-way: { from: [primary], to: [replicas] } }
-        from: 500ms
+        from: 200ms
         until: { event: write-elsewhere, plus: 1s }
     roles: fixed
     for: 90s

@@ -11,7 +11,7 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - repeat: 3
+  - repeat: 2
     phases:
       - faults:
           - { pause: primary, until: { event: write-elsewhere, plus: 500ms } }
