@@ -113,6 +113,11 @@ macro_rules! target {
     };
 }
 
+const REDIS_REPLICATION: DriverLine = (
+    "redis-replication",
+    Some(|section, settings| Ok(Arc::new(SentinelDriver::without_sentinels(section, settings)?))),
+);
+
 /// All built-in targets, in the order of `splitbrain list targets`.
 pub const TARGETS: &[Target] = &[
     target!("reference", "reference-store", reference::ReferenceDriver),
@@ -122,6 +127,8 @@ pub const TARGETS: &[Target] = &[
     target!("consul"),
     target!("redis", "redis", RedisDriver),
     target!("redis-sentinel", "redis-sentinel", SentinelDriver),
+    target!("redis-replication" => Some(REDIS_REPLICATION)),
+    target!("valkey"),
     target!("memcached", "memcached", feature, memcached::MemcachedDriver),
     target!("nats", "nats", feature, nats::NatsDriver),
     target!("dgraph"),
@@ -133,9 +140,11 @@ pub const TARGETS: &[Target] = &[
     target!("cassandra", "cassandra", feature, cassandra::CassandraDriver),
     target!("hbase"),
     target!("couchdb"),
+    target!("apache-couchdb"),
     target!("dns", "dns", feature, dns::DnsDriver),
     target!("mariadb", "mysql", feature, mysql::MysqlDriver),
     target!("galera"),
+    target!("mysql-group"),
     target!("mongodb", "mongodb", feature, mongodb::MongodbDriver),
     target!("ferretdb"),
     target!("rabbitmq", "rabbitmq", feature, rabbitmq::RabbitmqDriver),

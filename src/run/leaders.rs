@@ -22,12 +22,13 @@ use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 
 /// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
-const ASK_SINGLY: [&str; 8] = [
+const ASK_SINGLY: [&str; 9] = [
     "etcd",
     "http",
     "mysql",
     "postgres",
     "redis",
+    "redis-replication",
     "redis-sentinel",
     "reference-store",
     "zookeeper",

@@ -6,6 +6,8 @@
 //!
 //! The clients of a node share one connection to their sentinel, as those of one program do: it is
 //! beside them, so no cut can break it, and each new client would need another one.
+//!
+//! Plain replication works the same way, except that a client asks its own server with `ROLE`.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -36,6 +38,7 @@ pub struct SentinelDriver {
     reads_replica: bool,
     /// Replicas that have to confirm each write.
     wait: u32,
+    has_sentinels: bool,
     /// By runtime and node.
     sentinels: Mutex<HashMap<(tokio::runtime::Id, Name), Arc<Sentinel>>>,
 }
@@ -50,7 +53,25 @@ impl SentinelDriver {
         settings: &BTreeMap<String, String>,
     ) -> Result<SentinelDriver, Vec<Mistake>> {
         let (login, reads_replica, wait) = read_settings("redis-sentinel", config, settings)?;
-        Ok(SentinelDriver { login, reads_replica, wait, sentinels: Mutex::default() })
+        let sentinels = Mutex::default();
+        Ok(SentinelDriver { login, reads_replica, wait, has_sentinels: true, sentinels })
+    }
+
+    /// The driver `redis-replication`: a primary and its replicas, without failover.
+    pub(crate) fn without_sentinels(
+        config: &serde_json::Value,
+        settings: &BTreeMap<String, String>,
+    ) -> Result<SentinelDriver, Vec<Mistake>> {
+        let (login, reads_replica, wait) = read_settings("redis-replication", config, settings)?;
+        let sentinels = Mutex::default();
+        Ok(SentinelDriver { login, reads_replica, wait, has_sentinels: false, sentinels })
+    }
+
+    fn sentinel(&self, node: &Node) -> Sentinel {
+        let (server, is_server) = (node.address(PORT), !self.has_sentinels);
+        let port = server.port().saturating_add(if is_server { 0 } else { SENTINEL_ABOVE });
+        let (login, address) = (self.login.clone(), format!("{}:{port}", server.ip()));
+        Sentinel { login, address, is_server, connection: Shared::default() }
     }
 }
 
@@ -64,8 +85,7 @@ impl Driver for SentinelDriver {
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
         let mut sentinels = self.sentinels.lock().unwrap_or_else(PoisonError::into_inner);
-        let sentinel =
-            sentinels.entry(place).or_insert_with(|| Arc::new(Sentinel::of(node, &self.login)));
+        let sentinel = sentinels.entry(place).or_insert_with(|| Arc::new(self.sentinel(node)));
         Ok(Box::new(SentinelClient {
             sentinel: sentinel.clone(),
             node: node.clone(),
@@ -84,8 +104,14 @@ impl Driver for SentinelDriver {
     /// What the sentinel says that knows of the latest failover.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let best = best_answer(cluster, |node| {
-            let sentinel = Sentinel::of(&node, &self.login);
+            let sentinel = self.sentinel(&node);
             async move {
+                if sentinel.is_server {
+                    let role: Vec<RedisValue> =
+                        ask(&sentinel.login, &sentinel.address, &redis::cmd("ROLE")).await?;
+                    let primary = primary_by_role(&role, &sentinel.address);
+                    return Ok(primary.filter(|it| *it == sentinel.address).map(|it| (0, it)));
+                }
                 let mut command = redis::cmd("SENTINEL");
                 command.arg("MASTER").arg(GROUP);
                 let answer: HashMap<String, String> =
@@ -99,26 +125,31 @@ impl Driver for SentinelDriver {
     }
 }
 
-/// The sentinel beside a node's clients.
+/// Names the primary to a node's clients.
 struct Sentinel {
     login: Login,
     address: String,
+    /// There are no sentinels, and this is the node's server.
+    is_server: bool,
     connection: Shared<MultiplexedConnection>,
 }
 
 impl Sentinel {
-    fn of(node: &Node, login: &Login) -> Sentinel {
-        let server = node.address(PORT);
-        let port = server.port().saturating_add(SENTINEL_ABOVE);
-        let address = format!("{}:{port}", server.ip());
-        Sentinel { login: login.clone(), address, connection: Shared::default() }
-    }
-
     /// The address of the primary.
     async fn names(&self, time: TimeToConnect) -> Result<String, String> {
         let connecting = connect(self.login.clone(), self.address.clone());
         let connection = self.connection.get(time, &self.address, |_| true, connecting);
         let mut connection = connection.await?;
+        if self.is_server {
+            let command = redis::cmd("ROLE");
+            let asked = command.query_async::<Vec<RedisValue>>(&mut connection);
+            let role = time.connect(format!("the server {}", self.address), asked).await;
+            if role.is_err() {
+                self.connection.forget().await;
+            }
+            let unknown = || format!("{} is neither a primary nor a replica", self.address);
+            return primary_by_role(&role?, &self.address).ok_or_else(unknown);
+        }
         let mut command = redis::cmd("SENTINEL");
         command.arg("GET-MASTER-ADDR-BY-NAME").arg(GROUP);
         let asked = command.query_async::<Option<(String, u16)>>(&mut connection);
@@ -137,6 +168,18 @@ impl Sentinel {
 fn primary_of(answer: &HashMap<String, String>) -> Option<(u64, String)> {
     let epoch = answer.get("config-epoch")?.parse().ok()?;
     Some((epoch, format!("{}:{}", answer.get("ip")?, answer.get("port")?)))
+}
+
+/// The address of the primary, from the response of the server at `own` to `ROLE`.
+fn primary_by_role(role: &[RedisValue], own: &str) -> Option<String> {
+    use RedisValue::{BulkString, Int};
+    match role {
+        [BulkString(role), ..] if role == b"master" => Some(own.into()),
+        [BulkString(role), BulkString(host), Int(port), ..] if role == b"slave" => {
+            Some(format!("{}:{port}", String::from_utf8_lossy(host)))
+        }
+        _ => None,
+    }
 }
 
 /// A server with the connection to it.
@@ -242,6 +285,16 @@ impl SentinelClient {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_replica_names_its_primary() {
+        let text = |text: &str| RedisValue::BulkString(text.into());
+        let primary = |role: &[RedisValue]| primary_by_role(role, "10.0.0.2:6379");
+        assert_eq!(primary(&[text("master"), RedisValue::Int(7)]).unwrap(), "10.0.0.2:6379");
+        let replica = [text("slave"), text("10.0.0.1"), RedisValue::Int(7000), text("connected")];
+        assert_eq!(primary(&replica).unwrap(), "10.0.0.1:7000");
+        assert_eq!(primary(&[text("sentinel")]), None);
+    }
 
     #[test]
     fn the_latest_failover_counts() {

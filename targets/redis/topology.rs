@@ -60,8 +60,8 @@ pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<()
         None => Ok(()),
         Some(node) => Err(format!(
             "Redis on {} ({}) has cluster support disabled. `driver: redis` requires Redis Cluster \
-             (cluster-enabled yes). Use `driver: redis-sentinel` if sentinels manage these servers. \
-             Plain replication is not supported.",
+             (cluster-enabled yes). Use `driver: redis-sentinel` if sentinels manage these servers, \
+             or `driver: redis-replication` for plain replication.",
             node.name,
             node.address(PORT)
         )),

@@ -1,0 +1,108 @@
+# yaml-language-server: $schema=../schema.json
+driver: mysql
+about: MySQL group replication; all three nodes accept writes, which a majority must order
+nodes: 3
+operations: [read, write, cas]
+primary: false
+failover-allowance: 12s              # 5 s of suspicion, then the expulsion
+max-value-size: 16kB  # the column `value`
+settings:
+  consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
+  isolation: [repeatable-read, read-committed]
+claim: { verdict: CP, says: "CP: a majority orders every transaction" }
+matrix:
+  - { expect: mixed, workload: register-light }
+  - { set: { consistency: BEFORE }, expect: CP, workload: register-light }
+# MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
+needs:
+  - program: ibd2sdi
+    conda:
+      package: mysql-server
+      version: 8.4.2
+      build: hcd6732d_0
+      checksum: "sha256:f14c19c102e946f1711df7f4f7eb1a72699bdf3a2243befbd0b8d312c4ae708f"
+  - program: mysql_config_editor
+    conda:
+      package: mysql-client
+      version: 8.4.2
+      build: ha479ceb_0
+      checksum: "sha256:1fe2a7364c2ce7af680fbd74d491eca7221016bf5da216769b0e1573a64edef3"
+lists:
+  addresses: { each: "{ip}", join: " " }
+  peers: { each: "{ip}:33061", join: "," }
+sysctl:
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
+  net.ipv4.tcp_retries2: 4
+  net.ipv4.tcp_syn_retries: 1
+files:
+  my.cnf: |
+    [mysqld]
+    server-id = {index}
+    datadir = {data}/mysql
+    tmpdir = {data}
+    socket = {data}/socket
+    bind-address = {ip}
+    report-host = {ip}
+    skip-name-resolve
+    loose-mysqlx = OFF
+    mysql-native-password = ON
+    # Connections of clients that timed out stay open until their statements finish.
+    max-connections = 4000
+    innodb-lock-wait-timeout = 1
+    innodb-buffer-pool-size = 32M
+    innodb-redo-log-capacity = 16M
+    gtid-mode = ON
+    enforce-gtid-consistency = ON
+    group-replication-consistency = {consistency}
+    plugin-load-add = group_replication.so
+    loose-group-replication-group-name = 5b117b2a-1a00-4000-8000-000000000001
+    loose-group-replication-local-address = {ip}:33061
+    loose-group-replication-group-seeds = {peers}
+    loose-group-replication-ip-allowlist = {ip}/24
+    loose-group-replication-single-primary-mode = OFF
+    loose-group-replication-start-on-boot = OFF
+    # Expel a silent member after the 5 s of suspicion, without the default of 5 s more.
+    loose-group-replication-member-expel-timeout = 0
+  # Not logged, because every node runs it. A node that is outside the group accepts no writes.
+  init.sql: |
+    SET sql_log_bin = 0;
+    CREATE USER IF NOT EXISTS splitbrain IDENTIFIED WITH mysql_native_password BY 'splitbrain';
+    GRANT ALL ON *.* TO splitbrain;
+    CREATE DATABASE IF NOT EXISTS splitbrain;
+    CREATE TABLE IF NOT EXISTS splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
+    CHANGE REPLICATION SOURCE TO SOURCE_USER = 'splitbrain', SOURCE_PASSWORD = 'splitbrain' FOR CHANNEL 'group_replication_recovery';
+    SET GLOBAL super_read_only = ON;
+# The server refuses to run as root. A restarted node keeps trying to rejoin the group.
+start: |
+  PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH
+  PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+  set -- unshare --user --map-user=1000 --map-group=1000 mysqld --defaults-file={data}/my.cnf
+  if [ -d {data}/mysql ]; then
+    until mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -e 'START GROUP_REPLICATION'; do sleep 1; done &
+  else
+    "$@" --initialize-insecure || exit
+  fi
+  exec "$@" --init-file={data}/init.sql
+errors: ["mysqld got signal ", "Assertion failure: "]
+listens: 3306
+prepare: |
+  PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+  sql() {{ mysql --no-defaults -h "$1" -u splitbrain -psplitbrain -e "$2"; }}
+  set -- {addresses}
+  for ip; do until sql $ip 'SELECT 1'; do sleep 0.2; done; done
+  sql $1 'SET GLOBAL group_replication_bootstrap_group = ON; START GROUP_REPLICATION;
+    SET GLOBAL group_replication_bootstrap_group = OFF' || exit
+  shift
+  for ip; do sql $ip 'START GROUP_REPLICATION' || exit; done
+ready:
+  command: >
+    PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+    mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SELECT CONCAT('members: ', SUM(member_state
+    = 'ONLINE'), ', read-only: ', @@read_only) FROM performance_schema.replication_group_members"
+  contains: "members: 3, read-only: 0"
+  within: 120s
+version: >
+  PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH
+  mysqld --version | sed 's/.*Ver \([^ -]*\).*/\1/'
+
+mysql: { user: splitbrain, password: splitbrain, database: splitbrain }

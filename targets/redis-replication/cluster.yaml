@@ -1,0 +1,60 @@
+# yaml-language-server: $schema=../schema.json
+driver: redis-replication
+about: Redis with one primary and two replicas; no failover
+nodes: 3
+operations: [read, write, cas]
+failover-allowance: 1s
+settings:
+  read: [primary, replica]       # replica: read from the client's node
+  wait: ["0", "1"]               # replicas that must acknowledge each write (WAIT)
+  min-replicas: ["0", "1"]       # min-replicas-to-write
+  appendonly: ["no", "yes"]      # append-only file (AOF)
+  appendfsync: [everysec, always]  # fsync policy of the AOF
+claim: { verdict: AP, says: "availability, as a cache" }
+matrix:
+  - { expect: CP }
+  - { set: { read: replica }, expect: mixed }
+needs:
+  - { program: redis-server, debian: redis-server }
+  - { program: redis-cli, debian: redis-tools }
+lists:
+  addresses: { each: "{ip}", join: " " }
+sysctl:
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
+  net.ipv4.tcp_retries2: 4
+  net.ipv4.tcp_syn_retries: 1
+files:
+  redis.conf: |
+    port 6379
+    bind {ip}
+    bind-source-addr {ip}
+    protected-mode no
+    dir {data}
+    min-replicas-to-write {min-replicas}
+    min-replicas-max-lag 2
+    repl-diskless-sync-delay 0
+    appendonly {appendonly}
+    appendfsync {appendfsync}
+    save ""
+# The first node is the primary.
+start: >
+  set -- {addresses}; primary=$1; set --; [ {ip} = $primary ] || set -- --replicaof $primary 6379;
+  exec redis-server {data}/redis.conf "$@"
+errors: ["crashed by signal", "=== ASSERTION FAILED ===", "Guru Meditation"]
+ready:
+  command: >
+    redis-cli -h {ip} info replication | grep -Eq 'slave1:.*state=online|master_link_status:up' &&
+    echo replicated
+  contains: replicated
+  within: 60s
+admin:
+  snapshot: >
+    redis-cli -e -h {ip} bgsave &&
+    while redis-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
+  compact: >
+    redis-cli -e -h {ip} bgrewriteaof &&
+    while redis-cli -h {ip} info persistence | grep -Eq 'aof_rewrite_(in_progress|scheduled):1';
+    do sleep 0.1; done &&
+    redis-cli -h {ip} info persistence | grep aof_last_bgrewrite_status:ok
+version: redis-server --version | sed 's/.*v=\([^ ]*\).*/\1/'

@@ -1,0 +1,99 @@
+# yaml-language-server: $schema=../schema.json
+driver: redis
+about: Valkey cluster with three primaries and one replica each; asynchronous replication
+nodes: 6
+operations: [read, write, cas]
+failover-allowance: 6s
+settings:
+  read: [primary, replica]       # replica: read from the client's node if it has the slot
+  wait: ["0", "1"]               # replicas that must acknowledge each write (WAIT)
+  min-replicas: ["0", "1"]       # min-replicas-to-write
+  appendonly: ["no", "yes"]      # append-only file (AOF)
+  appendfsync: [everysec, always]  # fsync policy of the AOF
+  lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
+claim: { verdict: [CP, AP], says: "as Redis Cluster, of which it is a fork" }
+matrix:
+  - { expect: neither }
+needs:
+  - program: valkey-server
+    conda:
+      package: valkey-server
+      version: 9.1.0
+      build: h519b1b1_0
+      checksum: "sha256:0246587170f378baf8f72175e680b049abe39cf5ce412b6f1635fa12f93a1806"
+  - program: valkey-cli
+    conda:
+      package: valkey-server
+      version: 9.1.0
+      build: h519b1b1_0
+      checksum: "sha256:0246587170f378baf8f72175e680b049abe39cf5ce412b6f1635fa12f93a1806"
+lists:
+  addresses: { each: "{ip}", join: " " }
+  members: { each: "{ip}:6379", join: " " }
+sysctl:
+  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
+  net.ipv4.tcp_retries2: 4
+  net.ipv4.tcp_syn_retries: 1
+files:
+  valkey.conf: |
+    port 6379
+    bind {ip}
+    bind-source-addr {ip}
+    protected-mode no
+    dir {data}
+    cluster-enabled yes
+    cluster-config-file nodes.conf
+    cluster-node-timeout 2000
+    min-replicas-to-write {min-replicas}
+    min-replicas-max-lag 2
+    repl-diskless-sync-delay 0
+    appendonly {appendonly}
+    appendfsync {appendfsync}
+    save ""
+start: exec valkey-server {data}/valkey.conf
+errors: ["crashed by signal", "=== ASSERTION FAILED ===", "Guru Meditation"]
+prepare: >
+  for ip in {addresses}; do
+  until valkey-cli -h $ip ping 2>&1 | grep -q PONG; do sleep 0.1; done;
+  done;
+  valkey-cli --cluster create {members} --cluster-replicas 1 --cluster-yes
+# A primary fails over to its replica before it leaves. A node joins as a replica.
+members:
+  remove: >
+    id=$(valkey-cli -h {ip} cluster myid) &&
+    replica=$(valkey-cli -h {ip} cluster replicas $id | sed -n '1s/^[^ ]* \([^:]*\):.*/\1/p') &&
+    if [ "$replica" ]; then
+    valkey-cli -h $replica cluster failover &&
+    until valkey-cli -h {ip} role | grep -q slave; do sleep 0.1; done;
+    fi && valkey-cli --cluster del-node {at}:6379 $id
+  start: >
+    rm -rf {data}/nodes.conf {data}/appendonlydir;
+    (until valkey-cli -h {ip} ping | grep -q PONG; do sleep 0.1; done;
+    for ip in {addresses}; do [ $ip = {ip} ] || break; done;
+    exec valkey-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave) & {start}
+# Ready when every replica has finished its initial sync, so that it can be promoted.
+# `connected_slaves` would also count replicas that are still syncing.
+ready:
+  command: >
+    valkey-cli -h {ip} cluster info | grep -q cluster_state:ok &&
+    valkey-cli -h {ip} info replication | grep -Eq 'state=online|master_link_status:up' &&
+    echo replicated
+  contains: replicated
+  within: 60s
+admin:
+  # Promotes the node's replica.
+  transfer-leader: >
+    id=$(valkey-cli -e -h {ip} cluster myid) &&
+    replica=$(valkey-cli -h {ip} cluster replicas $id | sed -n '1s/^[^ ]* \([^:]*\):[0-9].*/\1/p') &&
+    if [ "$replica" ]; then valkey-cli -e -h $replica cluster failover;
+    else echo "{node} has no replica"; exit 1; fi
+  snapshot: >
+    valkey-cli -e -h {ip} bgsave &&
+    while valkey-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
+    valkey-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
+  compact: >
+    valkey-cli -e -h {ip} bgrewriteaof &&
+    while valkey-cli -h {ip} info persistence | grep -Eq 'aof_rewrite_(in_progress|scheduled):1';
+    do sleep 0.1; done &&
+    valkey-cli -h {ip} info persistence | grep aof_last_bgrewrite_status:ok
+version: valkey-server --version | sed 's/.*v=\([^ ]*\).*/\1/'
