@@ -57,7 +57,7 @@ pub use options::{InvalidOption, Options};
 pub(crate) use process::SERVER;
 pub use record::FaultRecord;
 pub(crate) use resolve::{Resolved, Roles, is_role};
-pub use restart::{Configuration, Reconfiguration};
+pub use restart::Reconfiguration;
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub(crate) use trigger::{Edge, Firing, TriggerRecord};

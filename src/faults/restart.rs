@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use std::io;
 
 use async_trait::async_trait;
-use serde::{Deserialize, Serialize};
-use splitbrain_checkers::history::Name;
 
 use super::options::written;
 use super::process::{self, PROCESS};
@@ -15,7 +13,6 @@ use super::wipe::{self, WIPE};
 use super::{
     Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options, RecoveredBy,
 };
-use crate::plan;
 
 pub const SET: (&str, &str) = ("set", "{ version: 2.10.23 }");
 
@@ -40,18 +37,9 @@ pub type Settings = BTreeMap<String, String>;
 pub struct Reconfiguration {
     /// The settings to change. The others keep the values that the node has.
     pub set: Settings,
-    /// Every configuration that the change can lead to. Earlier faults determine which one it does.
-    pub outcomes: Vec<Configuration>,
-}
-
-/// The recipe as rendered for one node and one choice of all settings.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct Configuration {
-    pub node: Name,
-    pub settings: Settings,
-    pub server: plan::Server,
+    /// The fault's options, in which the planner has rendered every configuration that the change can
+    /// lead to. Earlier faults determine which one it does.
+    pub(crate) options: Options,
 }
 
 /// The settings in `set`. `None` unless it is a map of scalars with at least one entry.
@@ -106,8 +94,7 @@ impl Injector for Restart {
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let mut down = shut_down(context).await?;
         if let Some(set) = settings(&down.context.options) {
-            let outcomes = down.context.options.rendered().unwrap_or_default();
-            let change = Reconfiguration { set, outcomes };
+            let change = Reconfiguration { set, options: down.context.options.clone() };
             let changed = down.context.each(|server| server.reconfigure(&change)).await?;
             let set = assignments(&change.set);
             down.words += &match changed.contains(&true) {

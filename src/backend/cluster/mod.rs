@@ -20,7 +20,8 @@ use std::sync::Arc;
 
 use splitbrain_checkers::history::Name;
 
-use crate::faults::{self, Configuration, Needs};
+use crate::faults::{self, Needs};
+use crate::plan::Configuration;
 use crate::plan::{NodePlan, Server, Site, Target};
 use crate::sandbox::data_paths::{DATA_ROOT, backing_of, data_of};
 use crate::sandbox::{Network, NodeDisk};

@@ -17,7 +17,8 @@ use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
 use super::{command, files};
 use crate::faults::restart::{Settings, assignments};
-use crate::faults::{Configuration, Membership, Reconfiguration};
+use crate::faults::{Membership, Reconfiguration};
+use crate::plan::Configuration;
 use crate::plan::{Ready, Server};
 use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
@@ -167,9 +168,9 @@ impl RunningNode {
         if settings == current {
             return Ok(false);
         }
+        let outcomes: Vec<Configuration> = change.options.rendered().unwrap_or_default();
         let is_wanted = |it: &&Configuration| it.node == self.name && it.settings == settings;
-        let Some(Configuration { server: recipe, .. }) = change.outcomes.iter().find(is_wanted)
-        else {
+        let Some(Configuration { server: recipe, .. }) = outcomes.iter().find(is_wanted) else {
             let (name, settings) = (&self.name, assignments(&settings));
             return Err(io::Error::other(format!(
                 "the plan has no configuration of {name} for {settings}"

@@ -6,7 +6,8 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use crate::faults::restart::{self, RESTART, SET, Settings, assignments};
-use crate::faults::{Choice, Configuration, FaultSpec, FaultTarget, InvalidOption};
+use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
+use crate::plan::Configuration;
 use crate::plan::names::instead_of;
 use crate::plan::recipe::Recipe;
 use crate::plan::{Server, Site, Target};

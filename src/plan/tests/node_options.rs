@@ -1,8 +1,8 @@
 //! `process`, `wipe`, `set`, the placeholders of `run`, and overlaps that have no meaning.
 
 use super::{TARGET, good, load_texts, registry, with};
-use crate::faults::Configuration;
 use crate::faults::run::Commands;
+use crate::plan::Configuration;
 use crate::plan::{Plan, load_needs, stored, written};
 
 const SETTINGS: &str = "settings:
