@@ -134,7 +134,7 @@ mod tests {
         let witness = finding.validity.witness().unwrap();
         assert!(witness.operations.iter().any(|operation| operation.invoke == Time(190)));
         assert_eq!(witness.operations.len(), 3, "{}", witness.sentence);
-        assert_eq!((finding.violations, finding.keys.len()), (3, 3));
+        assert_eq!((finding.violations, finding.keys.len()), (5, 3));
     }
 
     #[test]

@@ -192,9 +192,12 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
 
 /// A partition into sides is named by its sides, the smallest first.
 fn fault_name(data: &RunData, window: &Partition) -> String {
-    let is_alone = faults_of(&data.faults, window).next().is_none();
+    let others = || faults_of(&data.faults, window);
+    let is_alone = others().next().is_none();
+    let is_named_first =
+        |fault: &FaultRecord| window.name.starts_with(&fault.label(&data.availability.nodes));
     match window.components.len() {
-        _ if window.cut.is_empty() => window.name.clone(),
+        _ if window.cut.is_empty() || others().any(is_named_first) => window.name.clone(),
         _ if !is_alone => format!("partition: {}", window.name),
         ..=1 => format!("partition {}", window.name),
         // The sides do not show the mode.
