@@ -275,3 +275,6 @@ impl Search<'_> {
         edges
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -89,6 +89,7 @@ mod tests {
         let recorded = format::read_recorded(text.as_bytes()).unwrap();
         assert!(is_source(&recorded.notes));
         let all = &recorded.reading.history.operations;
-        assert_eq!(excerpt(&all[1..], all), "w(2,6,1,-1)\nr(2,6,0,1)\nr(3,0,0,1)\nr(3,9,0,1)\n");
+        let kept: Vec<Operation> = all.iter().filter(|it| it.index != 1).cloned().collect();
+        assert_eq!(excerpt(&kept, all), "w(2,6,1,-1)\nr(2,6,0,1)\nr(3,0,0,1)\nr(3,9,0,1)\n");
     }
 }
