@@ -223,6 +223,8 @@ mod tests {
         assert_eq!(links(json!({ "to": "n1" }), &cluster[1..2]), ["n2 -> n1"]);
         assert_eq!(links(json!({ "between": groups, "to": "n1" }), &cluster), ["n3 -> n1"]);
         assert_eq!(links(json!({ "to": "clients" }), &cluster[..1]), ["n1 -> clients"]);
+        assert_eq!(links(json!({}), &["clients".into()]).len(), 6);
+        assert_eq!(links(json!({ "to": "n2" }), &["clients".into()]), ["clients -> n2"]);
         let clients = json!({ "between": ["clients", "n1"] });
         assert_eq!(links(clients, &cluster[..1]), ["n1 -> clients", "clients -> n1"]);
         let requests = links(json!({ "between": ["clients", "all"], "one-way": true }), &cluster);

@@ -91,14 +91,15 @@ impl Injector for BadLinks {
         let Ok(Asked { selection, impairment, .. }) = Asked::read(options) else {
             return Vec::new();
         };
-        let is_known = |name: &Name| cluster.contains(name) || is_role(name, cluster);
+        let is_known =
+            |name: &Name| cluster.contains(name) || is_role(name, cluster) || is_clients(name);
         // The planner reports the unknown names among the affected nodes.
         let affected = if let Choice::Nodes(names) = nodes { &names[..] } else { &[] };
         let accepted = format!("{}, primary, replica, replicas, clients", cluster.join(", "));
         let unknown: Vec<InvalidOption> = selection
             .names()
             .filter(|(option, name)| *option != "between" || name.as_str() != ALL)
-            .filter(|(_, name)| !is_known(name) && !is_clients(name) && !affected.contains(name))
+            .filter(|(_, name)| !is_known(name) && !affected.contains(name))
             .map(|(option, name)| invalid(option, format!("unknown node `{name}`"), &accepted))
             .collect();
         if !unknown.is_empty() || !affected.iter().all(is_known) {
@@ -155,7 +156,9 @@ impl Injector for BadLinks {
             io::Error::other("link faults are not supported on an attached cluster")
         })?;
         let fault = links.inject(&impairments).map_err(io::Error::other)?;
-        Ok(Box::new(Impaired { links, fault, asked }))
+        let mut ends = impairments.iter().flat_map(|(link, _)| [&link.from, &link.to]);
+        let has_clients = ends.any(is_clients);
+        Ok(Box::new(Impaired { links, fault, asked, has_clients }))
     }
 }
 
@@ -186,6 +189,7 @@ struct Impaired {
     links: Arc<SandboxLinks>,
     fault: Worse,
     asked: Asked,
+    has_clients: bool,
 }
 
 #[async_trait]
@@ -195,9 +199,8 @@ impl Ongoing for Impaired {
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let Impaired { links, fault, asked } = *self;
+        let Impaired { links, fault, asked, has_clients } = *self;
         let seen = spawn_blocking(move || links.heal(fault)).await?.map_err(io::Error::other)?;
-        let has_clients = asked.selection.names_clients();
         let unverified = evidence::unverified(&asked.impairment, has_clients, &seen);
         Ok((evidence::evidence(&asked.impairment, &seen.links), Effect::unverified(unverified)))
     }

@@ -25,7 +25,7 @@ impl Selection {
         between.chain(self.to.iter().map(|name| ("to", name)))
     }
 
-    pub fn names_clients(&self) -> bool {
+    fn names_clients(&self) -> bool {
         self.names().any(|(_, name)| is_clients(name))
     }
 
@@ -51,14 +51,17 @@ impl Selection {
         let is_selected = |from: &Name, to: &Name| match (group(from), group(to)) {
             _ if !nodes.contains(from) && !nodes.contains(to) => false,
             _ if !self.to.is_empty() && !self.to.contains(to) => false,
-            _ if self.between.is_empty() && !self.to.is_empty() => !is_clients(from),
+            _ if self.between.is_empty() && !self.to.is_empty() => {
+                !is_clients(from) || nodes.contains(from)
+            }
             _ if self.between.is_empty() => {
                 !self.one_way || (nodes.contains(from) && !nodes.contains(to))
             }
             (Some(a), Some(b)) => a < b || (a > b && !self.one_way),
             _ => false,
         };
-        let clients = self.names_clients().then(|| Name::from(CLIENTS));
+        let has_clients = self.names_clients() || nodes.iter().any(is_clients);
+        let clients = has_clients.then(|| Name::from(CLIENTS));
         let ends: Vec<Name> = cluster.iter().cloned().chain(clients).collect();
         let pairs = ends.iter().flat_map(|from| ends.iter().map(move |to| (from, to)));
         let selected = pairs.filter(|(from, to)| from != to && is_selected(from, to));
