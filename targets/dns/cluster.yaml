@@ -4,7 +4,7 @@ about: BIND zone with dynamic updates; one primary and two secondaries
 nodes: 3
 operations: [read, write, cas]
 failover-allowance: 0s
-max-value-size: 30kB  # a message has at most 64 KiB, and a cas has two values
+max-value-size: 255B  # one string of a TXT record
 keeps-data: false                    # in memory, for speed
 settings:
   read: [own, primary]          # own: query the client's node; primary: query the zone's primary
