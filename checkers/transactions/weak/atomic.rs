@@ -1,8 +1,9 @@
 //! The forced edges of monotonic atomic view and read atomic.
 
+use rustc_hash::FxHashMap;
+
 use super::Forced;
 use crate::transactions::accesses::Accesses;
-use crate::transactions::graph::compress;
 use crate::transactions::parse::{INITIAL, NONE};
 
 /// Adds the edges from the transactions that a reader read from. Unless `is_atomic`, a writer is
@@ -49,30 +50,27 @@ pub(super) fn from_reads(accesses: &Accesses, is_atomic: bool, forced: &mut Vec<
 
 /// Adds for each read the edge from the last writer of its key in the reader's session.
 pub(super) fn from_sessions(accesses: &Accesses, forced: &mut Vec<Forced>) {
-    let count = accesses.transactions() as usize;
-    // A session is named by its first transaction.
-    let mut sessions: Vec<(u32, u32)> = Vec::with_capacity(count);
     // An unacknowledged transaction has no successor: it may commit after the rest of its session.
-    let mut has_successor = vec![false; count];
-    for (transaction, previous) in (0..).zip(&accesses.previous) {
-        let session = sessions.get(*previous as usize).map_or(transaction, |entry| entry.0);
-        sessions.push((session, transaction));
-        if *previous != NONE {
-            has_successor[*previous as usize] = true;
-        }
+    let mut has_successor = vec![false; accesses.previous.len()];
+    for previous in accesses.previous.iter().filter(|previous| **previous != NONE) {
+        has_successor[*previous as usize] = true;
     }
-    let mut last_writers = vec![(NONE, NONE); accesses.keys];
-    for reader in compress(count, &sessions).1 {
-        let session = sessions[reader as usize].0;
+    // A session is named by its first transaction.
+    let mut sessions: Vec<u32> = Vec::with_capacity(accesses.previous.len());
+    let mut last_writers: FxHashMap<(u32, u32), u32> = FxHashMap::default();
+    for (reader, previous) in (0_u32..).zip(&accesses.previous) {
+        let session = sessions.get(*previous as usize).copied().unwrap_or(reader);
+        sessions.push(session);
         for &version in accesses.reads_of(reader) {
-            let (of, visible) = last_writers[accesses.key_of(version) as usize];
-            if of == session && visible != accesses.writer_of(version) {
+            if let Some(&visible) = last_writers.get(&(session, accesses.key_of(version)))
+                && visible != accesses.writer_of(version)
+            {
                 forced.push(Forced { visible, reader, version });
             }
         }
         if has_successor[reader as usize] {
             for version in accesses.writes_of(reader) {
-                last_writers[accesses.key_of(version) as usize] = (session, reader);
+                last_writers.insert((session, accesses.key_of(version)), reader);
             }
         }
     }
