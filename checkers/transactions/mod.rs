@@ -1,5 +1,5 @@
 //! Transaction isolation, from read uncommitted to strict serializable. [`check`] decides one
-//! [`Level`] and gives a counterexample. [`survey`] and [`analyse`] decide all of them.
+//! [`Level`] and gives a counterexample. [`survey()`] and [`analyse`] decide all of them.
 //!
 //! Anomalies are named by the method of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from
 //! experimental observations", VLDB 14(3), 2020): infer from what was read in which order each

@@ -133,7 +133,7 @@ impl Transactions {
     }
 }
 
-/// Decides every [`Model`]; [`survey`](super::survey) decides every [`Level`].
+/// Decides every [`Model`]; [`survey`](super::survey()) decides every [`Level`].
 ///
 /// # Errors
 /// A sentence that names an operation that is no transaction of the workload.
