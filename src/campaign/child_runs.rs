@@ -142,23 +142,8 @@ impl ChildRun {
 
     /// `None` if an interrupt came before it had ended.
     fn play(&self, bar: &ProgressBar, interrupt: &Interrupt) -> Option<Outcome> {
-        let mut command = Command::new("/proc/self/exe");
-        command
-            .args(self.words())
-            .args(["--json", "--progress-json"])
-            // An interrupt from the terminal is for us, who pass it on once.
-            .process_group(0)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        let parent = Pid::this();
-        let end_with_the_parent = move || {
-            set_pdeathsig(Signal::SIGKILL)?;
-            // If it ended before that line the signal never comes.
-            if Pid::parent() == parent { Ok(()) } else { Err(Errno::ESRCH.into()) }
-        };
-        // SAFETY: two system calls. The run ends with this process, however that ends.
-        unsafe { command.pre_exec(end_with_the_parent) };
+        let mut command = command(&self.words());
+        command.args(["--json", "--progress-json"]).stderr(Stdio::piped());
         let outcome = interrupt.start(&mut command)?.and_then(|mut child| {
             let said = child.stderr.take().map(|stderr| follow(stderr, bar)).unwrap_or_default();
             let printed = interrupt.wait(child)?;
@@ -168,6 +153,26 @@ impl ChildRun {
         let is_whole = outcome.as_ref().is_ok_and(|summary| summary.incomplete.is_none());
         (is_whole || !interrupt.came()).then_some(outcome)
     }
+}
+
+/// This program as a child process, with its standard output piped.
+pub fn command(words: &[String]) -> Command {
+    let mut command = Command::new("/proc/self/exe");
+    command
+        .args(words)
+        // An interrupt from the terminal is for us, who pass it on once.
+        .process_group(0)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped());
+    let parent = Pid::this();
+    let end_with_the_parent = move || {
+        set_pdeathsig(Signal::SIGKILL)?;
+        // If it ended before that line the signal never comes.
+        if Pid::parent() == parent { Ok(()) } else { Err(Errno::ESRCH.into()) }
+    };
+    // SAFETY: two system calls. The run ends with this process, however that ends.
+    unsafe { command.pre_exec(end_with_the_parent) };
+    command
 }
 
 /// Shows the run's progress; returns whatever else it said.

@@ -14,6 +14,9 @@ use crate::support::duration;
 /// Time allowed for one run, including the cluster's start and the checks.
 const RUN_LIMIT: Duration = Duration::from_secs(30 * 60);
 
+/// Time allowed for an audit, including its retries.
+const AUDIT_LIMIT: Duration = Duration::from_secs(2 * 60 * 60);
+
 /// A batch scheduler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scheduler {
@@ -68,6 +71,7 @@ fn option<'a>(words: &'a [String], name: &str) -> Option<&'a str> {
 fn time_limit(words: &[String]) -> Duration {
     match option(words, "--for").and_then(|length| duration::parse(length).ok()) {
         Some(length) => length.saturating_add(RUN_LIMIT).saturating_mul(2),
+        None if words.first().is_some_and(|word| word == "audit") => AUDIT_LIMIT,
         None => RUN_LIMIT,
     }
 }

@@ -207,7 +207,7 @@ pub struct MatrixArguments {
     /// Number of runs per row, each with a different seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub times: usize,
-    /// Measure only this part of each row [default: all]
+    /// Measure only this part of each row [default: all but `audit`]
     #[arg(long, value_enum, value_name = "PART")]
     pub only: Option<Part>,
     /// First seed [default: random]
@@ -215,11 +215,12 @@ pub struct MatrixArguments {
     pub seed: Option<u64>,
     #[command(flatten)]
     pub planning: Planning,
-    /// Run nothing and merge the runs found under these directories
+    /// Run nothing and merge the runs and audits found under these directories
     #[arg(long, value_name = "DIR", num_args = 1..)]
     pub collect: Vec<PathBuf>,
     /// Also update the tables between the markers in this Markdown file. Only measured rows change,
-    /// and only those of the named targets, if any
+    /// and only those of the named targets, if any. If maps.json exists beside the file, the maps there
+    /// are redrawn too
     #[arg(long, value_name = "FILE")]
     pub readme: Option<PathBuf>,
     /// Print the results as JSON
@@ -235,7 +236,9 @@ Exit codes:
 
 A target that cannot run on this host counts only if it was named, or with
 `--collect`. Cost and isolation have no expected result: with `--only cost` or
-`--only isolation`, 0 means that every row was measured and 2 that one was not.";
+`--only isolation`, 0 means that every row was measured and 2 that one was not.
+With `--only audit`, 1 means that an audit found an unexpected verdict or
+violation, and 2 that an audit is missing or incomplete.";
 
 #[derive(Debug, Args)]
 pub struct ReportArguments {

@@ -91,7 +91,7 @@ pub const TARGET: Descriptions = &[
     ("warm-up", "Duration of the unrecorded operations before the first phase. Default: 1s."),
     ("max-value-size", "The largest `value-size` that the database accepts. Default: no limit."),
     ("primary", "Whether the cluster has a leader. Default: true if the driver can find it."),
-    ("claim", "The CAP verdict commonly claimed for the system, shown by `splitbrain matrix`."),
+    ("claim", "What textbooks and the vendor say of the system, shown by `splitbrain matrix`."),
     ("matrix", "The settings that `splitbrain matrix` tests, with their expected results."),
     ("user", "Database user name."),
     ("password", "Database password: a string, `{ env: NAME }` or `{ file: PATH }`."),

@@ -8,7 +8,7 @@ use super::fields::Reader;
 use super::files::Arguments;
 use super::fit::{self, Cluster, Subject};
 use super::kinds::Kind;
-use super::matrix::{Claim, Row};
+use super::matrix::{Claim, Labels, Row};
 use super::mistakes::Mistakes;
 use super::model::{Plan, Target};
 use super::needs::Need;
@@ -217,9 +217,16 @@ pub struct Measured {
 
 /// Reads and checks a target for its claim and the rows of its matrix.
 pub fn load_matrix(target: &str, registry: &Registry) -> Result<Measured, Mistakes> {
+    load_labelled_matrix(target, registry).map(|(measured, _)| measured)
+}
+
+pub(crate) fn load_labelled_matrix(
+    target: &str,
+    registry: &Registry,
+) -> Result<(Measured, Labels), Mistakes> {
     let request = Request { target: target.to_string(), ..Request::default() };
     from_recipe(&request, registry, |_, _, _, (name, recipe)| {
-        Some(Measured { name, claim: recipe.claim, rows: recipe.matrix })
+        Some((Measured { name, claim: recipe.claim, rows: recipe.matrix }, recipe.labels))
     })
 }
 

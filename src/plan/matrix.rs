@@ -34,6 +34,8 @@ pub const CLAIM: Schema = Schema {
     fields: &[
         ("verdict", "CP", VERDICTS),
         ("says", "linearizable, unavailable without a majority", Shape::Text),
+        ("vendor", "linearizable reads by default", Shape::Text),
+        ("product", "DynamoDB Local", Shape::Text),
     ],
 };
 pub const ROW: Schema = Schema {
@@ -49,10 +51,14 @@ pub const ROW: Schema = Schema {
             Shape::Word(|| for_any_target().map(|(name, _)| *name).collect()),
         ),
         ("alone", "true", Shape::Boolean),
+        ("audit", "true", Shape::Boolean),
+        ("vendor-default", "true", Shape::Boolean),
+        ("note", "no failover", Shape::Text),
+        ("counterexample", "lost writes after a power cut", Shape::Text),
     ],
 };
 
-/// What texts on CAP say of a system.
+/// What textbooks say of a system.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     /// Several where it is said to depend on the settings.
@@ -83,9 +89,41 @@ pub struct Promise {
     pub called: Option<String>,
 }
 
-/// Reads `claim`; mistakes are with the reader.
-pub fn claim(reader: &Reader, entry: &Entry) -> Option<Claim> {
+/// The parts of `claim` and `matrix` that the public [`Claim`] and [`Row`] have no fields for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Labels {
+    /// What the vendor's documentation promises.
+    pub vendor: Option<String>,
+    /// The product that runs, if the target is named after another one.
+    pub product: Option<String>,
+    /// One for each row.
+    pub rows: Vec<RowLabels>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct RowLabels {
+    /// Whether `matrix --only audit` audits the row.
+    #[serde(skip)]
+    pub audit: bool,
+    /// Whether the row's settings are the vendor's default.
+    pub vendor_default: bool,
+    /// A qualification of the verdict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// A known violation that clean partitions do not show.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub counterexample: Option<String>,
+}
+
+fn optional_text(reader: &Reader, fields: &Fields, name: &str) -> Option<String> {
+    reader.text(&fields.get(name)?.value, name, fields.example(name))
+}
+
+/// Reads `claim`. Errors go to the reader.
+pub fn claim(reader: &Reader, entry: &Entry, labels: &mut Labels) -> Option<Claim> {
     let fields = reader.fields(&entry.value, &entry.key_bytes, &CLAIM)?;
+    labels.vendor = optional_text(reader, &fields, "vendor");
+    labels.product = optional_text(reader, &fields, "product");
     let verdicts = fields.require("verdict").and_then(|entry| verdicts(reader, entry, &[]));
     let says = fields
         .require("says")
@@ -94,14 +132,20 @@ pub fn claim(reader: &Reader, entry: &Entry) -> Option<Claim> {
 }
 
 /// Reads `matrix`. `settings` are those of the target with their values, the default first.
-pub fn rows(reader: &Reader, entry: &Entry, settings: &BTreeMap<String, Vec<String>>) -> Vec<Row> {
+pub fn rows(
+    reader: &Reader,
+    entry: &Entry,
+    settings: &BTreeMap<String, Vec<String>>,
+    labels: &mut Labels,
+) -> Vec<Row> {
     let example = "[{ set: { read: serializable }, expect: mixed }]";
     let mut rows = Vec::new();
     let mut seen = BTreeSet::new();
     for item in reader.list(&entry.value, "matrix", example).unwrap_or(&[]) {
-        let Some(row) = row(reader, item, settings) else { continue };
+        let Some((row, row_labels)) = row(reader, item, settings) else { continue };
         if seen.insert((row.settings.clone(), row.workload.clone())) {
             rows.push(row);
+            labels.rows.push(row_labels);
         } else {
             let message =
                 "duplicate `matrix` row: an earlier one has the same settings and workload";
@@ -115,7 +159,11 @@ pub fn rows(reader: &Reader, entry: &Entry, settings: &BTreeMap<String, Vec<Stri
     rows
 }
 
-fn row(reader: &Reader, item: &Node, settings: &BTreeMap<String, Vec<String>>) -> Option<Row> {
+fn row(
+    reader: &Reader,
+    item: &Node,
+    settings: &BTreeMap<String, Vec<String>>,
+) -> Option<(Row, RowLabels)> {
     let fields = reader.fields(item, &item.bytes, &ROW)?;
     let promised = promise(reader, &fields);
     let expected = match (fields.get("promises"), fields.get("expect")) {
@@ -149,22 +197,38 @@ fn row(reader: &Reader, item: &Node, settings: &BTreeMap<String, Vec<String>>) -
         None => Some(DEFAULT_WORKLOAD),
     };
     let is_default = |name: &str, value: &str| settings[name].first().is_some_and(|d| d == value);
+    let labels = row_labels(reader, &fields);
     let mut chosen = chosen?;
     chosen.retain(|name, value| !is_default(name, value));
-    Some(Row {
+    let row = Row {
         settings: chosen,
         expected: expected?,
         promised,
         workload: workload?.to_string(),
         alone: boolean(reader, &fields, "alone").unwrap_or_default(),
-    })
+    };
+    Some((row, labels))
+}
+
+fn row_labels(reader: &Reader, fields: &Fields) -> RowLabels {
+    for name in ["audit", "note", "counterexample"] {
+        if let (Some(entry), Some(_)) = (fields.get(name), fields.get("promises")) {
+            let message = format!("a `matrix` row cannot have both `{name}` and `promises`");
+            reader.refuse(&entry.key_bytes, message, "move it to a row with `expect`");
+        }
+    }
+    RowLabels {
+        audit: boolean(reader, fields, "audit").unwrap_or_default(),
+        vendor_default: boolean(reader, fields, "vendor-default").unwrap_or_default(),
+        note: optional_text(reader, fields, "note"),
+        counterexample: optional_text(reader, fields, "counterexample"),
+    }
 }
 
 /// `promises` with the name that it has there.
 fn promise(reader: &Reader, fields: &Fields) -> Option<Promise> {
     let known = Level::ALL.map(|level| (level.name(), level));
-    let text = |entry: &Entry| reader.text(&entry.value, "called", fields.example("called"));
-    let called = fields.get("called").and_then(text);
+    let called = optional_text(reader, fields, "called");
     let level = reader.word(&fields.get("promises")?.value, "promises", &known)?;
     Some(Promise { level, called })
 }

@@ -15,7 +15,7 @@ use super::document::{Entry, Kind, Node};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::layer::{self, LAYER, Layer};
 use super::login;
-use super::matrix::{self, Claim, Row};
+use super::matrix::{self, Claim, Labels, Row};
 use super::needs::{self, Need};
 use super::shape::Shape;
 use super::source::Source;
@@ -100,6 +100,7 @@ pub struct Recipe {
     pub claim: Option<Claim>,
     /// What `splitbrain matrix` measures.
     pub matrix: Vec<Row>,
+    pub labels: Labels,
     /// The nodes of a cluster that runs already; of such a one nothing is started.
     pub attached: Option<Attached>,
     /// Settings of the target that count only when a cluster is started.
@@ -192,10 +193,10 @@ impl Recipe {
     /// Reads `claim` and `matrix`, whose rows choose among the settings that are known by now.
     pub fn read_measured(&mut self, reader: &Reader, fields: &Fields) {
         if let Some(entry) = fields.get("claim") {
-            self.claim = matrix::claim(reader, entry);
+            self.claim = matrix::claim(reader, entry, &mut self.labels);
         }
         if let Some(entry) = fields.get("matrix") {
-            self.matrix = matrix::rows(reader, entry, &self.settings);
+            self.matrix = matrix::rows(reader, entry, &self.settings, &mut self.labels);
         }
     }
 }

@@ -22,4 +22,5 @@ mod tests;
 
 pub use battery::{BATTERY, FaultClass, Schedule};
 pub use execute::{Audit, Planned};
+pub use result::{Anomaly, Cause};
 pub use scorecard::{Scorecard, Subject};

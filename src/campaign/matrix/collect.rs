@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{Row, System, UncutRun};
+use super::{Audited, Row, System, UncutRun, audits};
 use crate::analysis::{Cost, Summary};
 use crate::plan::{Plan, Site, Target};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
@@ -32,6 +32,8 @@ pub fn collect(
     }
     paths.sort();
     paths.dedup();
+    let audits = collect_audits(systems, folders, &mut left_out)?;
+    paths.retain(|run| !audits.iter().any(|audit| run.starts_with(audit)));
     for path in paths {
         match read(&path) {
             Ok(run) => finished.push((path, run)),
@@ -65,10 +67,7 @@ pub fn collect(
         let uncut = UncutRun::new(run.summary, run.cost);
         let of_these: Vec<_> = rows.iter_mut().filter(is_uncut).collect();
         if of_these.is_empty() {
-            left_out.push(format!(
-                "{}: matches no requested row, or was run with an older recipe",
-                path.display()
-            ));
+            left_out.push(unmatched(&path));
         }
         of_these.into_iter().for_each(|row| row.uncut.runs.push(uncut.clone()));
     }
@@ -79,18 +78,61 @@ pub fn collect(
     Ok(left_out)
 }
 
-/// Whether target and workload are the same, apart from what cannot change the measurement: the seed,
+fn unmatched(path: &Path) -> String {
+    format!("{}: matches no requested row, or was run with an older recipe", path.display())
+}
+
+/// Gives every row its audits, and returns the directories of all audits.
+fn collect_audits(
+    systems: &mut [System],
+    folders: &[PathBuf],
+    left_out: &mut Vec<String>,
+) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for folder in folders {
+        paths.extend(audits::find(folder)?);
+    }
+    paths.sort();
+    paths.dedup();
+    let mut found = Vec::new();
+    for path in &paths {
+        match Audited::read(path) {
+            Ok((audit, plan)) => found.push((path, audit, plan)),
+            Err(error) => left_out.push(format!("{}: {error}", path.display())),
+        }
+    }
+    found.sort_by(|a, b| a.1.scorecard.subject.date.cmp(&b.1.scorecard.subject.date));
+    let mut rows: Vec<&mut Row> = systems.iter_mut().flat_map(|it| &mut it.rows).collect();
+    rows.iter_mut().for_each(|row| row.audits.clear());
+    for (path, audit, plan) in found {
+        let matching = rows.iter_mut().filter(|row| has_the_same_target(&row.plan, &plan));
+        let matching: Vec<_> = matching.collect();
+        if matching.is_empty() {
+            left_out.push(unmatched(path));
+        }
+        matching.into_iter().for_each(|row| row.audits.push(audit.clone()));
+    }
+    Ok(paths)
+}
+
+fn measures_the_same(row: &Plan, run: &Plan) -> bool {
+    row.workload.as_written() == run.workload.as_written() && has_the_same_target(row, run)
+}
+
+/// Whether the targets are the same, apart from what cannot change the measurement: the seed,
 /// the target file's location, required programs, the version query, error patterns, comments, and the
 /// scripts of admin operations.
-fn measures_the_same(one: &Plan, other: &Plan) -> bool {
+fn has_the_same_target(row: &Plan, run: &Plan) -> bool {
+    let is_chosen =
+        |name: &str| row.request.set.iter().any(|it| it.split('=').next() == Some(name));
     let target = |plan: &Plan| {
         let mut target =
             Target { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
         // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
         let count = target.nodes.len();
         target.settings.retain(|_, value| value.parse() != Ok(count));
-        // So may a setting whose first value leaves the server as it was.
-        target.settings.retain(|_, value| value != "default");
+        // The default of any other new setting matters only if it changes the nodes or the driver's section.
+        target.settings.retain(|name, _| run.target.settings.contains_key(name) || is_chosen(name));
         if let Some(section) = target.driver_config.as_object_mut() {
             section.remove("version");
         }
@@ -103,7 +145,7 @@ fn measures_the_same(one: &Plan, other: &Plan) -> bool {
         }
         target
     };
-    one.workload.as_written() == other.workload.as_written() && target(one) == target(other)
+    target(row) == target(run)
 }
 
 /// A configuration file without `#` comments, XML comments and blank lines.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{requests, settings_in_words};
+use super::{requests, settings};
 use crate::analysis::{Isolation, Level, Summary};
 use crate::plan::{Plan, Promise, Request};
 
@@ -13,6 +13,10 @@ use crate::plan::{Plan, Promise, Request};
 pub struct Isolated {
     /// Settings that are not the default.
     pub settings: BTreeMap<String, String>,
+    /// The settings in which the system's rows differ, including defaults.
+    #[serde(skip)]
+    pub shown_settings: BTreeMap<String, String>,
+    pub vendor_default: bool,
     pub promised: Promise,
     #[serde(skip)]
     pub alone: bool,
@@ -27,7 +31,11 @@ pub struct Isolated {
 
 impl Isolated {
     pub fn settings_in_words(&self) -> String {
-        settings_in_words(&self.settings)
+        settings::in_words(&self.settings, &self.shown_settings)
+    }
+
+    pub fn label(&self) -> String {
+        settings::label(&self.settings, &self.shown_settings, self.vendor_default)
     }
 
     /// What was found in each complete run.

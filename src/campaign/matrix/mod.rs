@@ -8,11 +8,14 @@
 //!
 //! - `rows`: from targets to rows with their plans
 //! - `collect`: from folders to the runs in them
+//! - `audits`: the audits of a row
+//! - `settings`: the settings of a row in words
 //! - `standing`: what the runs of a row say together
 //! - `uncut`: the runs of a row in which nothing was cut
 //! - `pacelc`: both halves in one word
 //! - `isolation`: what the settings promise of transactions, and what runs show
 
+mod audits;
 mod collect;
 mod isolation;
 mod pacelc;
@@ -20,6 +23,7 @@ pub mod report;
 mod rows;
 #[cfg(test)]
 pub mod sample;
+mod settings;
 mod standing;
 #[cfg(test)]
 mod tests;
@@ -30,15 +34,17 @@ use std::collections::BTreeMap;
 use clap::ValueEnum;
 use serde::Serialize;
 
+pub use audits::Audited;
 pub use collect::collect;
 pub use isolation::Isolated;
 pub use pacelc::Pacelc;
 pub use rows::systems;
 pub use standing::{Standing, Tally};
+use standing::{is_consistent, settle};
 pub use uncut::{Uncut, UncutRun};
 
 use crate::analysis::{Scope, Summary};
-use crate::plan::{Behaviour, Claim, Plan, Request};
+use crate::plan::{Behaviour, Claim, Plan, Request, RowLabels};
 
 /// What is measured of a choice of settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -49,6 +55,8 @@ pub enum Part {
     Cost,
     /// Transaction isolation, without partitions
     Isolation,
+    /// A full `splitbrain audit` of the rows that claim consistency
+    Audit,
 }
 
 /// The runs that a row lacks.
@@ -65,8 +73,14 @@ pub struct DueRow {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct System {
     pub name: String,
-    /// What texts on CAP say of it.
+    /// What textbooks say of it.
     pub claim: Option<Claim>,
+    /// What its vendor promises.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vendor: Option<String>,
+    /// The product that runs, if the target is named after another one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
     /// Why none of it can be run on this machine; empty if it can.
     pub missing: Vec<String>,
     /// Whether it was asked for by name.
@@ -83,6 +97,11 @@ pub struct System {
 pub struct Row {
     /// Settings that are not the default.
     pub settings: BTreeMap<String, String>,
+    /// The settings in which the system's rows differ, including defaults.
+    #[serde(skip)]
+    pub shown_settings: BTreeMap<String, String>,
+    #[serde(flatten)]
+    pub labels: RowLabels,
     pub workload: String,
     /// Whether nothing else may run beside it.
     #[serde(skip)]
@@ -97,6 +116,9 @@ pub struct Row {
     /// What the last run said that ended without a verdict, if no later one had more luck.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
+    /// Oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub audits: Vec<Audited>,
     /// The same settings while nothing was cut.
     pub uncut: Uncut,
     /// What was seen in cuts, and what was seen while nothing was cut.
@@ -121,7 +143,21 @@ impl System {
     pub fn name_and_version(&self) -> String {
         let each = [self.newest_in_cuts(), self.newest_uncut(), self.newest_isolated()];
         let newest = newest(each.into_iter().flatten());
-        newest.map_or_else(|| self.name.clone(), Scope::target_and_version)
+        self.title(newest.and_then(|scope| scope.version.as_deref()).or(self.audited_version()))
+    }
+
+    /// The product's name, with this version.
+    pub fn title(&self, version: Option<&str>) -> String {
+        let name = self.product.as_deref().unwrap_or(&self.name);
+        match version {
+            Some(version) if version.starts_with(name) => version.to_string(),
+            Some(version) => format!("{name} {version}"),
+            None => name.to_string(),
+        }
+    }
+
+    pub fn audited_version(&self) -> Option<&str> {
+        self.rows.iter().find_map(|row| row.audit()?.scorecard.subject.version.as_deref())
     }
 
     /// What is to be run of a part: every row of it, with the runs that it lacks.
@@ -145,6 +181,8 @@ impl System {
         match part {
             Part::Cuts | Part::Cost => self.rows.iter().map(of_row).collect(),
             Part::Isolation => self.isolated.iter().map(of_isolated).collect(),
+            // An audit is not a single run: see `due_audits`.
+            Part::Audit => Vec::new(),
         }
     }
 
@@ -170,7 +208,11 @@ fn newest<'a>(scopes: impl Iterator<Item = &'a Scope>) -> Option<&'a Scope> {
 
 impl Row {
     pub fn settings_in_words(&self) -> String {
-        settings_in_words(&self.settings)
+        settings::in_words(&self.settings, &self.shown_settings)
+    }
+
+    pub fn label(&self) -> String {
+        settings::label(&self.settings, &self.shown_settings, self.labels.vendor_default)
     }
 
     /// What has to be run so that it has `times` answers in cuts, each run with a seed of its own.
@@ -182,15 +224,6 @@ impl Row {
     pub fn runs_uncut(&self, times: usize, seed: u64) -> Vec<Request> {
         let Ok(plan) = &self.uncut.plan else { return Vec::new() };
         requests(plan, self.uncut.told().count(), self.uncut.runs.len(), times, seed)
-    }
-}
-
-/// `read=serializable`, or `default settings`.
-fn settings_in_words(settings: &BTreeMap<String, String>) -> String {
-    let each = |(name, value): (&String, &String)| format!("{name}={value}");
-    match settings.is_empty() {
-        true => "default settings".to_string(),
-        false => settings.iter().map(each).collect::<Vec<_>>().join(", "),
     }
 }
 

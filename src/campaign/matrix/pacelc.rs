@@ -6,10 +6,10 @@
 //!
 //! | | in cuts | else |
 //! | --- | --- | --- |
-//! | C | PC: linearizable (CP; C, halts) | EC: linearizable, and something waits for that |
-//! | A, L | PA: every live node answered, and it was not linearizable (AP) | EL: not linearizable, and nothing waits |
+//! | C | PC: linearizable (CP; C, halts) | EC: linearizable, and some operation waits at some node |
+//! | A, L | PA: every live node answered, and it was not linearizable (AP) | EL: not linearizable, and neither reads nor writes wait at every node |
 //! | mixed | reads chose the one, writes the other | the same |
-//! | neither | not linearizable, and not every node answered | not linearizable, and reads wait |
+//! | neither | not linearizable, and not every node answered | not linearizable, and reads wait at every node |
 //!
 //! `?` is not known; `-` is nothing that the theorem speaks of, since there is a single copy.
 

@@ -1,10 +1,12 @@
 //! From targets to the rows that are to be measured, each with a validated plan.
 
+use std::collections::BTreeSet;
+
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::is_left_out;
 
-use super::{Isolated, Pacelc, Row, Standing, System, Uncut};
-use crate::plan::{Able, Mistakes, Plan, Registry, Request, load, load_matrix};
+use super::{Isolated, Pacelc, Row, Standing, System, Uncut, settings};
+use crate::plan::{Able, Mistakes, Plan, Registry, Request, load, load_labelled_matrix};
 
 /// The systems of these targets (names or files), or, without any, of every built-in one that says
 /// what is to be measured. `missing` says what a plan needs that is not on this machine.
@@ -29,9 +31,17 @@ pub fn systems(
     };
     let mut systems = Vec::new();
     for target in names {
-        let measured = load_matrix(&target, &registry)?;
+        let (measured, labels) = load_labelled_matrix(&target, &registry)?;
+        let varied = |of_isolation: bool| -> BTreeSet<String> {
+            let rows = measured.rows.iter().filter(|row| row.promised.is_some() == of_isolation);
+            rows.flat_map(|row| row.settings.keys().cloned()).collect()
+        };
+        let (in_partitions, mut in_isolation) = (varied(false), varied(true));
+        if in_isolation.is_empty() {
+            in_isolation.clone_from(&in_partitions);
+        }
         let (mut rows, mut isolated) = (Vec::new(), Vec::new());
-        for row in measured.rows {
+        for (row, row_labels) in measured.rows.into_iter().zip(labels.rows) {
             let request = Request {
                 workload: row.workload.clone(),
                 target: target.clone(),
@@ -44,6 +54,8 @@ pub fn systems(
             match row.promised {
                 Some(promised) => isolated.push(Isolated {
                     settings: row.settings,
+                    shown_settings: settings::shown(&plan.target.settings, &in_isolation),
+                    vendor_default: row_labels.vendor_default,
                     promised,
                     alone,
                     runs: Vec::new(),
@@ -55,6 +67,9 @@ pub fn systems(
                     let uncut = Uncut::of(&plan, is_one_copy, &registry);
                     rows.push(Row {
                         settings: row.settings,
+                        shown_settings: settings::shown(&plan.target.settings, &in_partitions),
+                        labels: row_labels,
+                        audits: Vec::new(),
                         workload: row.workload,
                         alone,
                         expected: row.expected,
@@ -70,7 +85,16 @@ pub fn systems(
             }
         }
         let (name, claim) = (measured.name, measured.claim);
-        let mut system = System { name, claim, missing: Vec::new(), named, rows, isolated };
+        let mut system = System {
+            name,
+            claim,
+            vendor: labels.vendor,
+            product: labels.product,
+            missing: Vec::new(),
+            named,
+            rows,
+            isolated,
+        };
         system.missing = system.plan().map(&missing).unwrap_or_default();
         if named || !system.is_empty() {
             systems.push(system);

@@ -12,7 +12,7 @@ use super::{Isolated, Pacelc, Row, Standing, System, Uncut, UncutRun};
 use crate::analysis::isolation::tests::write_skew;
 use crate::analysis::synthetic;
 use crate::analysis::{Course, Lane, Shares, Summary};
-use crate::plan::{Claim, Promise};
+use crate::plan::{Claim, Promise, RowLabels};
 
 /// A complete run that was judged so.
 pub fn run(kind: Kind) -> Summary {
@@ -70,6 +70,9 @@ pub fn row(settings: &[(&str, &str)], expected: &[Kind], runs: &[Kind]) -> Row {
     let texts = |(name, value): &(&str, &str)| (name.to_string(), value.to_string());
     let mut row = Row {
         settings: settings.iter().map(texts).collect(),
+        shown_settings: BTreeMap::new(),
+        labels: RowLabels::default(),
+        audits: Vec::new(),
         workload: "register".to_string(),
         alone: false,
         expected: expected.iter().map(|kind| (*kind).into()).collect(),
@@ -100,6 +103,8 @@ pub fn isolated() -> Isolated {
     run.isolation = Some(write_skew());
     Isolated {
         settings: BTreeMap::new(),
+        shown_settings: BTreeMap::new(),
+        vendor_default: false,
         promised: Promise {
             level: Level::RepeatableRead,
             called: Some("REPEATABLE READ".to_string()),
@@ -118,6 +123,8 @@ pub fn system(name: &str, claimed: &[Kind], mut rows: Vec<Row>) -> System {
     System {
         name: name.to_string(),
         claim,
+        vendor: None,
+        product: None,
         missing: Vec::new(),
         named: false,
         rows,

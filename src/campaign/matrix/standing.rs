@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use serde::Serialize;
 use splitbrain_checkers::verdict::Kind;
 
-use super::{Pacelc, Row, UncutRun};
+use super::{Audited, Pacelc, Row, UncutRun};
 use crate::analysis::{Status, Summary};
 use crate::plan::Behaviour;
 
@@ -29,7 +29,25 @@ pub struct Tally {
     pub runs: usize,
 }
 
+/// Whether a verdict says that consistency held.
+pub fn is_consistent(verdict: Behaviour) -> bool {
+    verdict == Behaviour::Kept
+        || matches!(verdict.kind(), Some(Kind::CP | Kind::CHalts | Kind::SingleCopy))
+}
+
+/// The first verdict with a violation, because one counterexample outweighs any number of clean runs.
+/// Without one, the first verdict.
+pub fn settle(verdicts: impl Iterator<Item = Behaviour>) -> Option<Behaviour> {
+    verdicts.min_by_key(|verdict| (*verdict == Kind::Inconclusive.into(), is_consistent(*verdict)))
+}
+
 impl Row {
+    /// The verdict of its runs and audits together.
+    pub fn verdict(&self) -> Option<Behaviour> {
+        let audited = self.audit().and_then(Audited::cap).map(Behaviour::Cap);
+        settle(self.verdicts.iter().map(|tally| tally.verdict).chain(audited))
+    }
+
     /// Whether a run counts: it is complete, its faults were verified, and it is conclusive unless the
     /// row expects otherwise. A crash or a violation counts in spite of doubts, so that no retry hides it.
     fn is_decided(&self, run: &Summary) -> bool {
@@ -76,15 +94,16 @@ impl Row {
         };
         self.verdicts = verdicts;
         let choice = self.uncut.shown().and_then(UncutRun::choice);
-        let verdict = self.shown().and_then(|run| run.behaviour().kind());
+        let verdict = self.verdict().and_then(Behaviour::kind);
         self.pacelc = Pacelc::new(verdict, choice, self.uncut.has_copies);
     }
 
     /// The run that stands for the row: the newest with a verdict that was not expected, else with
-    /// the most frequent one, else the newest.
+    /// a violation, else with the most frequent verdict, else the newest.
     pub fn shown(&self) -> Option<&Summary> {
         let unexpected = self.verdicts.iter().find(|tally| !self.expected.contains(&tally.verdict));
-        let verdict = unexpected.or(self.verdicts.first()).map(|tally| tally.verdict);
+        let settled = settle(self.verdicts.iter().map(|tally| tally.verdict));
+        let verdict = unexpected.map(|tally| tally.verdict).or(settled);
         let of_that = |run: &&Summary| verdict.is_none_or(|verdict| run.behaviour() == verdict);
         self.crashed().or_else(|| self.decided().rev().find(of_that)).or(self.runs.last())
     }

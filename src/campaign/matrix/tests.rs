@@ -146,6 +146,74 @@ fn runs_are_found_wherever_they_lie_and_put_to_their_rows() {
     assert!(left_out[0].starts_with(&*old.to_string_lossy()), "{left_out:?}");
 }
 
+/// Stores an audit of this plan in which `violated` found stale reads. It ends after `count` schedules.
+fn audit(results: &std::path::Path, plan: &Plan, violated: &str, count: usize) {
+    use crate::analysis::{Held, Outcome};
+    use crate::campaign::audit::{BATTERY, Schedule, Subject};
+    use serde_json::json;
+    let directory = RunFolder::create_for_audit(results, "store").unwrap();
+    let run = finish(directory.path(), plan, Kind::CP);
+    let report = run.strip_prefix(directory.path().canonicalize().unwrap()).unwrap_or(&run);
+    let outcome = Outcome { cap: Some(Kind::CP), ..Outcome::default() };
+    let schedule = |schedule: &Schedule| {
+        json!({
+            "name": schedule.name, "class": schedule.class, "anomalies": ["stale-reads"],
+            "result": if schedule.name == violated { "violated" } else { "clean" },
+            "run": {
+                "outcome": outcome, "cap_reason": "", "linearizable": Held::Valid, "episodes": 1,
+                "refused_episodes": 0,
+                "leader_changes": 1, "operations": 9, "report": report.join("report.html"), "command": "",
+            },
+        })
+    };
+    let schedules = BATTERY.iter().take(count).map(schedule);
+    let schedules = schedules.map(|it| serde_json::from_value(it).unwrap()).collect();
+    let card = crate::campaign::audit::Scorecard::new(Subject::default(), schedules, 1);
+    directory.write_json(crate::store::AUDIT, &card).unwrap();
+}
+
+#[test]
+fn an_audit_is_collected_and_not_repeated_unless_it_is_incomplete() {
+    const ALL: usize = usize::MAX;
+    for (violated, count, verdict, is_unexpected, due) in [
+        ("", ALL, Kind::CP, false, 0),
+        ("", 6, Kind::CP, false, 1),
+        ("late-packets", ALL, Kind::Neither, true, 0),
+        ("power-cut", ALL, Kind::CP, true, 0),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let mut systems = measured(TARGET, &[]);
+        assert_eq!(
+            systems[0].due_audits(1, 7, None, "out".as_ref())[0].words.join(" "),
+            "audit --target store --seed 7 --results out"
+        );
+        audit(folder.path(), &systems[0].rows[0].plan, violated, count);
+        let left_out = collect(&mut systems, &[folder.path().into()], 1).unwrap();
+        let [row, other] = &systems[0].rows[..] else { panic!("two rows") };
+        assert!(
+            left_out.is_empty() && row.runs.is_empty() && other.audits.is_empty(),
+            "{left_out:?}"
+        );
+        assert_eq!(row.verdict(), Some(verdict.into()), "{violated}");
+        assert_eq!(row.has_unexpected_audit(), is_unexpected, "{violated}");
+        assert_eq!(systems[0].due_audits(1, 7, None, folder.path()).len(), due, "{violated}");
+    }
+}
+
+#[test]
+fn a_later_clean_audit_does_not_hide_a_counterexample() {
+    let folder = tempfile::tempdir().unwrap();
+    let known = TARGET.replace("{ expect: CP }", "{ expect: CP, counterexample: stale reads }");
+    let mut systems = measured(&known, &[]);
+    for violated in ["power-cut", ""] {
+        audit(folder.path(), &systems[0].rows[0].plan, violated, usize::MAX);
+    }
+    collect(&mut systems, &[folder.path().into()], 1).unwrap();
+    let row = &systems[0].rows[0];
+    assert_eq!((row.audits.len(), row.has_unexpected_audit()), (2, false));
+    assert!(row.audit().unwrap().has_violation());
+}
+
 #[test]
 fn a_stale_read_outweighs_runs_without_one() {
     let stale = sample::uncut_run();

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use anyhow::Context;
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::{is_left_out, left_out};
 
@@ -11,13 +12,16 @@ use super::{fault, now, print_plan, refuse};
 use crate::analysis::cost;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
-use crate::campaign::matrix::report;
-use crate::campaign::matrix::{Part, Standing, System, collect, systems};
+use crate::campaign::matrix::report::{self, Positions};
+use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
 use crate::cli::MatrixArguments;
 use crate::plan::Plan;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 use crate::support::text;
+
+/// The stored positions of the maps beside the file of `--readme`.
+const POSITIONS: &str = "maps.json";
 
 pub fn matrix(arguments: &MatrixArguments) -> Exit {
     let found = with_registry(|registry| systems(&arguments.targets, registry, missing));
@@ -49,7 +53,13 @@ pub fn matrix(arguments: &MatrixArguments) -> Exit {
         let folder = arguments.results.join("matrix");
         systems.retain(|system| !system.plan().is_some_and(is_lent));
         let due = to_make(&systems, arguments, seed, &folder);
-        let commands: Vec<_> = due.iter().map(|due| due.run.words()).collect();
+        let mut commands: Vec<_> = due.iter().map(|due| due.run.words()).collect();
+        if arguments.only == Some(Part::Audit) {
+            for system in &systems {
+                let audits = system.due_audits(arguments.times, seed, arguments.at_once, &folder);
+                commands.extend(audits.into_iter().map(|audit| audit.words));
+            }
+        }
         return print_plan(&arguments.planning, &commands);
     }
     if arguments.collect.is_empty() {
@@ -134,6 +144,16 @@ fn measure(
     folders: &[PathBuf],
 ) -> io::Result<bool> {
     let interrupt = Interrupt::listen()?;
+    if arguments.only == Some(Part::Audit) {
+        // One at a time and only once: an audit runs its schedules in parallel and retries them itself.
+        for system in systems.iter().filter(|system| system.missing.is_empty()) {
+            for audit in system.due_audits(arguments.times, seed, arguments.at_once, &folders[0]) {
+                audit.run(&interrupt)?;
+            }
+        }
+        collect(systems, folders, arguments.times)?;
+        return Ok(interrupt.came());
+    }
     let at_once = arguments
         .at_once
         .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
@@ -168,6 +188,7 @@ fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Inter
             Part::Cuts => &mut system.rows[row].failure,
             Part::Cost => &mut system.rows[row].uncut.failure,
             Part::Isolation => &mut system.isolated[row].failure,
+            Part::Audit => continue,
         };
         *failure = outcome.and_then(Result::err);
     }
@@ -198,7 +219,9 @@ fn say(run: &ChildRun, outcome: &Outcome) {
 /// The JSON, the page and its maps as pictures.
 fn drawn(systems: &[System], results: &Path) -> anyhow::Result<[String; 4]> {
     let date = now();
-    let [cuts, uncut] = report::pictures(systems)?;
+    let mut positions = Positions::default();
+    positions.update(systems, results);
+    let [cuts, uncut] = report::pictures(&positions)?;
     Ok([report::json(systems, &date)?, report::page(systems, results, &date)?, cuts, uncut])
 }
 
@@ -222,7 +245,7 @@ fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> 
     if let Some(readme) = &arguments.readme
         && let Err(error) = write_readme(readme, systems)
     {
-        return refuse(format!("{}: {error}", readme.display()));
+        return refuse(format!("{}: {error:#}", readme.display()));
     }
     if arguments.json {
         println!("{json}");
@@ -230,24 +253,37 @@ fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> 
         print!("{}", report::table(systems, Screen::stdout()));
         println!("{}", results.join("matrix.html").display());
     }
-    exit(systems, arguments.only, !arguments.collect.is_empty())
+    exit(systems, arguments)
 }
 
-/// Writes the systems into the table of a Markdown file.
+/// Updates the tables of a Markdown file, and the maps beside it if their positions are stored there.
 fn write_readme(path: &Path, systems: &[System]) -> anyhow::Result<()> {
-    let text = std::fs::read_to_string(path)?;
-    Ok(std::fs::write(path, report::into_markdown(&text, systems)?)?)
+    let text = report::into_markdown(&std::fs::read_to_string(path)?, systems)?;
+    let stored = path.with_file_name(POSITIONS);
+    if stored.is_file() {
+        let mut positions: Positions =
+            serde_json::from_slice(&std::fs::read(&stored)?).context(POSITIONS)?;
+        positions.update(systems, Path::new(""));
+        let [cuts, uncut] = report::pictures(&positions)?;
+        std::fs::write(stored, serde_json::to_string_pretty(&positions)? + "\n")?;
+        std::fs::write(path.with_file_name("map.svg"), cuts)?;
+        std::fs::write(path.with_file_name("map-cost.svg"), uncut)?;
+    }
+    Ok(std::fs::write(path, text)?)
 }
 
 /// Another verdict outranks one that is missing. What cannot be run here counts if it was named,
 /// or if there is nothing else, or if it was to come back from other machines. If only the cost or the
 /// isolation was asked for, it has to be known wherever it can be.
-fn exit(systems: &[System], only: Option<Part>, is_collected: bool) -> Exit {
+fn exit(systems: &[System], arguments: &MatrixArguments) -> Exit {
+    let (only, is_collected) = (arguments.only, !arguments.collect.is_empty());
     let is_asked = |part| only.is_none_or(|only| only == part);
     let mut cost_runs = systems.iter().flat_map(|it| &it.rows).flat_map(|row| &row.uncut.runs);
     let mut isolation_runs = systems.iter().flat_map(|it| &it.isolated).flat_map(|row| &row.runs);
     if is_asked(Part::Cost) && cost_runs.any(|run| run.server_failure.is_some())
         || is_asked(Part::Isolation) && isolation_runs.any(|run| run.server_failure().is_some())
+        || is_asked(Part::Audit)
+            && systems.iter().flat_map(|it| &it.rows).any(Row::has_unexpected_audit)
     {
         return Exit::Invalid;
     }
@@ -266,6 +302,22 @@ fn exit(systems: &[System], only: Option<Part>, is_collected: bool) -> Exit {
         let mut rows = asked.flat_map(|system| &system.isolated).peekable();
         let is_known = rows.peek().is_some() && rows.all(|row| row.is_kept().is_some());
         return if is_known { Exit::Valid } else { Exit::Unknown };
+    }
+    if only == Some(Part::Audit) {
+        let asked = systems.iter().filter(|system| is_due(system) || system.missing.is_empty());
+        let rows: Vec<&Row> = asked.flat_map(System::rows_to_audit).collect();
+        let missing = rows.iter().filter(|row| row.complete_audits() < arguments.times.max(1));
+        let missing: Vec<String> = missing
+            .map(|row| format!("{} {}", row.plan.target.name, row.settings_in_words()))
+            .collect();
+        if rows.is_empty() {
+            screen::say("splitbrain: nothing to audit. Add `audit: true` to a row of `matrix`");
+        } else if missing.is_empty() {
+            return Exit::Valid;
+        } else {
+            screen::say(format!("splitbrain: no complete audit: {}", missing.join("; ")));
+        }
+        return Exit::Unknown;
     }
     let counts = |(system, standing): (&System, Standing)| {
         is_due(system) || standing != Standing::NotRunHere

@@ -33,7 +33,7 @@ pub fn words(row: &Isolated) -> Words {
     };
     let not_run = || if row.runs.is_empty() { "not run" } else { "unknown" }.to_string();
     Words {
-        settings: row.settings_in_words(),
+        settings: row.label(),
         promised: match &row.promised.called {
             Some(name) => format!("{level} (\"{name}\")"),
             None => level,
@@ -50,7 +50,7 @@ pub fn words(row: &Isolated) -> Words {
     }
 }
 
-/// `etcd default settings: promised serializable, held ...`, a line for each row that was run.
+/// `etcd read=linearizable: documented as serializable. Held: ...`, a line for each row that was run.
 pub fn lines(systems: &[System], screen: Screen) -> Vec<String> {
     let mut lines = Vec::new();
     for system in systems {

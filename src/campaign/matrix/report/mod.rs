@@ -1,6 +1,7 @@
 //! What was measured of all systems: a table for the terminal, a page with two maps, each map as a
 //! picture, tables in Markdown, and everything as JSON.
 
+mod audit;
 mod isolation;
 mod map;
 mod markdown;
@@ -10,13 +11,14 @@ mod sparkline;
 
 use serde::Serialize;
 
+pub use map::Positions;
 pub use markdown::into_markdown;
 pub use page::page;
 pub use picture::pictures;
 
 use crate::analysis::Cost;
 use crate::analysis::cost::waits_in_words;
-use crate::campaign::matrix::{Row, Standing, System, UncutRun};
+use crate::campaign::matrix::{Row, Standing, System, UncutRun, is_consistent};
 use crate::plan::Claim;
 use crate::report::cost::milliseconds;
 use crate::report::labels::State;
@@ -44,21 +46,23 @@ pub fn json(systems: &[System], date: &str) -> Result<String, serde_json::Error>
 /// The tables, and in words what is behind them.
 pub fn table(systems: &[System], screen: Screen) -> String {
     let isolated = isolation::lines(systems, screen);
+    let audited = audit::lines(systems, screen);
     let mut rows = systems.iter().flat_map(|system| &system.rows);
     let is_run = rows.any(|row| !row.runs.is_empty() || !row.uncut.runs.is_empty());
     let mut lines = Vec::new();
-    // Where only transactions were run, they are all that there is to say.
-    if is_run || isolated.is_empty() {
+    if is_run || isolated.is_empty() && audited.is_empty() {
         lines.extend(rows_with_verdicts(systems, screen));
         lines.push(String::new());
         for paragraph in [summary(systems)].into_iter().chain(remarks(systems)) {
             lines.extend(wrap(&text::plain(&paragraph), screen.columns));
         }
     }
-    if !isolated.is_empty() {
-        lines.extend((!lines.is_empty()).then(String::new));
-        lines.push(screen.bold("Transaction isolation"));
-        lines.extend(isolated);
+    for (title, section) in [("Audits", audited), ("Transaction isolation", isolated)] {
+        if !section.is_empty() {
+            lines.extend((!lines.is_empty()).then(String::new));
+            lines.push(screen.bold(title));
+            lines.extend(section);
+        }
     }
     text::ended(&lines)
 }
@@ -82,7 +86,7 @@ fn rows_with_verdicts(systems: &[System], screen: Screen) -> Vec<String> {
         });
         cells.collect::<Vec<_>>().join(" ").trim_end().to_string()
     };
-    let heads = ["system", "settings", "claimed", "measured", "PACELC", "weakest violated"];
+    let heads = ["system", "settings", "textbook", "measured", "PACELC", "weakest violated"];
     let mut lines = vec![screen.bold(&line(heads, None))];
     for system in systems {
         let claimed = claimed(system.claim.as_ref());
@@ -189,6 +193,12 @@ fn remarks(systems: &[System]) -> Vec<String> {
             if !remark.is_empty() {
                 remarks.push(format!("{} {}: {remark}.", system.name, row.settings_in_words()));
             }
+            if let Some(known) = &row.labels.counterexample
+                && row.verdict().is_some_and(is_consistent)
+            {
+                let name = format!("{} {}", system.name, row.settings_in_words());
+                remarks.push(format!("{name}: known counterexample: {known}."));
+            }
             if let Some(why) = row.uncut.why_open() {
                 let name = format!("{} {}", system.name, row.settings_in_words());
                 remarks.push(format!("{name}: latency trade-off unknown: {why}."));
@@ -202,6 +212,11 @@ fn remarks(systems: &[System]) -> Vec<String> {
 fn remark(row: &Row) -> String {
     let mut remarks = Vec::new();
     remarks.extend(row.shown().and_then(|run| run.other_failure()).map(str::to_string));
+    if let Some(cap) = row.audit().and_then(|audit| audit.cap())
+        && row.verdicts.iter().any(|tally| tally.verdict != cap.into())
+    {
+        remarks.push(format!("{cap} in the audit"));
+    }
     if row.verdicts.iter().any(|tally| !row.expected.contains(&tally.verdict)) {
         let expected: Vec<&str> = row.expected.iter().map(|kind| kind.as_str()).collect();
         remarks.push(format!("expected {}", expected.join(" or ")));

@@ -5,12 +5,13 @@ use std::path::Path;
 use askama::Template;
 use splitbrain_checkers::verdict::Kind;
 
+use super::audit;
 use super::isolation::{Words, words};
-use super::map::{self, Map};
+use super::map::{self, Map, Positions};
 use super::sparkline::{self, Sparkline, sparklines};
 use super::{behaved, remark, summary, uncut_in_words};
 use crate::analysis::{Choice, Scope, Summary};
-use crate::campaign::matrix::{Pacelc, Row, System};
+use crate::campaign::matrix::{Pacelc, Row, System, is_consistent};
 use crate::plan::Behaviour;
 use crate::report::html::{HtmlError, STYLE};
 use crate::report::labels::State;
@@ -43,6 +44,11 @@ struct Cell<'a> {
     /// Classes of the style sheet.
     style: &'static str,
     remark: String,
+    /// The recipe's note and known counterexample.
+    notes: Vec<String>,
+    /// The audit's result and its page.
+    audit: Option<(String, String)>,
+    needs_audit: bool,
     run: Option<Shown<'a>>,
     /// Seed and report of every run.
     runs: Vec<(u64, String)>,
@@ -77,12 +83,14 @@ pub fn page(systems: &[System], folder: &Path, date: &str) -> Result<String, Htm
         let run = system.isolated.iter().filter(|row| !row.runs.is_empty());
         run.map(|row| (system.name_and_version(), words(row)))
     });
+    let mut positions = Positions::default();
+    positions.update(systems, folder);
     let page = Page {
         style: STYLE,
         matrix_style: MATRIX_STYLE,
         date,
         summary: summary(systems),
-        maps: map::maps(systems, folder),
+        maps: map::maps(&positions, systems),
         systems: systems.iter().map(|system| view(system, folder)).collect(),
         isolated: isolated.collect(),
     };
@@ -92,10 +100,19 @@ pub fn page(systems: &[System], folder: &Path, date: &str) -> Result<String, Htm
 fn view<'a>(system: &'a System, folder: &Path) -> SystemView<'a> {
     let cell = |row: &'a Row| {
         let run = row.shown();
+        let verdict = row.verdict();
+        let known = row.labels.counterexample.iter().filter(|_| verdict.is_some_and(is_consistent));
+        let known = known.map(|known| format!("known counterexample: {known}"));
+        // The audit decides the row if its runs do not have that verdict.
+        let audited = verdict.filter(|it| row.verdicts.iter().all(|tally| tally.verdict != *it));
+        let style = audited.or(run.map(Summary::behaviour));
         Cell {
-            settings: row.settings_in_words(),
-            verdict: behaved(row),
-            style: run.map_or("not-run", |run| behaviour_style(run.behaviour())),
+            settings: row.label(),
+            verdict: audited.map_or_else(|| behaved(row), |verdict| verdict.to_string()),
+            style: style.map_or("not-run", behaviour_style),
+            notes: row.labels.note.iter().cloned().chain(known).collect(),
+            audit: row.audit().map(|it| (audit::cell(it), address(&it.report, folder))),
+            needs_audit: matches!(verdict.and_then(Behaviour::kind), Some(Kind::CP | Kind::CHalts)),
             remark: remark(row),
             run: run.map(shown),
             runs: row

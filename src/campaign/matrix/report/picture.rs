@@ -1,11 +1,8 @@
 //! `matrix.svg` and `matrix-cost.svg`: the maps by themselves, for a README or a slide. One file, no network.
 
-use std::path::Path;
-
 use askama::Template;
 
-use super::map::{self, Map, Meaning};
-use crate::campaign::matrix::System;
+use super::map::{self, Map, Meaning, Positions};
 use crate::report::html::{COLOURS, HtmlError};
 
 const STYLE: &str = include_str!("map/map.css");
@@ -24,8 +21,8 @@ struct Picture<'a> {
 }
 
 /// What was seen in cuts, and what was seen while nothing was cut, as SVG.
-pub fn pictures(systems: &[System]) -> Result<[String; 2], HtmlError> {
-    let [cuts, uncut] = map::maps(systems, Path::new("")).map(picture);
+pub fn pictures(positions: &Positions) -> Result<[String; 2], HtmlError> {
+    let [cuts, uncut] = map::maps(positions, &[]).map(picture);
     Ok([cuts?, uncut?])
 }
 
@@ -38,6 +35,7 @@ fn picture(mut map: Map) -> Result<String, HtmlError> {
         (x, map.height + ((position / COLUMNS) as f64 + 0.5) * LINE, entry)
     };
     let legend: Vec<_> = map.legend.iter().filter(is_shown).enumerate().map(placed).collect();
-    let height = map.height + legend.len().div_ceil(COLUMNS) as f64 * LINE;
+    let lines = legend.len().div_ceil(COLUMNS) + usize::from(!map.marks.is_empty());
+    let height = map.height + lines as f64 * LINE;
     Ok(Picture { style: format!("{COLOURS}{STYLE}"), height, map: &map, legend }.render()?)
 }

@@ -17,10 +17,10 @@ fn the_table_fits_the_terminal_and_says_what_is_behind_it() {
     let table = table(&systems(), Screen::PLAIN);
     assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
     let expected = "\
-system  settings               claimed  measured         PACELC
-etcd    default settings       CP       CP 3x            PC/?
+system  settings               textbook  measured         PACELC
+etcd    no settings       CP       CP 3x            PC/?
         read=serializable               mixed            mixed/mixed
-redis   default settings       CP, AP   ✗ neither        neither/?";
+redis   no settings       CP, AP   ✗ neither        neither/?";
     let lines: Vec<&str> = table.lines().collect();
     for (line, expected) in lines.iter().zip(expected.lines()) {
         let words = |line: &str| line.split_whitespace().map(str::to_string).collect::<Vec<_>>();
@@ -32,8 +32,8 @@ redis   default settings       CP, AP   ✗ neither        neither/?";
         "not run here",
         "2 of 5 rows as expected, 1 unexpected, 1 without a verdict, 1 not run here.",
         "Latency trade-off measured for 1 row.",
-        "redis default settings: expected CP.",
-        "slow default settings: 2 runs without a verdict, most recently: ",
+        "redis no settings: expected CP.",
+        "slow no settings: 2 runs without a verdict, most recently: ",
         "mongodb: mongod is missing; install it: see its site.",
     ] {
         assert!(table.replace('\n', " ").contains(part), "{part}\n{table}");
@@ -48,8 +48,8 @@ fn the_page_links_every_report_and_loads_nothing() {
     assert!(!page.contains("<b>before</b>"), "what a database answered is text");
     assert!(page.contains("href=\"matrix/cost-etcd/1/report.html\""));
     for part in [
-        "claimed CP",
-        "claimed AP",
+        "textbook CP",
+        "textbook AP",
         "read=serializable",
         "mongod is missing",
         "tcp_retries2=4",
@@ -62,14 +62,16 @@ fn the_page_links_every_report_and_loads_nothing() {
 
 #[test]
 fn the_pictures_stand_alone() {
-    let pictures = pictures(&systems()).unwrap();
+    let mut positions = Positions::default();
+    positions.update(&systems(), Path::new(FOLDER));
+    let pictures = pictures(&positions).unwrap();
     for picture in &pictures {
         assert!(picture.starts_with("<svg xmlns=") && picture.ends_with("</svg>"), "{picture}");
         assert!(!picture.contains("href=") && !picture.contains("<b>"), "{picture}");
         assert!(picture.contains("--page: #") && picture.contains("--cp: #"), "{picture}");
     }
     let [cuts, uncut] = pictures;
-    for part in ["claimed CP", "read=serializable", "mixed</tspan> stale reads"] {
+    for part in ["textbook CP", "read=serializable", "mixed</tspan> stale reads"] {
         assert!(cuts.contains(part), "{part}\n{cuts}");
     }
     let place = |trips: f64| 178.0 + (1.0 - trips / 2.0) * 900.0;
@@ -98,8 +100,11 @@ fn the_markdown_replaces_what_stood_between_its_marks() {
     let text = into_markdown(&readme("old\n"), &systems()).unwrap();
     let [cuts, uncut] = rows(&text);
     assert_eq!((cuts.len(), uncut.len()), (2 + 5, 2 + 1), "{text}");
-    for row in cuts.iter().chain(&uncut) {
-        assert_eq!(row.replace("\\|", "").matches('|').count(), 7, "{row}");
+    for (rows, bars) in [(&cuts, 8), (&uncut, 7)] {
+        assert!(
+            rows.iter().all(|row| row.replace("\\|", "").matches('|').count() == bars),
+            "{text}"
+        );
     }
     assert_eq!(
         uncut[2],
@@ -123,12 +128,12 @@ fn what_is_promised_of_transactions_stands_beside_what_held() {
     let marks = super::markdown::NoMarks.to_string();
     let marks: Vec<&str> = marks.lines().filter(|line| line.starts_with("<!--")).collect();
     let text = into_markdown(&marks[4..].join("\n"), &systems).unwrap();
-    let row = "| **etcd 3.4.23** | default settings | repeatable read (\"REPEATABLE READ\") | \
+    let row = "| **etcd 3.4.23** | no settings | repeatable read (\"REPEATABLE READ\") | \
                ✗ **strong snapshot isolation** | repeatable read (G2-item) | 2 |";
     assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [row]);
     assert_eq!(into_markdown(&text, &systems).unwrap(), text);
     let table = table(&systems, Screen::PLAIN);
-    assert!(table.contains("✗ etcd default settings: documented as repeatable read"), "{table}");
+    assert!(table.contains("✗ etcd no settings: documented as repeatable read"), "{table}");
     let page = page(&systems, Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
     assert!(page.contains("<td>repeatable read (G2-item)</td>"), "{page}");
 }
@@ -142,12 +147,12 @@ fn what_a_broker_kept_stands_among_the_verdicts() {
     row.judge(2, true);
     assert_eq!(row.standing, Standing::AsExpected);
     let text = into_markdown(&readme(""), std::slice::from_ref(&broker)).unwrap();
-    assert!(text.contains("| default settings | **kept 2x** | ? |"), "{text}");
+    assert!(text.contains("| no settings | **kept** | ? | - | **kept 2x** |"), "{text}");
     broker.rows[0].runs[1].kept = Some(false);
     broker.rows[0].judge(2, true);
     let table = table(&[broker], Screen::PLAIN);
     assert!(table.contains("✗ kept 1x, brok"), "{table}");
-    assert!(table.contains("broker default settings: expected kept"), "{table}");
+    assert!(table.contains("broker no settings: expected kept"), "{table}");
 }
 
 #[test]
@@ -157,7 +162,7 @@ fn a_system_that_cannot_be_run_has_one_line_in_the_markdown() {
     let mut absent = system("absent", &[Kind::CP], rows);
     absent.missing = vec!["it is missing".to_string()];
     let text = into_markdown(&readme(""), &[absent]).unwrap();
-    let line = "| **absent** | CP | 2 configurations | not run here | ? | it is missing |";
+    let line = "| **absent** | 2 configurations | - | ? | - | not run here | it is missing |";
     assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [line]);
 }
 
@@ -198,7 +203,7 @@ fn what_was_not_measured_now_stays_in_the_markdown() {
     later[0].rows[0].judge(1, false);
     let text = into_markdown(&text, &later).unwrap();
     let [cuts, uncut] = rows(&text);
-    assert!(cuts[2].contains("| **CP 3x** | PC/mixed |"), "{text}");
+    assert!(cuts[2].contains("| **CP** | PC/mixed | not audited | **CP 3x** |"), "{text}");
     assert_eq!(uncut.len(), 2 + 2, "{text}");
 }
 
@@ -211,6 +216,55 @@ fn a_table_of_an_earlier_version_gets_the_column_that_it_lacks() {
     other.named = true;
     let text = into_markdown(&readme(old), &[other]).unwrap();
     let [cuts, _] = rows(&text);
-    assert!(cuts[2].contains("| **C, halts 3x** | PC/? |"), "{text}");
-    assert!(cuts[3].contains("| **single copy 2x** | - |"), "{text}");
+    assert!(cuts[2].contains("| **C, halts** | PC/? | not audited | **C, halts 3x** |"), "{text}");
+    assert!(cuts[3].contains("| **single copy** | - | - | **single copy 2x** |"), "{text}");
+}
+
+#[test]
+fn an_audit_or_one_run_with_a_counterexample_decides_the_row_and_the_overview() {
+    let old = "| **store 1** | CP | default settings | **CP 2x, neither 1x** | PC/EC | seen |\n\
+               |  | read=weak | **CP** | PC/EC | ✗ neither CP nor AP under network faults; stale reads (1 episode) \
+               | **CP 3x** | seen |\n\
+               |  |  | read=lease | **CP 3x** | PC/EC | seen |\n\
+               |  |  | read=log | **CP 3x** | PC/EC | seen |\n";
+    let reads = [&[][..], &[("read", "weak")], &[("read", "lease")], &[("read", "log")]];
+    let mut store = system("store", &[Kind::CP], reads.map(|it| row(it, &[Kind::CP], &[])).into());
+    store.vendor = Some("weak reads can be stale".into());
+    store.rows[1].labels.vendor_default = true;
+    store.rows[2].labels.counterexample = Some("stale reads after a pause".into());
+    let marks = super::markdown::NoMarks.to_string();
+    let overview: Vec<&str> =
+        marks.lines().filter(|line| line.contains("matrix, overview")).collect();
+    let stores = [store];
+    let text = into_markdown(&(readme(old) + &overview.join("\n")), &stores).unwrap();
+    for part in [
+        "| no settings | **neither** | neither/EC | - | **CP 2x, neither 1x** |",
+        "| read=weak (vendor default) | **neither** | neither/EC | ✗ neither CP nor AP",
+        "| **CP**; known counterexample: stale reads after a pause | PC/EC | not audited |",
+        "| **store 1** | CP | weak reads can be stale | **neither**; audit: stale reads | read=log: **CP**; not audited |",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    assert_eq!(into_markdown(&text, &stores).unwrap(), text);
+}
+
+#[test]
+fn stored_positions_keep_the_rows_that_were_not_measured_again() {
+    let mut positions = Positions::default();
+    positions.update(&systems(), Path::new(FOLDER));
+    let stored = serde_json::to_string(&positions).unwrap();
+    let mut positions: Positions = serde_json::from_str(&stored).unwrap();
+    let mut later = systems();
+    later.truncate(1);
+    later[0].rows[0].labels.counterexample = Some("stale reads after a pause".into());
+    for row in &mut later[0].rows {
+        row.runs.clear();
+        row.uncut.runs.clear();
+    }
+    positions.update(&later, Path::new(FOLDER));
+    let [cuts, uncut] = pictures(&positions).unwrap();
+    for label in [">etcd †</text>", ">etcd read=serializable</text>", ">redis</text>"] {
+        assert!(cuts.contains(label), "{label}\n{cuts}");
+    }
+    assert!(uncut.contains(">etcd read=serializable</text>"), "{uncut}");
 }

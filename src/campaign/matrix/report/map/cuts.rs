@@ -6,47 +6,53 @@ use std::path::Path;
 use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::Kind;
 
-use super::{Line, Map, Mark, Meaning, add, arrange, name, place};
+use super::positions::{Point, Position};
+use super::{Line, Map, Mark, Meaning, arrange, place};
 use crate::analysis::{Summary, meaning};
-use crate::campaign::matrix::System;
 use crate::campaign::matrix::report::page::{address, kind_style};
-use crate::plan::Claim;
+use crate::campaign::matrix::{Audited, Row, System, is_consistent};
 
 const RULED_OUT: &str = "the CAP theorem rules out this corner";
+/// The band below all models.
+const NO_MODEL: &str = "none of these";
 
-/// Rows that have a place on the map, and those that have none.
-#[derive(Default)]
-struct Measured<'a> {
-    points: Vec<Mark>,
-    /// Claims that the default settings did not bear out, each with the point.
-    differing: Vec<(&'a Claim, usize)>,
-    others: Vec<String>,
-}
-
-/// The map of all rows in whose runs a cut counted.
-pub fn map(systems: &[System], folder: &Path) -> Map {
-    let mut measured = Measured::default();
-    systems.iter().for_each(|system| measured.add(system, folder));
-    let Measured { mut points, differing, others } = measured;
-    let claims = systems.iter().filter_map(|system| system.claim.as_ref());
-    let is_claimed = |kind: &Kind| claims.clone().any(|claim| claim.verdicts.contains(kind));
+pub(super) fn map(positions: &[Position<Kind>], systems: &[System]) -> Map {
+    let names = Model::STEPS.iter().map(|step| step.name()).chain([NO_MODEL]);
+    let names: Vec<&'static str> = names.collect();
+    let (mut points, mut differing) = (Vec::new(), Vec::new());
+    for position in positions {
+        let point = &position.point;
+        let Some(band) = names.iter().position(|name| *name == point.band) else { continue };
+        let mark = Mark::new(point.x, band, kind_style(point.verdict), String::new());
+        let has_exception = is_consistent(point.verdict.into())
+            && (position.has_counterexample || point.failed_audit);
+        let index = position.add_to(&mut points, mark, if has_exception { " †" } else { "" });
+        if !position.textbook.contains(&point.verdict) {
+            differing.push((&position.textbook, index));
+        }
+    }
+    let is_claimed = |kind: &Kind| positions.iter().any(|it| it.textbook.contains(kind));
     let mut ghosts: Vec<Mark> =
         Kind::ALL.into_iter().filter(is_claimed).filter_map(ghost).collect();
-    let names = Model::STEPS.iter().map(|step| step.name()).chain(["none of these"]);
-    let names: Vec<&'static str> = names.collect();
     let (bands, foot) = arrange(&names, RULED_OUT, ghosts.iter_mut().chain(&mut points).collect());
     let mut lines = Vec::new();
-    for (claim, point) in differing {
-        let styles: Vec<&str> = claim.verdicts.iter().map(|kind| kind_style(*kind)).collect();
+    for (textbook, index) in differing {
+        let styles: Vec<&str> = textbook.iter().map(|kind| kind_style(*kind)).collect();
         let from = ghosts.iter().filter(|ghost| styles.contains(&ghost.style));
-        lines.extend(from.map(|ghost| line(ghost, &points[point])));
+        lines.extend(from.map(|ghost| line(ghost, &points[index])));
     }
     let mut notes = vec![
-        "A ring marks a claimed verdict. A dashed line leads to the measured default settings if their \
+        "A ring marks a textbook verdict. A dashed line leads to the vendor's default settings if their \
          verdict differs."
             .to_string(),
-        "↑: the check of a stronger model timed out, so the point may belong higher.".to_string(),
     ];
+    let mut others = Vec::new();
+    for system in systems {
+        for row in system.rows.iter().filter(|row| point(row, Path::new("")).is_none()) {
+            let name = format!("{} {}", system.name, row.settings_in_words());
+            others.extend(row.shown().map(|run| format!("{name} ({})", run.behaviour())));
+        }
+    }
     if !others.is_empty() {
         notes.push(format!(
             "Not shown, because they have no CP or AP position: {}.",
@@ -69,6 +75,8 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
         foot,
         ruled_out: RULED_OUT,
         legend: Kind::ALL.map(in_the_legend).into(),
+        marks: "† has a known counterexample under other faults. ↑ may belong higher: the check of a \
+                stronger model timed out.",
         notes,
     }
 }
@@ -77,38 +85,38 @@ fn in_the_legend(kind: Kind) -> Meaning {
     Meaning { style: kind_style(kind), name: kind.as_str(), meaning: meaning(kind) }
 }
 
-impl<'a> Measured<'a> {
-    fn add(&mut self, system: &'a System, folder: &Path) {
-        let mut points = Vec::new();
-        for row in &system.rows {
-            let Some(run) = row.shown() else { continue };
-            let name = name(system, row);
-            match run.worst_served.filter(|_| run.kind != Kind::Inconclusive) {
-                Some(share) => add(&mut points, row, point(name, run, share, folder)),
-                None => self.others.push(format!("{name} ({})", run.behaviour())),
-            }
-        }
-        let claim = system.claim.as_ref();
-        if let (Some(claim), Some(point)) = (claim, points.first())
-            && !claim.verdicts.iter().any(|kind| kind_style(*kind) == point.style)
-        {
-            self.differing.push((claim, self.points.len()));
-        }
-        self.points.extend(points);
-    }
+/// Where a row was measured. Its audit decides unless a run has a violation of its own.
+pub(super) fn point(row: &Row, folder: &Path) -> Option<Point<Kind>> {
+    let of_run = row.shown().filter(|run| run.kind != Kind::Inconclusive).and_then(|run| {
+        Some(Point { report: address(&run.report, folder), ..at(run, run.worst_served?) })
+    });
+    let of_audit = row.audit().and_then(|audit| {
+        let partitions = audit.partitions.as_ref()?;
+        Some(Point {
+            verdict: audit.cap()?,
+            report: address(&audit.report, folder),
+            title: audit.scorecard.outcome.headline.clone(),
+            ..at(audit.counterexample.as_ref().unwrap_or(partitions), partitions.worst_served?)
+        })
+    });
+    let point =
+        of_run.into_iter().chain(of_audit).min_by_key(|it| is_consistent(it.verdict.into()))?;
+    Some(Point { failed_audit: row.audit().is_some_and(Audited::has_violation), ..point })
 }
 
-/// Where a row was measured: at the strongest model that a complete check did not refute.
-fn point(name: String, run: &Summary, share: f64, folder: &Path) -> Mark {
+/// At the strongest model that held in a complete check of the run.
+fn at(run: &Summary, availability: f64) -> Point<Kind> {
     let kept = run.strongest_kept();
     let band = kept.and_then(|kept| Model::STEPS.iter().position(|step| *step == kept));
-    let band = band.unwrap_or(Model::STEPS.len());
     let is_unknown = |(_, standing): (&Model, &Standing)| *standing == Standing::Unknown;
-    Mark {
-        may_be_higher: run.ladder.iter().take(band).any(is_unknown),
-        report: address(&run.report, folder),
+    Point {
+        verdict: run.kind,
+        x: availability,
+        band: band.map_or(NO_MODEL, |band| Model::STEPS[band].name()).into(),
+        may_be_higher: run.ladder.iter().take(band.unwrap_or(Model::STEPS.len())).any(is_unknown),
+        failed_audit: false,
+        report: String::new(),
         title: run.sentence.clone(),
-        ..Mark::new(share, band, kind_style(run.kind), name)
     }
 }
 
@@ -121,7 +129,7 @@ fn ghost(kind: Kind) -> Option<Mark> {
         Kind::Neither | Kind::SingleCopy | Kind::Inconclusive => return None,
     };
     let band = Model::STEPS.iter().position(|step| *step == model)?;
-    Some(Mark::new(share, band, kind_style(kind), format!("claimed {kind}")))
+    Some(Mark::new(share, band, kind_style(kind), format!("textbook {kind}")))
 }
 
 /// A bow, so that lines between the same bands do not hide each other.

@@ -8,11 +8,12 @@
 //! - [`uncut`]: how stale reads were while nothing was cut, and for how many round trips operations waited
 
 mod cuts;
+mod positions;
 mod uncut;
 
-use std::path::Path;
+pub use positions::Positions;
 
-use crate::campaign::matrix::{Row, System};
+use crate::campaign::matrix::System;
 
 pub const WIDTH: f64 = 1100.0;
 /// Where the lowest and the highest share are.
@@ -49,6 +50,8 @@ pub struct Map {
     pub ruled_out: &'static str,
     /// What the colours stand for.
     pub legend: Vec<Meaning>,
+    /// What the marks behind a label mean.
+    pub marks: &'static str,
     /// What else has to be said of it, each a sentence.
     pub notes: Vec<String>,
 }
@@ -83,6 +86,7 @@ pub struct Mark {
     /// The report; a ghost has none.
     pub report: String,
     pub title: String,
+    target: String,
     band: usize,
 }
 
@@ -91,9 +95,9 @@ pub struct Line {
     pub path: String,
 }
 
-/// What was seen in cuts, and what was seen while nothing was cut. Addresses are relative to `folder`.
-pub fn maps(systems: &[System], folder: &Path) -> [Map; 2] {
-    [cuts::map(systems, folder), uncut::map(systems, folder)]
+/// The maps with and without partitions. Their notes name the rows of `systems` that have no position.
+pub fn maps(positions: &Positions, systems: &[System]) -> [Map; 2] {
+    [cuts::map(&positions.partition, systems), uncut::map(&positions.latency, systems)]
 }
 
 impl Mark {
@@ -109,6 +113,7 @@ impl Mark {
             may_be_higher: false,
             report: String::new(),
             title: String::new(),
+            target: String::new(),
             band,
         }
     }
@@ -117,27 +122,10 @@ impl Mark {
     fn is_beside(&self, other: &Mark) -> bool {
         let place = |mark: &Mark| (mark.band, mark.style, mark.may_be_higher);
         let letters = self.label.chars().count() + other.label.chars().count();
-        place(self) == place(other)
+        self.target == other.target
+            && place(self) == place(other)
             && (self.x - other.x).abs() < SAME_PLACE
             && letters < LONGEST_LABEL
-    }
-}
-
-/// `etcd read=serializable`.
-fn name(system: &System, row: &Row) -> String {
-    format!("{} {}", system.name, settings(row)).trim_end().to_string()
-}
-
-/// Nothing for the default.
-fn settings(row: &Row) -> String {
-    if row.settings.is_empty() { String::new() } else { row.settings_in_words() }
-}
-
-/// Adds a row's point to those of its system. Settings that came out the same share a label.
-fn add(points: &mut Vec<Mark>, row: &Row, point: Mark) {
-    match points.iter_mut().find(|other| other.is_beside(&point)) {
-        Some(other) => other.label += &format!(" · {}", settings(row)),
-        None => points.push(point),
     }
 }
 

@@ -5,10 +5,11 @@ use std::path::Path;
 
 use splitbrain_checkers::history::Function;
 
-use super::{Map, Mark, Meaning, add, arrange, name, place};
+use super::positions::{Point, Position};
+use super::{Map, Mark, Meaning, arrange, place};
 use crate::analysis::{Choice, Cost};
 use crate::campaign::matrix::report::page::{address, choice_style};
-use crate::campaign::matrix::{Row, System, UncutRun};
+use crate::campaign::matrix::{Row, System};
 
 /// The highest first; of those that are stale, up to how many milliseconds.
 const BANDS: [(&str, f64); 6] = [
@@ -23,39 +24,21 @@ const RULED_OUT: &str = "PACELC rules out this corner";
 /// The map has room for at least so many round trips.
 const LEAST_WIDTH: f64 = 2.0;
 
-/// A row with a place on the map.
-struct Seen<'a> {
-    run: &'a UncutRun,
-    choice: Choice,
-    round_trips: f64,
-    band: usize,
-}
-
-/// The map of all rows of which it is known what they chose, and for how long operations waited.
-pub fn map(systems: &[System], folder: &Path) -> Map {
-    let rows = || systems.iter().flat_map(|system| &system.rows);
-    let widest = rows().filter_map(seen).map(|seen| seen.round_trips.ceil());
-    let width = widest.fold(LEAST_WIDTH, f64::max);
-    let (mut points, mut others) = (Vec::new(), Vec::new());
+pub(super) fn map(positions: &[Position<Choice>], systems: &[System]) -> Map {
+    let width = positions.iter().map(|it| it.point.x.ceil()).fold(LEAST_WIDTH, f64::max);
+    let mut points = Vec::new();
+    for position in positions {
+        let point = &position.point;
+        let Some(band) = BANDS.iter().position(|(name, _)| *name == point.band) else { continue };
+        let mark =
+            Mark::new(1.0 - point.x / width, band, choice_style(point.verdict), String::new());
+        position.add_to(&mut points, mark, "");
+    }
+    let mut others = Vec::new();
     for system in systems {
-        let mut of_system = Vec::new();
-        for row in &system.rows {
-            match seen(row) {
-                Some(Seen { run, choice, round_trips, band }) => {
-                    let place = Mark::new(
-                        1.0 - round_trips / width,
-                        band,
-                        choice_style(choice),
-                        name(system, row),
-                    );
-                    let (report, title) = (address(&run.report, folder), run.sentence.clone());
-                    add(&mut of_system, row, Mark { report, title, ..place });
-                }
-                None if row.uncut.runs.is_empty() => {}
-                None => others.push(name(system, row)),
-            }
-        }
-        points.extend(of_system);
+        let run = system.rows.iter().filter(|row| !row.uncut.runs.is_empty());
+        let unplaced = run.filter(|row| point(row, Path::new("")).is_none());
+        others.extend(unplaced.map(|row| format!("{} {}", system.name, row.settings_in_words())));
     }
     let (bands, foot) =
         arrange(&BANDS.map(|(name, _)| name), RULED_OUT, points.iter_mut().collect());
@@ -76,6 +59,7 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
         foot,
         ruled_out: RULED_OUT,
         legend: Choice::ALL.map(in_the_legend).into(),
+        marks: "",
         notes: match others.is_empty() {
             true => Vec::new(),
             false => vec![format!("{unplaced}: {}.", others.join(", "))],
@@ -85,16 +69,16 @@ pub fn map(systems: &[System], folder: &Path) -> Map {
 
 fn in_the_legend(choice: Choice) -> Meaning {
     let meaning = match choice {
-        Choice::EC => "linearizable, at the cost of round trips",
-        Choice::EL => "not linearizable, no round trips",
-        Choice::ByClass => "writes wait, reads are stale",
-        Choice::Neither => "reads wait, but are not linearizable",
+        Choice::EC => "linearizable; some operation waits for another node",
+        Choice::EL => "not linearizable; reads and writes each run without waiting at some node",
+        Choice::ByClass => "writes wait at every node; reads are stale",
+        Choice::Neither => "reads wait at every node, but are not linearizable",
     };
     Meaning { style: choice_style(choice), name: choice.as_str(), meaning }
 }
 
 /// What is known of a row, if that is enough for a place.
-fn seen(row: &Row) -> Option<Seen<'_>> {
+pub(super) fn point(row: &Row, folder: &Path) -> Option<Point<Choice>> {
     let run = row.uncut.shown()?;
     let (choice, cost) = (run.choice()?, run.cost.as_ref()?);
     let round_trips = (mean_wait(cost, true)? + mean_wait(cost, false)?) / 2.0;
@@ -103,7 +87,15 @@ fn seen(row: &Row) -> Option<Seen<'_>> {
         Choice::EC => 0,
         _ => 1 + BANDS[1..].iter().position(|(_, most)| stale_by <= *most)?,
     };
-    Some(Seen { run, choice, round_trips, band })
+    Some(Point {
+        verdict: choice,
+        x: round_trips,
+        band: BANDS[band].0.into(),
+        may_be_higher: false,
+        failed_audit: false,
+        report: address(&run.report, folder),
+        title: run.sentence.clone(),
+    })
 }
 
 /// For how many round trips reads, or all others, wait at a node, on average; `None` if that is not known of

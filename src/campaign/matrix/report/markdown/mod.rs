@@ -1,14 +1,15 @@
 //! The tables for a README, each of which stands there between two marks. What was not measured this time
 //! stays as it stands there, if it is of the same version.
 
+mod partitions;
+
 use splitbrain_checkers::history::Function;
-use splitbrain_checkers::verdict::Kind;
 
 use super::isolation::{Words, words};
-use super::{claimed, remark, stale_in_words};
+use super::stale_in_words;
 use crate::analysis::Scope;
 use crate::analysis::cost::waits_in_short;
-use crate::campaign::matrix::{Isolated, Pacelc, Row, Standing, System};
+use crate::campaign::matrix::{Isolated, Row, System, settings};
 use crate::support::text;
 
 struct Table {
@@ -28,10 +29,10 @@ const CUTS: Table = Table {
     begin: "<!-- matrix: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix -->",
     head: "\
-| system | claimed | settings | measured | PACELC | details |
-| --- | --- | --- | --- | --- | --- |
+| system | settings | verdict | PACELC | audit | clean partitions | details of the clean partitions |
+| --- | --- | --- | --- | --- | --- | --- |
 ",
-    rows: in_cuts,
+    rows: partitions::rows,
     scope: System::newest_in_cuts,
 };
 const UNCUT: Table = Table {
@@ -54,6 +55,17 @@ const ISOLATED: Table = Table {
     rows: isolated,
     scope: System::newest_isolated,
 };
+/// Its rows are derived from those of [`CUTS`].
+const OVERVIEW: Table = Table {
+    begin: "<!-- matrix, overview: written by `splitbrain matrix --readme FILE` -->",
+    end: "<!-- end of the matrix, overview -->",
+    head: "\
+| system | textbooks say | the vendor promises | measured with the vendor's default | consistent with these settings |
+| --- | --- | --- | --- | --- |
+",
+    rows: partitions::overview,
+    scope: |_| None,
+};
 /// How the first row of a system begins, and any row.
 const FIRST: &str = "| **";
 const ANY: &str = "| ";
@@ -65,8 +77,9 @@ const END: &str = " |";
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the file has no table markers. Add these two lines for the partition table:\n{}\n{}\nThese for the latency \
-     table:\n{}\n{}\nThese for the isolation table:\n{}\n{}",
-    CUTS.begin, CUTS.end, UNCUT.begin, UNCUT.end, ISOLATED.begin, ISOLATED.end
+     table:\n{}\n{}\nThese for the isolation table:\n{}\n{}\nThese for an overview of the partition table:\n{}\n{}",
+    CUTS.begin, CUTS.end, UNCUT.begin, UNCUT.end, ISOLATED.begin, ISOLATED.end,
+    OVERVIEW.begin, OVERVIEW.end
 )]
 pub struct NoMarks;
 
@@ -74,7 +87,7 @@ pub struct NoMarks;
 /// in a table stay there.
 pub fn into_markdown(text: &str, systems: &[System]) -> Result<String, NoMarks> {
     let mut written = None;
-    for table in [CUTS, UNCUT, ISOLATED] {
+    for table in [CUTS, UNCUT, ISOLATED, OVERVIEW] {
         let text = written.as_deref().unwrap_or(text);
         written = table.written_into(text, systems).or(written);
     }
@@ -82,18 +95,28 @@ pub fn into_markdown(text: &str, systems: &[System]) -> Result<String, NoMarks> 
 }
 
 impl Table {
+    /// The text before the table, its rows by system, and the text after it.
+    fn split<'a>(&self, text: &'a str) -> Option<(&'a str, Vec<Block>, &'a str)> {
+        let (before, rest) = text.split_once(self.begin)?;
+        let (table, after) = rest.split_once(self.end)?;
+        let mut blocks = blocks_of(table);
+        if self.begin == CUTS.begin {
+            blocks.iter_mut().flatten().for_each(partitions::upgrade);
+        }
+        Some((before, blocks, after))
+    }
+
     /// `None` if the text has no place for it.
     fn written_into(&self, text: &str, systems: &[System]) -> Option<String> {
-        let (before, rest) = text.split_once(self.begin)?;
-        let (old, after) = rest.split_once(self.end)?;
-        let standing = blocks_of(old);
+        let (before, standing, after) = self.split(text)?;
         let mut blocks = match systems.iter().any(|system| system.named) {
             true => standing.clone(),
             false => Vec::new(),
         };
+        let source = if self.begin == OVERVIEW.begin { CUTS.split(text)?.1 } else { standing };
         for system in systems {
             let is_its = |block: &Block| name(block) == Some(&*system.name);
-            let block = self.block(system, standing.iter().find(|block| is_its(block)));
+            let block = self.block(system, source.iter().find(|block| is_its(block)));
             match blocks.iter().position(is_its) {
                 Some(at) => blocks[at] = block,
                 None => blocks.push(block),
@@ -104,16 +127,27 @@ impl Table {
         Some(format!("{before}{}\n{}{lines}\n{}{after}", self.begin, self.head, self.end))
     }
 
-    /// What stands there of another version goes as soon as there is something of this one.
+    /// The rows of another version are dropped as soon as this one has a run.
     fn block(&self, system: &System, old: Option<&Block>) -> Block {
         let scope = (self.scope)(system);
-        let now = scope.map_or_else(|| system.name.clone(), Scope::target_and_version);
-        let now = format!("**{}**", escaped(&now));
-        let old = old.filter(|old| scope.is_none() || old[0][0] == now);
-        let name = old.map_or(now, |old| old[0][0].clone());
+        let version = scope.map_or(system.audited_version(), |scope| scope.version.as_deref());
+        let now = heading(system, version);
+        let unversioned = heading(system, None);
+        let old = old.filter(|old| scope.is_none() || [&now, &unversioned].contains(&&old[0][0]));
+        let name =
+            old.map(|old| old[0][0].clone()).filter(|old| *old != unversioned).unwrap_or(now);
         let mut rows = (self.rows)(system, old.unwrap_or(&Vec::new()));
         rows.iter_mut().take(1).for_each(|first| first[0].clone_from(&name));
         rows
+    }
+}
+
+/// The product with its version in bold, followed by the target's name if that differs.
+fn heading(system: &System, version: Option<&str>) -> String {
+    let title = escaped(&system.title(version));
+    match system.product {
+        Some(_) => format!("**{title}** (`{}`)", system.name),
+        None => format!("**{title}**"),
     }
 }
 
@@ -124,8 +158,7 @@ fn blocks_of(table: &str) -> Vec<Block> {
         let Some(cells) = line.strip_prefix(ANY).and_then(|line| line.strip_suffix(END)) else {
             continue;
         };
-        let mut cells = cells.split(BETWEEN).map(str::to_string).collect();
-        add_pacelc(&mut cells);
+        let cells = cells.split(BETWEEN).map(str::to_string).collect();
         match blocks.last_mut() {
             _ if line.starts_with(FIRST) => blocks.push(vec![cells]),
             Some(block) => block.push(cells),
@@ -136,70 +169,33 @@ fn blocks_of(table: &str) -> Vec<Block> {
     blocks
 }
 
-/// Adds the column that the table of cuts did not have once, as far as the verdict beside it says.
-fn add_pacelc(cells: &mut Vec<String>) {
-    if let [_, _, _, behaved, _] = &cells[..] {
-        let words = behaved.trim_start_matches("**");
-        let verdict = Kind::ALL.into_iter().find(|kind| words.starts_with(kind.as_str()));
-        let both = Pacelc::new(verdict, None, verdict != Some(Kind::SingleCopy));
-        cells.insert(4, both.to_string());
+/// The target's name in a [`heading`].
+fn name(block: &Block) -> Option<&str> {
+    let heading = block.first()?.first()?;
+    match heading.strip_suffix("`)").and_then(|heading| heading.rsplit_once('`')) {
+        Some((_, target)) => Some(target),
+        None => heading.strip_prefix("**")?.split([' ', '*']).next(),
     }
 }
 
-/// The system's name, without its version.
-fn name(block: &Block) -> Option<&str> {
-    block.first()?.first()?.strip_prefix("**")?.split([' ', '*']).next()
-}
-
-/// A row for every choice of settings; one for all if none could ever be run.
-fn in_cuts(system: &System, old: &Block) -> Block {
-    let [settings_at, behaved_at, both_at, seen_at] = [2, 3, 4, 5];
-    let is_measured = |cells: &&Vec<String>| cells[behaved_at].starts_with("**");
-    let never_run = system.rows.iter().all(|row| row.standing == Standing::NotRunHere)
-        && !old.iter().any(|cells| is_measured(&cells));
-    let rows = system.rows.iter().take(if never_run { 1 } else { usize::MAX });
-    let row = |(position, row): (usize, &Row)| {
-        let claimed = if position == 0 { claimed(system.claim.as_ref()) } else { String::new() };
-        let settings = match system.rows.len() {
-            several @ 2.. if never_run => format!("{several} configurations"),
-            _ => row.settings_in_words(),
-        };
-        let cells = [
-            String::new(),
-            claimed,
-            settings,
-            behaved(row),
-            row.pacelc.to_string(),
-            seen(system, row),
-        ];
-        let mut cells = cells.map(|cell| escaped(&cell));
-        if let Some(old) = old.iter().find(|old| old[settings_at] == cells[settings_at]) {
-            let both = row.pacelc.clone().or(Pacelc::read(&old[both_at]));
-            cells[both_at] = both.to_string();
-            if row.runs.is_empty() && is_measured(&old) {
-                [behaved_at, seen_at].into_iter().for_each(|at| cells[at].clone_from(&old[at]));
-            }
-        }
-        cells.into()
-    };
-    rows.enumerate().map(row).collect()
-}
-
-/// The row of these settings that was written before, if there is one.
-fn earlier(old: &Block, settings: &str) -> Option<Vec<String>> {
+/// The row that was written before for the settings that `is_named` accepts, with a new label.
+fn earlier(old: &Block, label: String, is_named: impl Fn(&str) -> bool) -> Option<Vec<String>> {
     const SETTINGS: usize = 1;
-    let mut row = old.iter().find(|old| old[SETTINGS] == settings)?.clone();
+    let mut row =
+        old.iter().find(|old| old.get(SETTINGS).is_some_and(|cell| is_named(cell)))?.clone();
     row[0].clear();
+    row[SETTINGS] = label;
     Some(row)
 }
 
 /// A row for every choice of settings that was ever run while nothing was cut.
 fn uncut(system: &System, old: &Block) -> Block {
     let row = |row: &Row| {
-        let settings = escaped(&row.settings_in_words());
+        let settings = escaped(&row.label());
         let Some((run, cost)) = row.uncut.shown().and_then(|run| Some((run, run.cost.as_ref()?)))
         else {
-            return earlier(old, &settings);
+            let all = &row.plan.target.settings;
+            return earlier(old, settings, |cell| settings::is_named(cell, &row.settings, all));
         };
         let [read, write] =
             [Function::Read, Function::Write].map(|kind| waits_in_short(cost, &kind));
@@ -219,32 +215,14 @@ fn isolated(system: &System, old: &Block) -> Block {
         let Words { settings, promised, held, refuted, transactions, state } = words(row);
         let settings = escaped(&settings);
         if transactions.is_empty() {
-            return earlier(old, &settings);
+            let all = &row.plan.target.settings;
+            return earlier(old, settings, |cell| settings::is_named(cell, &row.settings, all));
         }
         let held = format!("{} **{held}**", state.mark());
         let cells = [promised, held, refuted, transactions].map(|cell| escaped(&cell));
         Some([String::new(), settings].into_iter().chain(cells).collect())
     };
     system.isolated.iter().filter_map(row).collect()
-}
-
-fn behaved(row: &Row) -> String {
-    match (row.standing, row.runs.is_empty()) {
-        (Standing::NotRunHere, _) => "not run here".to_string(),
-        (_, true) => row.verdict_in_words(),
-        (_, false) => format!("**{}**", row.verdict_in_words()),
-    }
-}
-
-/// What the verdict says; without a run, why there is none.
-fn seen(system: &System, row: &Row) -> String {
-    let Some(run) = row.shown() else { return system.missing.join("; ") };
-    let mut seen = run.reason().to_string();
-    let remark = remark(row);
-    if !remark.is_empty() {
-        seen += &format!(" ({remark})");
-    }
-    seen
 }
 
 /// A cell of a Markdown table is one line without bars, and its text is no markup of its own.

@@ -1,0 +1,72 @@
+//! The settings of a row, as tables and maps name them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+type Settings = BTreeMap<String, String>;
+
+/// Of `all` settings of a row, those that some row of its table sets. All of them if no row sets any.
+pub fn shown(all: &Settings, varied: &BTreeSet<String>) -> Settings {
+    let mut shown = all.clone();
+    shown.retain(|name, _| varied.is_empty() || varied.contains(name));
+    shown
+}
+
+/// `read=one, write=one`. Empty without settings.
+pub fn list(settings: &Settings) -> String {
+    let each = |(name, value): (&String, &String)| format!("{name}={value}");
+    settings.iter().map(each).collect::<Vec<_>>().join(", ")
+}
+
+/// For narrow columns: the settings that the row sets, or else those that are shown.
+pub fn in_words(set: &Settings, shown: &Settings) -> String {
+    match (set.is_empty(), shown.is_empty()) {
+        (false, _) => list(set),
+        (true, false) => list(shown),
+        (true, true) => "no settings".into(),
+    }
+}
+
+/// For tables: `read=one, write=one (vendor default)`.
+pub fn label(set: &Settings, shown: &Settings, is_vendor_default: bool) -> String {
+    let mut all = shown.clone();
+    all.extend(set.clone());
+    let mark = if is_vendor_default { " (vendor default)" } else { "" };
+    format!("{}{mark}", in_words(&all, shown))
+}
+
+/// Whether a table cell names the row that has `set` among `all` its settings. A cell may omit the
+/// recipe's defaults, as in the tables of earlier releases.
+pub fn is_named(cell: &str, set: &Settings, all: &Settings) -> bool {
+    let cell = cell.split_once(" (").map_or(cell, |(settings, _)| settings);
+    let named: BTreeMap<&str, &str> =
+        cell.split(", ").filter_map(|it| it.split_once('=')).collect();
+    let has =
+        |name: &str, value: &str| set.get(name).or(all.get(name)).is_some_and(|it| it == value);
+    set.keys().all(|name| named.contains_key(name.as_str()))
+        && named.iter().all(|(name, value)| has(name, value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::campaign::matrix::sample::settings;
+
+    #[test]
+    fn a_cell_names_exactly_one_row_with_or_without_defaults() {
+        let default = (settings(&[]), settings(&[("read", "quorum"), ("hints", "true")]));
+        let one = (settings(&[("read", "one")]), settings(&[("read", "one"), ("hints", "true")]));
+        for (cell, expected) in [
+            ("default settings", [true, false]),
+            ("hints=true, read=quorum", [true, false]),
+            ("read=one", [false, true]),
+            ("hints=true, read=one (vendor default)", [false, true]),
+            ("hints=false, read=one", [false, false]),
+        ] {
+            assert_eq!(
+                [&default, &one].map(|(set, all)| is_named(cell, set, all)),
+                expected,
+                "{cell}"
+            );
+        }
+    }
+}
