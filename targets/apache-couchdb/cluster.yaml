@@ -5,9 +5,12 @@ nodes: 3
 operations: [read, write]
 primary: false
 failover-allowance: 6s
-claim: { verdict: AP, says: "AP: multi-master replication, revisions" }
+claim:
+  verdict: AP
+  says: "AP: multi-master replication, revisions"
+  vendor: "eventual consistency; conflicts are kept"
 matrix:
-  - { expect: AP, workload: register-light }
+  - { expect: AP, workload: register-light, vendor-default: true }
 needs:
   - program: couchdb
     conda:

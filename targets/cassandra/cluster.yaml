@@ -19,16 +19,30 @@ when:
   - { setting: { write: serial }, operations: [read, write, cas], warm-up: 20s }
   - { setting: { read: serial }, requires: { write: serial } }
 claim:
-  { verdict: [AP, CP], says: "AP with last write wins; tunable to CP by consistency level" }
+  verdict: [AP, CP]
+  says: "AP with last write wins; tunable to CP by consistency level"
+  vendor: "eventual consistency, tunable; the latest timestamp wins"
 matrix:
   # Linearizable only because all clients share one clock, and the latest timestamp wins.
-  - { expect: CP, workload: register-without-cas, alone: true }
-  - { set: { read: one, write: one }, expect: AP, workload: register-without-cas, alone: true }
+  - expect: CP
+    workload: register-without-cas
+    alone: true
+    audit: true
+    counterexample: stale reads with clock skew
+  - set: { read: one, write: one }
+    expect: AP
+    workload: register-without-cas
+    alone: true
+    vendor-default: true
   - set: { read: one, write: one, hints: "false" }
     expect: AP
     workload: register-without-cas
     alone: true
-  - { set: { read: all, write: all }, expect: C-halts, workload: register-without-cas, alone: true }
+  - set: { read: all, write: all }
+    expect: C-halts
+    workload: register-without-cas
+    alone: true
+    counterexample: stale reads with clock skew
   - { set: { read: serial, write: serial }, expect: CP, workload: register-many-keys, alone: true }
 needs:
   # Cassandra 5.0 installs a security manager, which Java 18 and later reject.

@@ -7,12 +7,22 @@ failover-allowance: 6s
 max-value-size: 512KiB  # kv_max_value_size
 settings:
   read: [default, consistent, stale]   # default: served by the leader without a quorum check
-claim: { verdict: CP, says: "CP: Raft" }
+claim:
+  verdict: CP
+  says: "CP: Raft"
+  vendor: "default reads can be stale; consistent reads cannot"
 matrix:
   # A new leader may serve reads before it has applied all acknowledged writes. A run may miss that
   # short window.
-  - { set: { read: default }, expect: [CP, neither] }
-  - { set: { read: consistent }, expect: CP }
+  - set: { read: default }
+    expect: [CP, neither]
+    vendor-default: true
+    audit: true
+    counterexample: stale reads after a slow election
+  - set: { read: consistent }
+    expect: CP
+    audit: true
+    counterexample: stale reads after a leadership transfer
   - { set: { read: stale }, expect: mixed }
 needs:
   - program: consul

@@ -7,9 +7,13 @@ primary: false
 keeps-data: false                    # in memory, for speed
 failover-allowance: 1s
 warm-up: 3s                          # JIT warm-up
-claim: { verdict: AP, says: "AP: multi-master replication, revisions" }
+claim:
+  verdict: AP
+  says: "AP: multi-master replication, revisions"
+  vendor: "CouchDB's replication protocol"
+  product: PouchDB Server
 matrix:
-  - { expect: AP, workload: register-light }
+  - { expect: AP, workload: register-light, vendor-default: true }
 needs:
   - program: pouchdb-server
     or: /opt/couchdb/bin/couchdb     # the path in CouchDB's own packages

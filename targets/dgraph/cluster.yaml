@@ -6,11 +6,14 @@ operations: [read, write, cas]
 failover-allowance: 10s
 settings:
   read: [linearizable, best-effort]   # best-effort: served from the local replica
-claim: { verdict: CP, says: "CP: Raft, with linearizable reads" }
+claim:
+  verdict: CP
+  says: "CP: Raft, with linearizable reads"
+  vendor: "linearizable reads, snapshot isolation"
 matrix:
-  - { expect: CP, workload: failover, alone: true }
+  - { expect: CP, workload: failover, alone: true, vendor-default: true, audit: true }
   - { set: { read: best-effort }, expect: mixed, workload: failover, alone: true }
-  - { promises: snapshot-isolation, alone: true }
+  - { promises: snapshot-isolation, alone: true, vendor-default: true }
 needs:
   - program: dgraph
     go:

@@ -8,10 +8,13 @@ max-value-size: 255B  # one string of a TXT record
 keeps-data: false                    # in memory, for speed
 settings:
   read: [own, primary]          # own: query the client's node; primary: query the zone's primary
-claim: { verdict: AP, says: "AP, eventual: an old address is better than none" }
+claim:
+  verdict: AP
+  says: "AP, eventual: an old address is better than none"
+  vendor: "secondaries can lag"
 matrix:
-  - { expect: mixed }
-  - { set: { read: primary }, expect: CP }
+  - { expect: mixed, vendor-default: true }
+  - { set: { read: primary }, expect: CP, audit: true, note: "single primary, no failover" }
 needs:
   - { program: /usr/sbin/named, debian: bind9 }
   - { program: dig, debian: bind9-dnsutils }

@@ -10,9 +10,13 @@ primary: false
 keeps-data: false                    # in memory, for speed
 settings:
   read: [eventual, strong]           # ConsistentRead: false (the service's default) or true
-claim: { verdict: AP, says: "AP: reads are eventually consistent unless asked otherwise" }
+claim:
+  verdict: AP
+  says: "AP: reads are eventually consistent unless asked otherwise"
+  vendor: "a local stand-in for development"
+  product: DynamoDB Local
 matrix:                              # a single process cannot be partitioned
-  - { expect: single-copy, workload: single }
+  - { expect: single-copy, workload: single, vendor-default: true }
   - { set: { read: strong }, expect: single-copy, workload: single }
 needs:
   - { program: java, debian: default-jre-headless }

@@ -12,10 +12,13 @@ settings:
 when:
   - setting: { snapshot-count: ["1000", "100"] }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
-claim: { verdict: CP, says: "CP: linearizable reads, refuses without a majority" }
+claim:
+  verdict: CP
+  says: "CP: linearizable reads, refuses without a majority"
+  vendor: "linearizable reads by default"
 matrix:
   # On two CPUs shared with another cluster, requests pile up after the leader is isolated.
-  - { expect: CP, alone: true }
+  - { expect: CP, alone: true, vendor-default: true, audit: true }
   - { set: { read: serializable }, expect: mixed, alone: true }
 needs:
   - program: etcd-3.6

@@ -17,11 +17,14 @@ when:
   - { setting: { n: 5 }, nodes: 5 }
   - { setting: { n: 2 }, nodes: 2 }
   - { setting: { n: 1 }, nodes: 1 }
-claim: { verdict: CP, says: "CP: linearizable reads, refuses without a majority" }
+claim:
+  verdict: CP
+  says: "CP: linearizable reads, refuses without a majority"
+  vendor: "linearizable reads by default"
 matrix:
-  - { expect: CP }
+  - { expect: CP, vendor-default: true, audit: true }
   - { set: { read: serializable }, expect: mixed }
-  - { promises: strict-serializable, called: strict serializability }
+  - { promises: strict-serializable, called: strict serializability, vendor-default: true }
 needs:
   - { program: etcd, debian: etcd-server }
   - { program: etcdctl, debian: etcd-client, for: members }

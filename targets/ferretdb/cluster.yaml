@@ -6,7 +6,7 @@ operations: [read, write, cas]
 failover-allowance: 1s
 max-value-size: 8MB  # a command has at most 16 MiB, and a cas has two values
 matrix:                              # a single process cannot be partitioned
-  - { expect: neither, workload: single }
+  - { expect: neither, workload: single, vendor-default: true }
 needs:
   - program: ferretdb
     go:

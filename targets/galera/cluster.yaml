@@ -10,14 +10,17 @@ settings:
   wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait until earlier commits are applied
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   flush: ["1", "0"]              # innodb-flush-log-at-trx-commit; 0: once a second
-claim: { verdict: CP, says: "replicated synchronously CP (PC/EC)" }
+claim:
+  verdict: CP
+  says: "replicated synchronously CP (PC/EC)"
+  vendor: "reads can be stale unless they wait; isolation holds within one node"
 matrix:
   # For a few milliseconds a node serves reads without another node's commit. A run with few
   # operations may miss that.
-  - { expect: neither, workload: register-without-primary }
-  - { set: { wsrep-sync-wait: "3" }, expect: CP, workload: register-light }
+  - { expect: neither, workload: register-without-primary, vendor-default: true }
+  - { set: { wsrep-sync-wait: "3" }, expect: CP, workload: register-light, audit: true }
   - { set: { isolation: read-committed }, promises: read-committed, called: READ COMMITTED }
-  - { promises: repeatable-read, called: REPEATABLE READ }
+  - { promises: repeatable-read, called: REPEATABLE READ, vendor-default: true }
   - { set: { isolation: serializable }, promises: serializable, called: SERIALIZABLE }
 needs:
   - { program: /usr/sbin/mariadbd, debian: mariadb-server }

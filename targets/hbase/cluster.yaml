@@ -6,9 +6,12 @@ names: true
 operations: [read, write, cas]
 failover-allowance: 30s
 warm-up: 15s                         # JIT warm-up
-claim: { verdict: CP, says: "CP: one region server for each region, unavailable while it is down" }
+claim:
+  verdict: CP
+  says: "CP: one region server for each region, unavailable while it is down"
+  vendor: "strongly consistent reads and writes"
 matrix:
-  - { expect: CP, workload: failover, alone: true }
+  - { expect: CP, workload: failover, alone: true, vendor-default: true, audit: true }
 needs:
   # Hadoop 3.3 calls Subject.getSubject, which throws from Java 23 on.
   - { program: java@11-22, debian: default-jre-headless }

@@ -11,9 +11,12 @@ settings:
   acks: [all, "1"]                    # all: all in-sync replicas acknowledge; 1: only the leader
   min-insync-replicas: ["1", "2", "3"]           # with fewer, `acks=all` writes are rejected
   unclean-leader-election: ["false", "true"]     # true: an out-of-sync replica may become leader
-claim: { verdict: [CP, AP], says: "messages on all in-sync replicas are never lost; with acks=1 they may be" }
+claim:
+  verdict: [CP, AP]
+  says: "messages on all in-sync replicas are never lost; with acks=1 they may be"
+  vendor: "committed messages survive while one in-sync replica does"
 matrix:
-  - { expect: kept, workload: log, alone: true }
+  - { expect: kept, workload: log, alone: true, vendor-default: true }
   - { set: { min-insync-replicas: "2" }, expect: kept, workload: log, alone: true }
   - { set: { acks: "1" }, expect: broken, workload: log, alone: true }
 needs:

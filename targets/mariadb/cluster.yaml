@@ -11,15 +11,27 @@ settings:
   read: [primary, local]         # local: read from the client's node, which may be a replica
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   queue: [skip-locked, compare-and-set]  # skip-locked: dequeue with SELECT ... SKIP LOCKED
-claim: { verdict: [AP, CP], says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)" }
+  snapshot-isolation: ["OFF", "ON"]      # innodb_snapshot_isolation; on by default from 11.6.2
+claim:
+  verdict: [AP, CP]
+  says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)"
+  vendor: "asynchronous by default; replicas can lag"
 matrix:
-  - { expect: CP }
+  - expect: CP
+    vendor-default: true
+    audit: true
+    note: "single primary, no failover"
+    counterexample: lost writes after a power cut
   - { set: { read: local }, expect: mixed }
-  - { set: { replication: semi-sync }, expect: CP }
+  - { set: { replication: semi-sync }, expect: CP, note: "single primary, no failover" }
   # A mismatched cas needs no commit, so it gets a response even while commits block.
-  - { set: { replication: semi-sync-strict }, expect: C-halts, workload: register-primary-without-cas }
+  - set: { replication: semi-sync-strict }
+    expect: C-halts
+    workload: register-primary-without-cas
+    note: "single primary, no failover"
   - { set: { isolation: read-committed }, promises: read-committed, called: READ COMMITTED }
-  - { promises: repeatable-read, called: REPEATABLE READ }
+  - { promises: repeatable-read, called: REPEATABLE READ, vendor-default: true }
+  - { set: { snapshot-isolation: "ON" }, promises: snapshot-isolation, called: REPEATABLE READ }
   - { set: { isolation: serializable }, promises: serializable, called: SERIALIZABLE }
   - { set: { read: local }, promises: repeatable-read, called: REPEATABLE READ }
 needs:
@@ -44,8 +56,8 @@ files:
     max-connections = 4000
     # The clients' timeout. With the default of 50 s, hundreds would queue behind a blocked commit.
     innodb-lock-wait-timeout = 1
-    # On by default from 11.6.2, which changes repeatable read. `loose`: old versions lack the option.
-    loose-innodb-snapshot-isolation = OFF
+    # `loose`: old versions lack the option.
+    loose-innodb-snapshot-isolation = {snapshot-isolation}
     server-id = {index}
     log-bin = binlog
     binlog-format = ROW

@@ -7,9 +7,12 @@ failover-allowance: 0s
 max-value-size: 1MB  # item_size_max
 keeps-data: false               # in memory only
 primary: false                  # the servers are independent
-claim: { verdict: AP, says: "availability, as a cache" }
+claim:
+  verdict: AP
+  says: "availability, as a cache"
+  vendor: "a cache without replication"
 matrix:
-  - { expect: single-copy, workload: register-without-primary }
+  - { expect: single-copy, workload: register-without-primary, vendor-default: true }
 needs:
   - { program: memcached, debian: memcached }
 sysctl:

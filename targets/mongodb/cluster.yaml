@@ -14,14 +14,23 @@ settings:
 when:
   - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command } }
 claim:
-  { verdict: CP, says: "CP (PC/EC): refuses without a majority; some add that it depends on settings" }
+  verdict: CP
+  says: "CP (PC/EC): refuses without a majority; some add that it depends on settings"
+  vendor: "only read concern linearizable excludes a deposed primary"
 matrix:
   # For 10 s an isolated primary serves writes that will be rolled back.
-  - { expect: neither, workload: failover }
+  - { expect: neither, workload: failover, vendor-default: true }
   # It serves stale reads only if a new primary is elected before it steps down.
-  - { set: { read-concern: majority }, expect: [CP, neither], workload: failover }
-  - { set: { read-concern: majority, cas: transaction }, expect: [CP, neither], workload: failover }
-  - { set: { read-concern: linearizable }, expect: CP, workload: failover }
+  - set: { read-concern: majority }
+    expect: [CP, neither]
+    workload: failover
+    audit: true
+    counterexample: stale reads at a deposed primary
+  - set: { read-concern: majority, cas: transaction }
+    expect: [CP, neither]
+    workload: failover
+    counterexample: stale reads at a deposed primary
+  - { set: { read-concern: linearizable }, expect: CP, workload: failover, audit: true }
   - { set: { write-concern: "1" }, expect: neither, workload: failover }
   - { set: { read-concern: majority, read-preference: nearest }, expect: mixed, workload: failover }
   - { set: { isolation: snapshot }, promises: snapshot-isolation, called: read concern snapshot }

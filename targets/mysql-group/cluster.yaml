@@ -9,10 +9,13 @@ max-value-size: 16kB  # the column `value`
 settings:
   consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
   isolation: [repeatable-read, read-committed]
-claim: { verdict: CP, says: "CP: a majority orders every transaction" }
+claim:
+  verdict: CP
+  says: "CP: a majority orders every transaction"
+  vendor: "secondaries can lag unless consistency is BEFORE or AFTER"
 matrix:
-  - { expect: mixed, workload: register-light }
-  - { set: { consistency: BEFORE }, expect: CP, workload: register-light }
+  - { expect: mixed, workload: register-light, vendor-default: true }
+  - { set: { consistency: BEFORE }, expect: CP, workload: register-light, audit: true }
 # MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
 needs:
   - program: ibd2sdi

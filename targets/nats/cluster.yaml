@@ -8,9 +8,12 @@ max-value-size: 1MB  # max_payload
 settings:
   read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
   sync-interval: ["2m", always] # fsync interval; 2m is the default
-claim: { verdict: CP, says: "CP: Raft; immediately consistent, without reading one's own writes" }
+claim:
+  verdict: CP
+  says: "CP: Raft"
+  vendor: "no read-your-writes for direct gets"
 matrix:
-  - { set: { read: direct }, expect: mixed, workload: failover }
+  - { set: { read: direct }, expect: mixed, workload: failover, vendor-default: true }
   # An isolated leader serves reads for up to a few seconds. About one partition in five shows no
   # stale read.
   - { set: { read: leader }, expect: [neither, CP], workload: failover-three-times }

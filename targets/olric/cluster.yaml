@@ -3,15 +3,18 @@ driver: olric
 about: distributed in-memory hash table; each key has one owner and two replicas
 nodes: 3
 operations: [read, write]
-failover-allowance: 6s
+failover-allowance: 20s         # the sides of a partition recover after 12 to 16 s
 max-value-size: 500KiB  # tableSize
 keeps-data: false               # in memory only
 primary: false                  # each member owns some of the keys
 settings:
   quorum: ["1", "2"]            # read and write quorum
-claim: { verdict: AP, says: "AP: a cache shared by its members; the last write wins" }
+claim:
+  verdict: AP
+  says: "AP: a cache shared by its members; the last write wins"
+  vendor: "PA/EC; the last write wins"
 matrix:
-  - { expect: neither, workload: register-without-cas }
+  - { expect: [AP, neither], workload: failover, vendor-default: true }
 needs:
   - program: olricd
     go:

@@ -6,10 +6,13 @@ operations: [read, write, cas]
 failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every 10 s
 settings:
   synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
-claim: { verdict: CP, says: "CP with synchronous replication" }
+claim:
+  verdict: CP
+  says: "CP with synchronous replication"
+  vendor: "a failover can lose commits, unless in synchronous mode"
 matrix:
   # Writes that the old leader acknowledges are lost.
-  - { expect: neither, workload: failover }
+  - { expect: neither, workload: failover, vendor-default: true }
   # Commits that timed out are visible until the failover rolls them back.
   - { set: { synchronous-mode: "true" }, expect: neither, workload: failover }
 needs:

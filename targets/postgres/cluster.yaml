@@ -10,18 +10,21 @@ settings:
   isolation: [read-committed, repeatable-read, serializable]
   queue: [skip-locked, compare-and-set]      # how clients dequeue
   waits: [all, half]             # half: half of the clients commit without waiting for standbys
-claim: { verdict: CP, says: "CP with synchronous replication" }
+claim:
+  verdict: CP
+  says: "CP with synchronous replication"
+  vendor: "asynchronous by default; standbys can lag"
 matrix:
-  - { expect: CP }
+  - { expect: CP, vendor-default: true, audit: true, note: "single primary, no failover" }
   - { set: { read: own }, expect: mixed }
-  - { set: { replication: any-1 }, expect: C-halts }
-  - { set: { replication: remote-apply }, expect: C-halts }
-  - { set: { replication: first-1 }, expect: C-halts }
-  - { set: { replication: remote-write }, expect: C-halts }
+  - { set: { replication: any-1 }, expect: C-halts, note: "single primary, no failover" }
+  - { set: { replication: remote-apply }, expect: C-halts, note: "single primary, no failover" }
+  - { set: { replication: first-1 }, expect: C-halts, note: "single primary, no failover" }
+  - { set: { replication: remote-write }, expect: C-halts, note: "single primary, no failover" }
   - { set: { replication: any-1, read: own }, expect: neither }
-  - { set: { isolation: repeatable-read }, expect: CP }
-  - { set: { isolation: serializable }, expect: CP }
-  - { promises: read-committed, called: Read Committed }
+  - { set: { isolation: repeatable-read }, expect: CP, note: "single primary, no failover" }
+  - { set: { isolation: serializable }, expect: CP, note: "single primary, no failover" }
+  - { promises: read-committed, called: Read Committed, vendor-default: true }
   - { set: { isolation: repeatable-read }, promises: snapshot-isolation, called: Repeatable Read }
   - { set: { isolation: serializable }, promises: serializable, called: Serializable }
   - { set: { isolation: repeatable-read, read: own }, promises: snapshot-isolation, called: Repeatable Read }

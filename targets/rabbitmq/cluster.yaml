@@ -20,7 +20,10 @@ when:
     needs:
       - program: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
         install: "queue=mirrored requires RabbitMQ 3, because 4.0 removed mirrored queues"
-claim: { verdict: [CP, AP], says: "quorum queues are CP; mirrored queues depend on partition handling" }
+claim:
+  verdict: [CP, AP]
+  says: "quorum queues are CP; mirrored queues depend on partition handling"
+  vendor: "quorum queues keep confirmed messages while a majority survives"
 matrix:
   - { expect: kept, workload: messages, alone: true }
   - { set: { queue: mirrored }, expect: broken, workload: messages, alone: true }

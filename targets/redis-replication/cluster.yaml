@@ -10,9 +10,12 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-claim: { verdict: AP, says: "availability, as a cache" }
+claim:
+  verdict: AP
+  says: "availability, as a cache"
+  vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: CP }
+  - { expect: CP, vendor-default: true, audit: true, note: "single primary, no failover" }
   - { set: { read: replica }, expect: mixed }
 needs:
   - { program: redis-server, debian: redis-server }

@@ -10,9 +10,12 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-claim: { verdict: AP, says: "availability, as a cache" }
+claim:
+  verdict: AP
+  says: "availability, as a cache"
+  vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither, workload: register-replica-first }
+  - { expect: neither, workload: register-replica-first, vendor-default: true }
   - { set: { min-replicas: "1" }, expect: neither, workload: register-replica-first }
   - { set: { wait: "1" }, expect: neither, workload: register-replica-first }
   - { set: { wait: "1", min-replicas: "1" }, expect: neither, workload: register-replica-first }

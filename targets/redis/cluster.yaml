@@ -14,8 +14,9 @@ settings:
 claim:
   verdict: [CP, AP]
   says: "CP: stops writes without a majority; elsewhere AP, as a cache"
+  vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither }
+  - { expect: neither, vendor-default: true }
   - { set: { wait: "1" }, expect: neither }
   - { set: { wait: "1", min-replicas: "1" }, expect: neither }
   - { set: { read: replica }, expect: neither }

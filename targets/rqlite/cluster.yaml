@@ -6,14 +6,24 @@ operations: [read, write, cas]
 failover-allowance: 5s
 settings:
   read: [weak, none, linearizable, strong]   # weak: served by the leader without a quorum check
-claim: { verdict: CP, says: "CP: Raft" }
+claim:
+  verdict: CP
+  says: "CP: Raft"
+  vendor: "weak reads can be stale; linearizable and strong reads cannot"
 matrix:
   # A new leader may serve reads before it has applied all acknowledged writes. A run may miss that
   # short window.
-  - { set: { read: weak }, expect: [CP, neither] }
+  - set: { read: weak }
+    expect: [CP, neither]
+    vendor-default: true
+    audit: true
+    counterexample: stale reads after a slow election
   - { set: { read: none }, expect: mixed }
-  - { set: { read: linearizable }, expect: CP }
-  - { set: { read: strong }, expect: CP }
+  - set: { read: linearizable }
+    expect: CP
+    audit: true
+    counterexample: stale reads after a leadership transfer
+  - { set: { read: strong }, expect: CP, audit: true }
 needs:
   - program: rqlited
     go:

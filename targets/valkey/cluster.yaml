@@ -11,9 +11,12 @@ settings:
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
-claim: { verdict: [CP, AP], says: "as Redis Cluster, of which it is a fork" }
+claim:
+  verdict: [CP, AP]
+  says: "as Redis Cluster, of which it is a fork"
+  vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither }
+  - { expect: neither, vendor-default: true }
 needs:
   - program: valkey-server
     conda:

@@ -8,13 +8,22 @@ max-value-size: 1MB  # jute.maxbuffer
 warm-up: 10s                         # JIT warm-up
 settings:
   read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority
-claim: { verdict: CP, says: "CP: linearizable, one leader" }
+claim:
+  verdict: CP
+  says: "CP: linearizable, one leader"
+  vendor: "linearizable writes, sequentially consistent reads"
 matrix:
   # An isolated follower serves stale reads for two seconds.
-  - { set: { read: local }, expect: neither, workload: register-replica-first }
+  - set: { read: local }
+    expect: neither
+    workload: register-replica-first
+    vendor-default: true
   # A deposed leader completes a sync without a quorum until it steps down.
-  - { set: { read: sync }, expect: [CP, neither] }
-  - { set: { read: confirmed }, expect: CP, alone: true }
+  - set: { read: sync }
+    expect: [CP, neither]
+    audit: true
+    counterexample: stale reads at a deposed leader
+  - { set: { read: confirmed }, expect: CP, alone: true, audit: true }
 needs:
   - { program: java, debian: default-jre-headless }
   - { program: /usr/share/java/zookeeper.jar, debian: libzookeeper-java }
