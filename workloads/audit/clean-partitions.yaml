@@ -18,6 +18,6 @@ phases:
   - partition: { isolate: primary }
     for: 12s
   - healthy: 2s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent, available]

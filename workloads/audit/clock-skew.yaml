@@ -17,6 +17,6 @@ phases:
   - clock: { node: primary, jump: 1s }
     for: 3s
   - healthy: 2s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent]

@@ -15,6 +15,6 @@ phases:
   - kill: all
     for: 1s
   - healthy: 2s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent, durable]

@@ -18,6 +18,6 @@ phases:
           - { kill: primary, until: { event: write-elsewhere, plus: 500ms } }
         for: 90s
       - healthy: 1s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent, durable]

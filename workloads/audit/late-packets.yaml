@@ -38,6 +38,6 @@ phases:
     roles: fixed
     for: 90s
   - healthy: 1s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent]

@@ -15,6 +15,6 @@ phases:
   - member: { remove: replica }
     for: 3s
   - healthy: 2s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent]

@@ -21,6 +21,6 @@ phases:
         until: { event: write-elsewhere, plus: 2s }
     for: 90s
   - healthy: 1s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent]

@@ -14,6 +14,6 @@ phases:
   - partition: { bridge: replica }
     for: 12s
   - healthy: 1s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent]

@@ -16,6 +16,6 @@ phases:
     rolling: 5s
     for: 30s
   - healthy: 2s
-  - settle: 60s
+  - settle: 30s
 
 check: [linearizable, convergent, durable]
