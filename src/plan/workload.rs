@@ -338,7 +338,9 @@ fn usual_checks(draft: &mut Draft) {
     let data_type = draft.workload.data_type;
     let phases = &draft.workload.phases;
     let settles = phases.iter().any(Phase::is_settle);
-    let has_cap_result = !cap_phases(phases).is_empty();
+    // With other faults, a partition that is too short to judge must not make the run unknown.
+    let faults = phases.iter().filter(|phase| phase.is_fault()).count();
+    let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
     let is_usual = |check: &Check| match check {
         Check::Linearizable => true,
         Check::Convergent => settles,

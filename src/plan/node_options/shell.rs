@@ -13,8 +13,10 @@ const AT_RUN_TIME: [&str; 4] = ["at", "data", "self", "tools"];
 /// Another spelling of `{node}`.
 const NAME: &str = "name";
 /// Programs whose scripts contain `{word}`.
-const INTERPRETERS: [&str; 12] =
-    ["awk", "gawk", "mawk", "jq", "yq", "sed", "perl", "python", "python3", "ruby", "php", "lua"];
+const INTERPRETERS: &[&str] = &[
+    "awk", "gawk", "mawk", "jq", "yq", "sed", "perl", "python", "python3", "ruby", "php", "lua",
+    "node", "psql", "mysql", "mariadb", "sqlite3", "cqlsh", "mongo", "mongosh",
+];
 /// Programs whose arguments contain `{word}`: replacement strings and hash tags.
 const TEMPLATE_USERS: [&str; 4] = ["xargs", "parallel", "redis-cli", "valkey-cli"];
 /// An awk program may be in a variable, far from the word `awk`.
@@ -30,7 +32,7 @@ pub fn fill(
     let (mut filled, mut copied, mut invalid) = (String::new(), 0, Vec::new());
     for Braces { start, word, quote, before } in braces(command) {
         let calls = |programs: &[&str]| before.split(ends_word).any(|it| programs.contains(&it));
-        let is_script = calls(&INTERPRETERS) && (quote.is_some() || before.contains("<<"));
+        let is_script = calls(INTERPRETERS) && (quote.is_some() || before.contains("<<"));
         let alias = values.get("node").filter(|_| word == NAME && !is_script);
         if let Some(value) = values.get(word).or(alias) {
             filled.extend([&command[copied..start], value.as_str()]);
@@ -120,6 +122,7 @@ mod tests {
             "ip=1; echo ${ip} ${x} \"${y:-z}\" \\{ip} {a,b} {1..3} {''word} {",
             "{ sync; }; find . -exec rm {} +; grep -E 'a{3}'",
             "ps | /usr/bin/awk '{n--} END {total}' | jq '{id}, {name}'",
+            "psql -c \"select '{a}'::text[]\"; mongosh --eval 'db.x.find({id})'",
             "program='{print}'; awk \"$program\"",
             "curl -w '%{http_code}'; inspect --format '{{end}} {{ip}}'",
             "ls | xargs -I{file} rm {file}; redis-cli get {account}:1",

@@ -145,7 +145,8 @@ fn only_plain_partitions_before_other_faults_get_a_cap_result() {
     ] {
         let planned = plan(&phases).workload;
         assert_eq!(cap_phases(&planned.phases), expected, "{phases}");
-        assert_eq!(planned.checks.contains(&Check::Available), !expected.is_empty(), "{phases}");
+        let is_alone = expected.len() == phases.matches("for:").count();
+        assert_eq!(planned.checks.contains(&Check::Available), is_alone, "{phases}");
         for field in ["expect: [CP]", "check: [available]"] {
             let loaded = load_texts(&(workload(&phases) + field), TARGET, &[], None);
             assert_eq!(loaded.is_ok(), !expected.is_empty(), "{phases} {field}");
@@ -156,7 +157,8 @@ fn only_plain_partitions_before_other_faults_get_a_cap_result() {
 #[test]
 fn only_a_partition_with_a_cap_result_is_extended() {
     let short = with(ISOLATE, "20s", "5s");
-    let phases = plan(&format!("{short}, {KILL}, {short}")).workload.phases;
+    let workload = workload(&format!("{short}, {KILL}, {short}")) + "check: [available]";
+    let phases = good(&workload, TARGET, &[], None).workload.phases;
     let is_extended = |phase: &Phase| phase.longest() > phase.length();
     assert_eq!(
         phases.iter().map(is_extended).collect::<Vec<_>>(),
