@@ -11,7 +11,11 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - repeat: 5
+  # First without delay, for stores that cannot operate with a slow leader.
+  - admin: transfer-leader
+    for: 1s
+  - healthy: 1s
+  - repeat: 6
     phases:
       - faults:
           - { link: { to: primary, delay: 250ms }, until: { event: others-end, plus: 1s } }

@@ -9,7 +9,9 @@ use splitbrain_checkers::availability::{Class, Outages};
 use splitbrain_checkers::finding::Validity;
 
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
-use crate::analysis::{CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status};
+use crate::analysis::{
+    CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status, faults_of,
+};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ScheduleResult {
@@ -24,7 +26,7 @@ pub struct ScheduleResult {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "result", rename_all = "kebab-case")]
 pub enum Finding {
-    /// Every fault was verified and every check holds.
+    /// Every check holds, and every fault of the counted episodes was verified.
     Clean,
     /// The most severe anomaly comes first.
     Violated {
@@ -89,6 +91,9 @@ pub struct Run {
     pub cap_reason: String,
     #[serde(flatten)]
     pub score: Score,
+    /// Episodes in which the faults made the target unavailable, so that it refused the operation under
+    /// test. They are not in the score.
+    pub refused_episodes: usize,
     /// The proof of the worst violation, in words.
     pub counterexample: Option<String>,
     /// The run's page, relative to the audit's directory.
@@ -152,6 +157,10 @@ impl ScheduleResult {
     pub fn of(schedule: &Schedule, data: &RunData, report: &Path) -> ScheduleResult {
         let mut outcome = data.outcome.clone();
         outcome.reasons.retain(|reason| !is_moot(data, reason));
+        let refused_episodes = refused_episodes(data);
+        outcome.reasons.retain(|reason| refused_episodes == 0 || reason.source != Source::Fault);
+        let mut score = score(data, &outcome);
+        score.effort.episodes = score.effort.episodes.saturating_sub(refused_episodes);
         // A limit is the user's expectation. It says nothing on whether the schedule was tested.
         let own = || outcome.reasons.iter().filter(|reason| reason.source != Source::Limit);
         let violations = own().filter(|reason| reason.status == Status::Fail);
@@ -165,7 +174,8 @@ impl ScheduleResult {
         };
         let run = Run {
             cap_reason: data.verdict.reason.clone(),
-            score: score(data),
+            score,
+            refused_episodes,
             counterexample: counterexample(data),
             report: report.to_string_lossy().into_owned(),
             command: data.scope.command.clone(),
@@ -236,6 +246,24 @@ fn is_moot(data: &RunData, reason: &Reason) -> bool {
     (&*reason.name, reason.status) == ("convergent", Status::Unknown) && data.is_sharded()
 }
 
+/// A store with tight timeouts cannot operate with a slow leader at all, and no retry changes that. Zero
+/// unless this explains every unverified fault and another episode was verified.
+fn refused_episodes(data: &RunData) -> usize {
+    let writes = Outages::of(&data.history, &data.availability).cluster(Class::Write);
+    let episodes = data.partitions.iter().zip(writes).map(|(window, downtime)| {
+        let mut faults = faults_of(&data.faults, window);
+        let is_refused = faults.any(|it| it.fault == "admin" && it.unverified().is_some());
+        (is_refused, 2 * downtime.total >= window.heal_commanded.since(window.began))
+    });
+    explained_refusals(&episodes.collect::<Vec<_>>(), data.unverified.len())
+}
+
+/// `episodes` says of each whether the operation was refused, and whether writes were mostly down.
+pub(super) fn explained_refusals(episodes: &[(bool, bool)], unverified: usize) -> usize {
+    let refused = episodes.iter().filter(|episode| **episode == (true, true)).count();
+    if refused == unverified && refused < episodes.len() { refused } else { 0 }
+}
+
 fn lost(data: &RunData) -> usize {
     data.convergence.as_ref().map_or(0, |replicas| replicas.lost.len())
 }
@@ -258,12 +286,12 @@ fn counterexample(data: &RunData) -> Option<String> {
     Some(worst.validity.witness()?.sentence.clone())
 }
 
-fn score(data: &RunData) -> Score {
+fn score(data: &RunData, outcome: &Outcome) -> Score {
     let held = |check: &str| {
         let finding = data.findings.iter().find(|finding| finding.check == check)?;
         Some(match finding.validity {
             Validity::Invalid { .. } => Held::Invalid,
-            Validity::Valid if data.outcome.doubts().next().is_none() => Held::Valid,
+            Validity::Valid if outcome.doubts().next().is_none() => Held::Valid,
             _ => Held::Unknown,
         })
     };

@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::verdict::Kind;
 
 use super::report::{self, junit, page, terminal};
-use super::result::{Anomaly, Cause, Finding, ScheduleResult, leader_changes};
+use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals, leader_changes};
 use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject};
 use crate::analysis::{CRASH_FREE, Held, LeaderSpan, LimitView, RunData, synthetic};
 use crate::support::exit::Exit;
@@ -161,6 +161,15 @@ fn an_election_that_never_happened_was_not_tested_if_the_target_fails_over() {
         let slow = with_changes("slow-election", slow).requiring_failover(&others);
         assert_eq!(card(&[slow], &[]).exit(), exit, "{clean}");
     }
+}
+
+#[test]
+fn only_a_target_that_was_down_may_refuse_some_of_the_episodes() {
+    let (verified, down, up) = ((false, false), (true, true), (true, false));
+    assert_eq!(explained_refusals(&[verified, down, down], 2), 2);
+    assert_eq!(explained_refusals(&[verified, down, up], 2), 0);
+    assert_eq!(explained_refusals(&[verified, down, down], 3), 0);
+    assert_eq!(explained_refusals(&[down, down], 2), 0);
 }
 
 #[test]

@@ -108,6 +108,11 @@ fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
         let proof = run.counterexample.as_ref().unwrap_or(&run.outcome.headline);
         details.push(format!("{}: {proof}", in_words(result)));
     }
+    let refused = result.run.iter().map(|run| run.refused_episodes).filter(|count| *count > 0);
+    details.extend(refused.map(|count| {
+        let episodes = text::count(count, "episode", "episodes");
+        format!("{episodes} not tested: the target was unavailable and refused the operation")
+    }));
     let reasons = card.outcome.reasons.iter().filter(|reason| reason.name == result.name);
     let is_shown = |source| source == Source::Check && result.gap().is_none();
     let others = reasons.filter(|reason| !is_shown(reason.source));
