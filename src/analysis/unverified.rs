@@ -1,9 +1,11 @@
 //! Faults that were requested but not shown to have taken effect. Each prevents a pass.
 
+use splitbrain_checkers::history::{Event, Value};
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::verdict::{Exercise, Verdict};
 
 use super::{Recorded, triggers};
+use crate::faults::SKIPPED;
 use crate::store::Ending;
 
 /// One sentence for each. `verdict` has examined all partitions of the run.
@@ -22,11 +24,14 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
         let reason = fault.unverified()?;
         Some(format!("fault \"{}\" could not be verified: {reason}", fault.label(&nodes)))
     });
-    partitions
-        .chain(faults)
-        .chain(triggers::never_fired(recorded))
-        .chain(unrecorded(recorded))
-        .collect()
+    let marks = recorded.reading.history.nemesis.iter().filter(|it| it.f.as_str() == SKIPPED);
+    let sentence = |mark: &Event| match &mark.value {
+        Value::Text(sentence) => sentence.to_string(),
+        other => other.to_string(),
+    };
+    let skipped: Vec<String> = marks.map(sentence).collect();
+    let missing = if skipped.is_empty() { unrecorded(recorded) } else { skipped };
+    partitions.chain(faults).chain(triggers::never_fired(recorded)).chain(missing).collect()
 }
 
 /// In a complete run every injection leaves a record. The partitions of one phase may share theirs.

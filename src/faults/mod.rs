@@ -92,6 +92,9 @@ pub enum NodeState {
     Outside,
 }
 
+/// The nemesis event that says why a planned fault was not injected.
+pub(crate) const SKIPPED: &str = "skipped";
+
 /// Identifies one injection within a run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FaultId(pub u64);

@@ -24,6 +24,7 @@ pub(crate) struct Feed {
     subscribers: Mutex<Vec<mpsc::UnboundedSender<Event>>>,
     /// Spares the clients a lock and a copy of each event while there is no subscriber.
     is_observed: AtomicBool,
+    leader: Mutex<Option<Name>>,
 }
 
 impl Feed {
@@ -42,6 +43,16 @@ impl Feed {
             subscribers.retain(|subscriber| subscriber.send(event.clone()).is_ok());
             self.is_observed.store(!subscribers.is_empty(), Ordering::Relaxed);
         }
+    }
+
+    pub fn publish_leader(&self, node: &Name, asked: Time) {
+        *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(node.clone());
+        self.publish(|| Event::Leader { node: node.clone(), asked });
+    }
+
+    /// The node that claimed to lead most recently.
+    pub fn last_leader(&self) -> Option<Name> {
+        self.leader.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     fn subscribers(&self) -> MutexGuard<'_, Vec<mpsc::UnboundedSender<Event>>> {

@@ -14,7 +14,7 @@ use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use super::feed::{Event, Feed};
+use super::feed::Feed;
 use crate::faults::TriggerEvent;
 use crate::plan::Plan;
 use crate::plan::drivers;
@@ -90,7 +90,7 @@ impl LeaderSampler {
             };
             let keep = |sample: LeaderSample| {
                 if let Some(node) = &sample.leader {
-                    feed.publish(|| Event::Leader { node: node.clone(), asked: sample.asked });
+                    feed.publish_leader(node, sample.asked);
                 }
                 if let Err(error) = folder.append_leader(&sample) {
                     tracing::warn!("cannot record the leader: {error}");

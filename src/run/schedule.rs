@@ -5,7 +5,7 @@ use std::future::pending;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Name, Time, Value};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -14,10 +14,13 @@ use super::session::Session;
 use super::stopped;
 use super::triggers::Armed;
 use crate::faults::{
-    Edge, Fault, FaultId, FaultSpec, Firing, Roles, Trigger, TriggerEvent, TriggerRecord,
+    Edge, Fault, FaultId, FaultSpec, Firing, NodeState, Roles, SKIPPED, Trigger, TriggerEvent,
+    TriggerRecord,
 };
 use crate::plan::Phase;
 use crate::support::error::HarnessFault;
+
+const NO_LEADER: &str = "the cluster had no leader";
 
 pub struct Schedule<'a> {
     session: &'a Session,
@@ -103,7 +106,12 @@ impl<'a> Schedule<'a> {
         let unfixed = due().map(|(_, fault)| fault).filter(|fault| !fault.timing.fixed_roles);
         let current = match offset.is_zero() {
             true => Some(first.clone()),
-            false if self.sleep_until(start + offset).await => self.look_up(unfixed).await?,
+            // An earlier fault may have left the cluster without a leader. What needs one is skipped.
+            false if self.sleep_until(start + offset).await => tokio::select! {
+                biased;
+                roles = self.look_up(unfixed) => roles.unwrap_or(Some(Roles::default())),
+                () = self.reached(|state| state.is_closed) => Some(Roles::default()),
+            },
             false => None,
         };
         let Some(current) = &current else { return Ok(()) };
@@ -151,6 +159,11 @@ impl<'a> Schedule<'a> {
         fault: &FaultSpec,
         mut roles: Roles,
     ) -> Result<(), HarnessFault> {
+        let lacks_leader =
+            |roles: &Roles| roles.primary.is_none() && fault.needs_primary(&self.session.nodes);
+        if lacks_leader(&roles) {
+            return self.skip(fault, NO_LEADER);
+        }
         let timing = |roles: &Roles| fault.with_roles(&self.session.nodes, roles).timing;
         let when = timing(&roles).when;
         if let Some(when) = &when {
@@ -158,13 +171,27 @@ impl<'a> Schedule<'a> {
                 return Ok(());
             };
             roles = current;
+            if lacks_leader(&roles) {
+                return self.skip(fault, NO_LEADER);
+            }
         }
         let (start, until) = (Instant::now(), timing(&roles).until);
         let at = |offset: Duration| start + (offset - fault.timing.from);
         for (number, turn) in fault.turns(self.length).into_iter().enumerate() {
-            if number > 0 && !self.sleep_until(at(turn.from)).await {
-                break;
+            if number > 0 {
+                let is_due = tokio::select! {
+                    is_due = self.sleep_until(at(turn.from)) => is_due,
+                    () = self.reached(|state| state.is_closed), if when.is_some() => true,
+                };
+                if !is_due {
+                    break;
+                }
             }
+            if let Some(reason) = self.why_too_late(fault, number) {
+                return self.skip(fault, reason);
+            }
+            let is_current = number == 0 && !fault.timing.fixed_roles;
+            let leader = self.leader(&roles, is_current);
             let until = until.as_ref().map(|until| (until, self.session.events()));
             let id = self.session.inject(fault, &roles, number).await?;
             if number == 0 && opens(fault) {
@@ -178,12 +205,43 @@ impl<'a> Schedule<'a> {
             };
             match until {
                 _ if fault.is_brief() => {}
-                Some(until) => self.wait_to_end((index, id), until, &roles, limit).await?,
+                Some(until) => self.wait_to_end((index, id), until, leader, limit).await?,
                 None => limit.await,
             }
             self.session.heal(id).await?;
         }
         Ok(())
+    }
+
+    /// Why a turn that is injected now would have no duration, or would come after the phase's limit. A
+    /// late kill or command still has its effect.
+    fn why_too_late(&self, fault: &FaultSpec, turn: usize) -> Option<&'static str> {
+        let (state, timing) = (self.state.borrow(), &fault.timing);
+        let ends_with_others =
+            |it: &Trigger| it.event == TriggerEvent::OthersEnd && it.plus.is_zero();
+        let acts_at_once = |kind: &Fault| kind.is_command() || kind.leaves == NodeState::Ended;
+        let needs_time = !fault.is_brief() && !fault.kind().is_some_and(acts_at_once);
+        if state.is_closed && (needs_time || (turn > 0 && timing.when.is_some())) {
+            return Some("the phase had ended");
+        }
+        let is_over = state.bounded == 0 && timing.until.iter().any(ends_with_others);
+        (is_over && needs_time).then_some("the other faults had ended")
+    }
+
+    /// Records that a fault was not injected, which prevents a pass.
+    fn skip(&self, fault: &FaultSpec, reason: &str) -> Result<(), HarnessFault> {
+        if *self.stop.borrow() {
+            return Ok(());
+        }
+        let phase = self.phase + 1;
+        let sentence = format!("\"{fault}\" was skipped in phase {phase}: {reason}");
+        self.session.mark(SKIPPED, Value::Text(sentence.as_str().into()))
+    }
+
+    /// The leader that a trigger compares with. The latest sample replaces a lookup that is not current.
+    fn leader(&self, roles: &Roles, is_current: bool) -> Option<Name> {
+        let sampled = self.session.shared.recorder.feed().last_leader();
+        roles.primary.clone().filter(|_| is_current).or(sampled).or(roles.primary.clone())
     }
 
     /// Waits for `when`, and returns the roles at that time. `None` if the phase ends first.
@@ -194,7 +252,8 @@ impl<'a> Schedule<'a> {
         mut roles: Roles,
     ) -> Result<Option<Roles>, HarnessFault> {
         let (fault, since) = (&self.faults[index], self.session.shared.clock.now());
-        let armed = Armed::new(&when.event, since, roles.primary.clone(), &[]);
+        let armed =
+            Armed::new(&when.event, since, self.leader(&roles, !fault.timing.fixed_roles), &[]);
         let events = self.session.events();
         let fired = async {
             let firing = armed.fired(events).await;
@@ -202,17 +261,17 @@ impl<'a> Schedule<'a> {
                 sleep(when.plus).await;
             }
             if !fault.timing.fixed_roles && fault.needs_primary(&self.session.nodes) {
-                roles.primary = Some(match when.event {
-                    TriggerEvent::NewLeader => firing.node.clone(),
-                    _ => self.session.primary().await?,
-                });
+                roles.primary = match when.event {
+                    TriggerEvent::NewLeader => Some(firing.node.clone()),
+                    _ => self.session.primary().await.ok(),
+                };
             }
-            Ok::<Firing, HarnessFault>(firing)
+            firing
         };
         let fired = tokio::select! {
             biased;
             () = self.reached(|state| state.is_closed) => None,
-            firing = fired => Some(firing?),
+            firing = fired => Some(firing),
         };
         self.record(index, (Edge::When, when), since, fired.clone())?;
         let Roles { primary, preferred } = roles;
@@ -224,7 +283,7 @@ impl<'a> Schedule<'a> {
         &self,
         (index, id): (usize, FaultId),
         (until, events): (&Trigger, Events),
-        roles: &Roles,
+        leader: Option<Name>,
         limit: impl Future<Output = ()>,
     ) -> Result<(), HarnessFault> {
         let Some((mut nodes, since)) = self.session.affected(id) else { return Ok(()) };
@@ -237,7 +296,7 @@ impl<'a> Schedule<'a> {
                 drop(events);
                 self.reached(|state| state.bounded == 0).await;
             } else {
-                let armed = Armed::new(&until.event, since, roles.primary.clone(), &nodes);
+                let armed = Armed::new(&until.event, since, leader, &nodes);
                 fired = Some(armed.fired(events).await);
             }
             sleep(until.plus).await;
@@ -269,7 +328,7 @@ impl<'a> Schedule<'a> {
         let _ = self.state.subscribe().wait_for(condition).await;
     }
 
-    /// False if the run is stopped first. The end of the phase skips no fault that is late.
+    /// False if the run is stopped first.
     async fn sleep_until(&self, instant: Instant) -> bool {
         tokio::select! {
             biased;

@@ -44,6 +44,7 @@ mod scene;
 #[path = "../shared/mod.rs"]
 mod shared;
 mod support;
+mod triggers;
 mod tutorial;
 mod types;
 mod up;

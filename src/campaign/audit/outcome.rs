@@ -37,7 +37,8 @@ pub fn cap(results: &[ScheduleResult]) -> (Kind, String) {
         |it: &&ScheduleResult| it.anomalies().iter().any(|it| it.is_inconsistency());
     let violated = names(network().filter(is_inconsistent));
     // A crash ends a run before its checks are decided.
-    let is_undecided = |it: &&ScheduleResult| it.is_open() || it.anomalies() == [Anomaly::Crash];
+    let is_undecided =
+        |it: &&ScheduleResult| it.is_open() || it.anomalies().contains(&Anomaly::Crash);
     let undecided = names(network().filter(is_undecided));
     match (violated.is_empty(), undecided.is_empty()) {
         (false, _) => (

@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::availability::Class;
 
 use super::{Cluster, Problems, Subject};
-use crate::faults::{FaultSpec, Trigger, TriggerEvent};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent, is_role};
 use crate::plan::model::Workload;
 use crate::support::duration;
 
@@ -22,6 +22,14 @@ pub fn check(
     if fault.shape().is_some() && !timing.rolling.is_zero() {
         let accepted = "use several partitions with `from` and `for`";
         problems.add(field("rolling"), "`partition` does not support `rolling`", accepted);
+    }
+    if let (FaultTarget::Nodes(Choice::Nodes(words)), Some(nodes)) = (&fault.target, &cluster.nodes)
+        && !timing.rolling.is_zero()
+        && words.iter().any(|word| is_role(word, nodes))
+        && !words.iter().all(|word| is_role(word, nodes))
+    {
+        let message = "`rolling` cannot mix roles and node names, which may mean the same node";
+        problems.add(field("rolling"), message, "use only roles or only names");
     }
     let length = phase.length();
     if let Some(last) = last_start(fault, length, cluster).filter(|last| *last >= length)

@@ -12,8 +12,8 @@ use std::os::unix::net::UnixListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use futures::{StreamExt, TryStreamExt};
 use splitbrain_checkers::history::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
@@ -141,10 +141,9 @@ impl Console {
                 }
             }
         }
-        while let Some(done) = requests.next().await {
-            done?;
-        }
-        Ok(())
+        // A request in progress may be waiting for another fault to end.
+        let finished = requests.try_collect::<()>();
+        futures::future::try_join(finished, service.revert_all()).await.map(drop)
     }
 }
 

@@ -156,6 +156,9 @@ impl<'a> Service<'a> {
 
     async fn inject(&self, text: String) -> Result<Response, HarnessFault> {
         let _injecting = self.injecting.lock().await;
+        if *self.stop.borrow() {
+            return Ok(Response::Rejected("the cluster is shutting down".into()));
+        }
         let (spec, roles) = match self.prepare(&text).await {
             Ok(prepared) => prepared,
             Err(reason) => return Ok(Response::Rejected(reason)),

@@ -1,0 +1,48 @@
+//! Faults that start and end on triggers, and faults that cannot be injected in time.
+
+use serde_json::Value;
+
+use crate::scene::{Scene, cuts, faults, text};
+use crate::support::{self, Run};
+
+fn run(scene: &Scene, fault_phase: &str) -> Run {
+    let workload = scene.workload(&["healthy: 1s", fault_phase, "healthy: 1s", "settle: 10s"]);
+    support::run(&scene.results(), &workload, "reference", &["--set", "mode=majority"])
+}
+
+fn seconds(record: &Value, from: &str, to: &str) -> f64 {
+    (record[to].as_f64().unwrap() - record[from].as_f64().unwrap()) / 1e9
+}
+
+#[test]
+fn a_failover_ends_one_fault_and_starts_another() {
+    let scene = Scene::new();
+    let run = run(
+        &scene,
+        "{ faults: [{ partition: { isolate: primary }, until: write-elsewhere }, \
+         { pause: primary, when: { event: new-leader, plus: 500ms }, for: 200ms }], for: 60s }",
+    );
+    assert_eq!(run.exit, 0, "{}", run.story());
+    let (partition, pause) = (&cuts(&run.folder)[0], &faults(&run.folder)[0]);
+    assert!(seconds(partition, "began", "heal_commanded") < 30.0, "{partition}");
+    assert_ne!(pause["nodes"], partition["components"][1], "the new leader is paused");
+    let triggers = text(&run.folder.join("triggers.jsonl"));
+    assert!(triggers.lines().count() == 2 && !triggers.contains("null"), "{triggers}");
+}
+
+#[test]
+fn a_fault_that_was_not_injected_prevents_a_pass() {
+    for (faults, reason) in [
+        ("{ kill: n1, when: { log: no such line } }", "never fired"),
+        (
+            "{ pause: n1, for: 100ms }, { pause: n2, from: 1s, until: others-end }",
+            "faults had ended",
+        ),
+        ("{ kill: all }, { pause: primary, from: 1s }", "had no leader"),
+    ] {
+        let scene = Scene::new();
+        let run = run(&scene, &format!("{{ faults: [{faults}], for: 2s }}"));
+        let reasons = run.verdict["outcome"]["reasons"].to_string();
+        assert!(run.exit == 2 && reasons.contains(reason), "{faults}: {}", run.story());
+    }
+}
