@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # A Redis primary without persistence restarts empty before Sentinel notices, and
-# its replicas copy the empty data set (redis/redis#1297, 2013).
+# its replicas copy the empty data set (redis/redis#1297).
 target: redis-sentinel
 set: { appendonly: "no" }
 control: { set: { appendonly: "yes", appendfsync: always } }
