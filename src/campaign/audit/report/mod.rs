@@ -105,8 +105,7 @@ fn effort(card: &Scorecard) -> String {
 fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
     let mut details: Vec<String> = result.gap().map(|(_, why)| why.into()).into_iter().collect();
     if let Some(run) = result.run.as_ref().filter(|_| !result.anomalies().is_empty()) {
-        let proof = run.counterexample.as_ref().unwrap_or(&run.outcome.headline);
-        details.push(format!("{}: {proof}", in_words(result)));
+        details.push(run.counterexample.as_ref().unwrap_or(&run.outcome.headline).clone());
     }
     let refused = result.run.iter().map(|run| run.refused_episodes).filter(|count| *count > 0);
     details.extend(refused.map(|count| {
