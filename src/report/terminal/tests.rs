@@ -109,3 +109,12 @@ fn a_long_cell_continues_in_its_column() {
     let row = ["n1", "one two three four five six", "ok"].map(String::from);
     assert_eq!(align(&[row], 1, 22), [["n1  one two three   ok", "    four five six"]]);
 }
+
+#[test]
+fn a_cp_verdict_points_to_the_audit_unless_the_run_is_part_of_one() {
+    let points = |data: &RunData| terminal(data, Screen::PLAIN).contains("`splitbrain audit`");
+    let mut data = synthetic::consistent();
+    assert!(points(&data) && !points(&synthetic::stale_reads()));
+    data.plan.request.workload = "audit/clean-partitions".into();
+    assert!(!points(&data));
+}
