@@ -40,7 +40,7 @@
 //! - A client may start anywhere after a poll that failed or got no response. If the history has such a
 //!   poll, a later offset proves a loss only if a client skipped the message.
 //! - A client that used `subscribe` can be reassigned at any time, so its polls are not compared with
-//!   each other.
+//!   each other until its next `assign`.
 //! - Messages of different clients and transactions may interleave. Isolation is not checked.
 //!
 //! # Cost
@@ -252,7 +252,8 @@ impl Survey<'_, '_> {
                 }
                 Step::Assigned(keys) => {
                     let positions = last.entry(*process).or_default();
-                    positions.retain(|key, _| keys.contains(key));
+                    let was_subscribed = subscribed.remove(process);
+                    positions.retain(|key, _| !was_subscribed && keys.contains(key));
                     positions.values_mut().for_each(|(_, is_reassigned)| *is_reassigned = true);
                     continue;
                 }

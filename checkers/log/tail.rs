@@ -3,12 +3,13 @@
 //! Such a message counts only if a poll that began after its send reached the end of the log: it
 //! returned nothing at all, or an empty list for the key. The message is missing if that poll came after
 //! the last send and its consumer is known to have been at a lower offset. Otherwise the consumer may
-//! have started above the message, or lagged, and the result is unknown.
+//! have started above the message, or lagged, and the result is unknown. It lagged if a later poll
+//! returned a higher offset.
 
 use rustc_hash::FxHashMap;
 
 use super::ending::{Fate, end};
-use super::messages::{Message, Messages, Step};
+use super::messages::{Message, Messages, Polled, Step};
 use crate::history::{History, Time};
 
 /// The position of a consumer that has not polled since it sought to the beginning.
@@ -19,8 +20,14 @@ struct Consumer {
     /// `None` until the first `assign` or `subscribe`.
     keys: Option<Vec<u32>>,
     is_subscribed: bool,
-    /// By key, the last polled offset.
-    positions: FxHashMap<u32, i64>,
+    positions: FxHashMap<u32, Position>,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Position {
+    /// The last polled offset.
+    offset: i64,
+    is_from_beginning: bool,
 }
 
 /// The polls that reached the end of one key.
@@ -30,6 +37,8 @@ struct Ends {
     latest: Option<Time>,
     /// Of the final ones with a known position, the lowest position and its poll.
     lowest: Option<(i64, u32)>,
+    /// The same for consumers that read the key from its beginning.
+    whole: Option<(i64, u32)>,
 }
 
 /// The ends that polls reached, by key.
@@ -51,6 +60,12 @@ impl Tails {
             let (source, key) = match step {
                 Step::Empty { source, key } => (*source, *key),
                 other => {
+                    if let Step::Polled(polled @ Polled { is_start: false, .. }) = other {
+                        let Ends { lowest, whole, .. } = &mut ends[polled.key as usize];
+                        for end in [lowest, whole] {
+                            end.take_if(|(at, _)| *at < polled.offset);
+                        }
+                    }
                     consumer.follow(other);
                     continue;
                 }
@@ -65,11 +80,16 @@ impl Tails {
                 }
             };
             for key in keys {
-                let Ends { latest, lowest } = &mut ends[key as usize];
+                let Ends { latest, lowest, whole } = &mut ends[key as usize];
                 *latest = (*latest).max(Some(began));
                 let is_final = began > settled && !consumer.is_subscribed;
-                let position = consumer.positions.get(&key).filter(|_| is_final);
-                *lowest = lowest.iter().copied().chain(position.map(|at| (*at, source))).min();
+                let Some(at) = consumer.positions.get(&key).filter(|_| is_final) else { continue };
+                let lower =
+                    |end: Option<(i64, u32)>| end.into_iter().chain([(at.offset, source)]).min();
+                *lowest = lower(*lowest);
+                if at.is_from_beginning {
+                    *whole = lower(*whole);
+                }
             }
         }
         Tails { ends, of_any_key }
@@ -79,11 +99,11 @@ impl Tails {
     pub fn fate(&self, message: &Message<'_>, history: &History) -> Fate {
         let Some(send) = message.send else { return Fate::Kept };
         let sent = end(&history.operations[send as usize]);
-        let Ends { latest, lowest } = self.ends[message.key as usize];
-        let is_above = |at: i64| message.offset.map_or(at == BEGINNING, |offset| offset > at);
+        let Ends { latest, lowest, whole } = self.ends[message.key as usize];
+        let passed = message.offset.map_or(whole, |offset| lowest.filter(|(at, _)| offset > *at));
         let is_later = |poll: u32| history.operations[poll as usize].invoke > sent;
-        match lowest {
-            Some((at, poller)) if is_above(at) && is_later(poller) => Fate::Missing { poller },
+        match passed {
+            Some((_, poller)) if is_later(poller) => Fate::Missing { poller },
             _ if latest.max(self.of_any_key) > Some(sent) => Fate::Unconfirmed,
             _ => Fate::Kept,
         }
@@ -94,10 +114,13 @@ impl Consumer {
     fn follow(&mut self, step: &Step) {
         match step {
             Step::Polled(polled) => {
-                self.positions.insert(polled.key, polled.offset);
+                let position = self.positions.entry(polled.key).or_default();
+                position.offset = polled.offset;
+                position.is_from_beginning |= polled.offset == BEGINNING;
             }
             Step::Assigned(keys) => {
-                self.positions.retain(|key, _| keys.contains(key));
+                let was_subscribed = std::mem::take(&mut self.is_subscribed);
+                self.positions.retain(|key, _| !was_subscribed && keys.contains(key));
                 self.keys = Some(keys.clone());
             }
             Step::Subscribed(keys) => (self.keys, self.is_subscribed) = (Some(keys.clone()), true),

@@ -226,6 +226,9 @@ fn an_unpolled_tail_counts_if_a_later_poll_reached_the_end() {
         (&["assign [x]", first, "{}"], 2),
         (&[first, "{x []}"], 2),
         (&[rewind, "{}"], 2),
+        (&["subscribe [x]", first, rewind, first, "{}"], 2),
+        // The next poll shows that the empty one did not reach the end.
+        (&[rewind, "{}", first], 1),
         // The consumer may have started at the end, or lost the key to another one.
         (&["assign [x]", first, "assign [y]", "assign [x]", "{}"], 1),
         (&["subscribe [x]", first, "{}"], 1),
@@ -250,6 +253,7 @@ fn a_key_that_stays_assigned_keeps_its_position() {
     assert_eq!(after(&["assign [x seek-to-beginning?]"], all), 0);
     assert_eq!(after(&["assign [x seek-to-beginning?]"], "{x [[1 b]]}"), 2);
     assert_eq!(consumer(&[all, "assign [x y]", "{x [[1 b]]}"]), 2);
+    assert_eq!(consumer(&[all, "subscribe [x]", "assign [x]", "{x [[0 a]]}", "{x [[2 c]]}"]), 2);
     let edn = "{:process 1 :type :invoke :f :assign :value [7] :seek-to-beginning? true}";
     let history = crate::format::read(edn.as_bytes()).unwrap().history;
     assert_eq!(history.operations[0].input.to_string(), "[7 seek-to-beginning?]");
