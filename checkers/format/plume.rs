@@ -2,7 +2,7 @@
 //! `w(key,value,session,transaction)` per line, all integers.
 //!
 //! - The value 0 is the initial value, and becomes nil. If the first transaction of a session only
-//!   writes 0, it sets up that state and is left out.
+//!   writes 0, to keys that no earlier line gave a value, it sets up that state and is left out.
 //! - The transaction -1 marks an aborted operation.
 //! - A session's transactions are in the order of their first lines.
 //! - There are no times. Every operation begins and ends at time zero, which keeps session order
@@ -151,11 +151,15 @@ impl Table {
 
     fn drop_setup(&mut self) {
         let mut has_begun = vec![false; self.sessions.len()];
+        let mut has_value = vec![false; self.keys.len()];
         self.transactions.retain(|it| {
             let steps = &self.steps[it.steps.start as usize..it.steps.end as usize];
+            for step in steps.iter().filter(|step| step.is_write && step.value != 0) {
+                has_value[step.key as usize] |= it.is_committed;
+            }
             !it.is_committed
                 || std::mem::replace(&mut has_begun[it.session as usize], true)
-                || steps.iter().any(|step| !step.is_write || step.value != 0)
+                || steps.iter().any(|step| !step.is_write || has_value[step.key as usize])
         });
     }
 
@@ -321,6 +325,11 @@ mod tests {
         let text = "w(1,0,9,9)\nw(1,1,0,0)\nw(1,2,0,1)\nw(1,3,1,2)\nw(1,4,1,3)\n";
         let lines: Vec<String> = shown(text).iter().map(|line| line[..1].to_owned()).collect();
         assert_eq!(lines, ["2", "4", "3", "5"]);
+    }
+
+    #[test]
+    fn a_write_of_zero_after_another_value_is_no_setup() {
+        assert_eq!(shown("w(1,1,0,0)\nw(1,0,1,1)\n").len(), 2);
     }
 
     #[test]
