@@ -2,7 +2,7 @@
 
 use super::fields::{TOKENS, plain, whole_number};
 use super::keyed::entry_of;
-use super::maps::{has_registers, sort_fields, take_values};
+use super::maps::{has_registers, take_values};
 use super::steps::take_steps;
 use crate::abbreviate;
 use crate::checker::Checker;
@@ -25,7 +25,6 @@ const SAME: [&[&str]; 9] = [
 ///
 /// - other names of its functions: `broadcast` is `add`, `put` is `write`
 /// - maps that were returned: the fencing token of a lock, the `value` of a read
-/// - ids and register values that are maps: their fields are sorted by name
 /// - registers whose values are maps `{k v}`, or have a version before them: `[nil 5]`, `[3 5]`
 /// - a drain that says `exhausted`, whose values were dequeued one by one: it took nothing more
 /// - steps of transactions as maps
@@ -43,16 +42,10 @@ pub fn fit(history: &mut History, checker: &Checker) -> Vec<String> {
         operations.iter_mut().filter(|o| o.outcome == Outcome::Ok).for_each(end_drain);
     } else if checker.name == "bank" {
         operations.iter_mut().for_each(number_accounts);
-    } else if knows("generate") {
-        sort_fields(operations);
     } else if has_registers(checker) {
         if matches!(checker.name, "register" | "cas-register") {
             take_keys(operations);
             take_versions(operations);
-        }
-        // These have lists of steps or of values, whose order may matter.
-        if !knows("txn") && checker.name != "comments" {
-            sort_fields(operations);
         }
         notes.extend(take_values(operations));
     }
@@ -274,6 +267,13 @@ mod tests {
         let row = "{:id 3 :size 5}";
         let rows = |read| checked("register", &[(":write", row, row), (":read", "nil", read)]).0;
         assert_eq!((rows("{:size 5 :id 3}"), rows("{:id 3 :size 6}")), (0, 2));
+        // A list of pairs is no map: its order matters.
+        let pairs = [(":write", "[[:a 1] [:b 2]]", "nil"), (":read", "nil", "[[:b 2] [:a 1]]")];
+        assert_eq!(checked("register", &pairs).0, 2);
+        // Here `v` is one column of the row, and the stale read differs in another.
+        let (old, new) = ("{:key 3 :v 1 :body :a}", "{:key 3 :v 1 :body :b}");
+        let stale = [(":write", old, old), (":write", new, new), (":read", "{:key 3}", old)];
+        assert_eq!(checked("register", &stale).0, 2);
         let row = "{:key 3 :size 5}";
         let keyed =
             |read| checked("register", &[(":write", row, row), (":read", "{:key 3}", read)]);
@@ -290,6 +290,7 @@ mod tests {
         };
         let message = ambiguity("read -> {:id 5 :size 6}").unwrap();
         assert!(message.starts_with("reads return maps with the fields id and size"), "{message}");
+        assert!(ambiguity("read -> {:id 0}").is_some());
         for read in ["read -> {:id 1 :value 5}", "read -> {:size 5}", "read -> 6", "read -> [5]"] {
             assert_eq!(ambiguity(read), None, "{read}");
         }

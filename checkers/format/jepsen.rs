@@ -128,7 +128,7 @@ pub(super) fn value(form: Edn, names: &mut Names) -> Value {
         Edn::Sequence(items) | Edn::Set(items) => {
             Value::List(items.into_iter().map(|item| value(item, names)).collect())
         }
-        Edn::Map(entries) => Value::List(
+        Edn::Map(entries) => super::maps::map(
             entries
                 .into_iter()
                 .map(|(key, item)| Value::pair(value(key, names), value(item, names)))

@@ -312,6 +312,6 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
             pairs.push(Value::pair(key, map.next_value_seed(ValueSeed { names })?));
         }
         pairs.shrink_to_fit();
-        Ok(Value::List(pairs))
+        Ok(super::maps::map(pairs))
     }
 }

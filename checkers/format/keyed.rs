@@ -137,12 +137,22 @@ fn of_row(entry: &Entry) -> Option<Tuple> {
     Some((key, if row.is_empty() { Value::Nil } else { Value::List(row) }))
 }
 
-/// Whether the maps are the rows of registers, and no field is named as their value.
+/// Whether the maps are the rows of registers: no field is named as their value, or writes have further
+/// fields and every read returns one of the written rows.
 fn are_rows(entries: &[&mut Entry]) -> bool {
-    entries.iter().all(|entry| {
-        matches!(entry.f, Function::Read | Function::Write)
-            && entry_of(&entry.value, &VALUE).is_none()
-    })
+    let maps = |f: Function, kind: Kind| {
+        let all = entries.iter().filter(move |entry| entry.f == f && entry.kind == kind);
+        all.map(|entry| &entry.value)
+    };
+    let width = |map: &Value| fields(map).map_or(0, Iterator::count);
+    let are_read_whole = || {
+        let written: FxHashSet<&Value> = maps(Function::Write, Kind::Invoke).collect();
+        let is_whole = |read: &Value| *read == Value::Nil || written.contains(read);
+        written.iter().any(|row| width(row) > 2) && maps(Function::Read, Kind::Ok).all(is_whole)
+    };
+    entries.iter().all(|entry| matches!(entry.f, Function::Read | Function::Write))
+        && (entries.iter().all(|entry| entry_of(&entry.value, &VALUE).is_none())
+            || are_read_whole())
 }
 
 /// The names and values of a map; `None` if the value is something else, or empty.

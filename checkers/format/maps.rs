@@ -1,15 +1,17 @@
 //! Registers and ids whose values are maps.
 //!
-//! A map is one value, and the order of its fields does not matter. A read is reduced to one field only
-//! if no maps were written and that field is called `value` or is the only one.
+//! A map is one value. A read is reduced to one field only if no maps were written and that field is
+//! called `value`, or is the only one and holds a written value.
 
 use std::collections::BTreeSet;
+
+use rustc_hash::FxHashSet;
 
 use super::fields::plain;
 use super::keyed::{entry_of, fields};
 use crate::abbreviate;
 use crate::checker::Checker;
-use crate::history::{Function, History, Operation, Outcome, Value};
+use crate::history::{Function, History, List, Operation, Outcome, Value};
 use crate::words::few;
 
 const VALUE: [&str; 2] = ["value", "val"];
@@ -19,34 +21,37 @@ pub(super) fn has_registers(checker: &Checker) -> bool {
     checker.functions.contains(&"read") && checker.functions.contains(&"write")
 }
 
-/// Sorts the fields of all maps by name.
-pub(super) fn sort_fields(operations: &mut [Operation]) {
-    fn sort(value: &mut Value) {
-        let is_map = fields(value).is_some();
-        if let Value::List(items) = value {
-            items.iter_mut().for_each(sort);
-            if is_map {
-                items.sort();
-            }
-        }
-    }
-    for operation in operations {
-        sort(&mut operation.input);
-        sort(&mut operation.output);
-    }
+/// A map as a value: its `[key value]` pairs, sorted so that their order in the file does not matter.
+pub(super) fn map(mut pairs: List) -> Value {
+    pairs.sort();
+    Value::List(pairs)
 }
 
 /// The field names of the reads, if they all returned a map or nil.
 fn read_fields(operations: &[Operation]) -> Option<BTreeSet<&str>> {
     let mut names = BTreeSet::new();
-    for read in operations.iter().filter(|o| is_read(o) && o.output != Value::Nil) {
-        names.extend(fields(&read.output)?.map(|(name, _)| name));
+    for result in results(operations) {
+        names.extend(fields(result)?.map(|(name, _)| name));
     }
     (!names.is_empty()).then_some(names)
 }
 
 fn is_read(operation: &Operation) -> bool {
     operation.f == Function::Read && operation.outcome == Outcome::Ok
+}
+
+/// What the reads returned, except nil.
+fn results(operations: &[Operation]) -> impl Iterator<Item = &Value> {
+    let all = operations.iter().filter(|o| is_read(o)).map(|read| &read.output);
+    all.filter(|result| **result != Value::Nil)
+}
+
+fn is_any_written<'v>(
+    mut values: impl Iterator<Item = &'v Value>,
+    operations: &[Operation],
+) -> bool {
+    let written: FxHashSet<&Value> = written(operations).collect();
+    values.any(|value| written.contains(value))
 }
 
 /// The values that writes and cas may have left.
@@ -64,12 +69,12 @@ pub(super) fn take_values(operations: &mut [Operation]) -> Option<String> {
     let only = plain(&names[0]);
     let wanted: &[&str] = if names.len() == 1 { &[&only] } else { &VALUE };
     let has_it = |value: &Value| entry_of(value, wanted).is_some();
-    let mut results = operations.iter().filter(|o| is_read(o) && o.output != Value::Nil);
+    let values = || results(operations).filter_map(|result| entry_of(result, wanted));
     let is_named = wanted.iter().any(|name| VALUE.contains(name));
     let is_whole = |value: &Value| if is_named { has_it(value) } else { !is_scalar(value) };
-    if !results.all(|read| has_it(&read.output))
+    if !results(operations).all(has_it)
         || written(operations).any(is_whole)
-        || (!is_named && written(operations).next().is_none())
+        || (!is_named && !is_any_written(values(), operations))
     {
         return None;
     }
@@ -93,16 +98,18 @@ fn listed<'n>(names: impl Iterator<Item = &'n str>) -> Option<String> {
     (!names.is_empty()).then(|| few(&names, "and"))
 }
 
-/// An error message if, after [`fit`](super::fit), all reads of a register return maps although only
-/// scalars were written. The checker would report each of them as a value that was never written.
+/// An error message if, after [`fit`](super::fit), all reads of a register return maps with a field
+/// that no write has. The checker would report each of them as a value that was never written.
 pub fn ambiguous_reads(history: &History, checker: &Checker) -> Option<String> {
     let operations = &history.operations;
     let names = has_registers(checker).then(|| read_fields(operations))??;
     written(operations).next()?;
-    written(operations).all(is_scalar).then_some(())?;
+    let known: BTreeSet<&str> =
+        written(operations).filter_map(fields).flatten().map(|(name, _)| name).collect();
+    let is_ambiguous = !is_any_written(results(operations), operations);
+    let unknown = listed(names.difference(&known).copied()).filter(|_| is_ambiguous)?;
     Some(format!(
-        "reads return maps with the fields {}, but writes have plain values. Record only the \
-         register's value, or name its field `value`",
-        listed(names.into_iter())?
+        "reads return maps with the fields {unknown}, which no write has. Record only the \
+         register's value, or name its field `value`"
     ))
 }
