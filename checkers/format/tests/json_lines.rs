@@ -111,7 +111,7 @@ fn unusual_json_values_are_kept() {
     assert_eq!(operation.f, Function::Other("add".into()));
     assert_eq!(
         operation.input.to_string(),
-        r#"[true nil -1.5 18446744073709551615 a"b [[k [1]] [b []] [a nil]]]"#
+        r#"[true nil -1.5 18446744073709551615 a"b [[a nil] [b []] [k [1]]]]"#
     );
     assert_eq!((reading.clock, operation.invoke), (Clock::Events, Time(0)));
 }
