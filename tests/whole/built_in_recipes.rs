@@ -62,11 +62,13 @@ fn error_patterns_match_crashes_and_not_the_effects_of_faults() {
 /// Its default depends on the version of MariaDB.
 #[test]
 fn mariadb_recipes_set_snapshot_isolation() {
-    for name in ["mariadb", "galera"] {
+    for (name, value) in [("mariadb", "{snapshot-isolation}"), ("galera", "OFF")] {
         let recipe = recipe(name);
         let config = recipe["files"]["my.cnf"].as_str().unwrap();
-        assert!(config.contains("\nloose-innodb-snapshot-isolation = OFF\n"), "{name}");
+        let line = format!("\nloose-innodb-snapshot-isolation = {value}\n");
+        assert!(config.contains(&line), "{name}");
     }
+    assert_eq!(recipe("mariadb")["settings"]["snapshot-isolation"][0], "OFF");
 }
 
 /// Each Debian release has a different one.

@@ -141,15 +141,13 @@ impl Running {
             std::fs::write(path, fill(content.as_str().unwrap(), &values)).unwrap();
         }
         let log = std::fs::File::create(data.join("log")).unwrap();
+        // These nodes share a network namespace, so each needs its own localhost.
+        let [.., process, number] = self.cluster.nodes[index].ip.octets();
+        let start = fill(recipe["start"].as_str().unwrap(), &values)
+            .replace("127.0.0.1", &format!("127.252.{process}.{number}"));
         // The server dies with the thread that runs the test, however that ends.
         let server = Command::new("setpriv")
-            .args([
-                "--pdeathsig",
-                "KILL",
-                "sh",
-                "-c",
-                &fill(recipe["start"].as_str().unwrap(), &values),
-            ])
+            .args(["--pdeathsig", "KILL", "sh", "-c", &start])
             .envs(tools::environment(&data))
             .current_dir(&data)
             .stdin(Stdio::null())
