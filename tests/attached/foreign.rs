@@ -12,7 +12,7 @@ use crate::hosts::Hosts;
 use crate::namespace::{Namespace, Network};
 use crate::scene::{Footprint, LONG_CUT, Scene, foreign_rules, groups};
 use crate::servers::{Cluster, etcd_in_namespaces, etcd_on_loopback};
-use crate::support::{holds_within, post, succeed};
+use crate::support::{holds_within, post, splitbrain_in, succeed};
 
 /// How a run gets to the nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -107,6 +107,8 @@ impl Foreign {
                 (Ground::Hosts(hosts), cluster, target)
             }
         };
+        // The kernel reuses namespace ids, so what an aborted test left would enter the baseline.
+        succeed(splitbrain_in(ground.controller()).arg("heal"));
         ground.machines().iter().for_each(foreign_rules);
         let (others, before) = (ground.processes(), left(&ground, &cluster));
         Foreign { cluster, ground, target, others, before, _groups: groups }
