@@ -178,17 +178,17 @@ fn values_have_the_shape_that_checkers_expect() {
     let read = last("elle-cli/jepsen/set_full.edn");
     assert_eq!((read.key.as_deref(), read.input.to_string().as_str()), (None, "[0 nil]"));
     assert!(read.output.to_string().starts_with("[0 1 2 "), "{}", read.output);
-    // Accounts with their balances, in the order of the file.
+    // Accounts with their balances, sorted by account.
     let [edn, json] = ["edn", "json"].map(|end| {
         load(&corpus, &format!("elle-cli/jepsen/bank.{end}")).history.operations[0]
             .output
             .to_string()
     });
     assert!(edn.starts_with("[[0 100] [1 0] [2 0]"), "{edn}");
-    assert!(json.starts_with("[[0 100] [7 0] [1 0]"), "{json}");
+    assert!(json.starts_with("[[0 100] [1 0] [2 0]"), "{json}");
     let bank = load(&corpus, "elle-cli/jepsen/bank-tidb.edn").history.operations;
     let transfer = bank.iter().find(|operation| operation.f.as_str() == "transfer").unwrap();
-    assert_eq!(transfer.input.to_string(), "[[from 3] [to 0] [amount 1]]");
+    assert_eq!(transfer.input.to_string(), "[[amount 1] [from 3] [to 0]]");
     // Strings by key.
     let get = last("porcupine/kv/c10-ok.txt");
     assert!(get.key.is_some() && get.f.as_str() == "get", "{get:?}");
