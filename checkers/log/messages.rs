@@ -7,6 +7,9 @@ use rustc_hash::FxHashMap;
 use super::SEEK;
 use crate::history::{Function, History, Operation, Outcome, Value};
 
+/// The position of a consumer that has not polled since it sought to the beginning.
+pub(super) const BEGINNING: i64 = -1;
+
 /// A value that was sent to a key or polled of it.
 #[derive(Debug, Clone)]
 pub(super) struct Message<'h> {
@@ -202,7 +205,13 @@ impl<'h> Messages<'h> {
             ("assign", Outcome::Ok) => {
                 push(Step::Assigned(keys.clone()));
                 for key in keys.into_iter().filter(|_| items.last().is_some_and(is_seek)) {
-                    push(Step::Polled(Polled { key, offset: -1, source, poll: 0, is_start: true }));
+                    push(Step::Polled(Polled {
+                        key,
+                        offset: BEGINNING,
+                        source,
+                        poll: 0,
+                        is_start: true,
+                    }));
                 }
             }
             ("assign", Outcome::Fail) => {}

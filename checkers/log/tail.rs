@@ -9,11 +9,8 @@
 use rustc_hash::FxHashMap;
 
 use super::ending::{Fate, end};
-use super::messages::{Message, Messages, Polled, Step};
+use super::messages::{BEGINNING, Message, Messages, Polled, Step};
 use crate::history::{History, Time};
-
-/// The position of a consumer that has not polled since it sought to the beginning.
-const BEGINNING: i64 = -1;
 
 #[derive(Debug, Default)]
 struct Consumer {

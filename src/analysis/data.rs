@@ -18,6 +18,7 @@ use crate::analysis::check::Promises;
 use crate::faults::FaultRecord;
 use crate::plan::Plan;
 use crate::sandbox::LinkEvent;
+use crate::support::text::assignments;
 
 /// The checks that have a place in every report, asked for or not.
 pub const USUAL_CHECKS: [&str; 3] = ["linearizable", "convergent", "available"];
@@ -186,11 +187,6 @@ impl Scope {
     pub fn sysctl_in_words(&self) -> String {
         assignments(&self.sysctl)
     }
-}
-
-fn assignments(values: &BTreeMap<String, String>) -> String {
-    let each: Vec<String> = values.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    each.join(", ")
 }
 
 /// Where the run took place.

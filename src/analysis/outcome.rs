@@ -207,7 +207,7 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
     if data.purpose == Purpose::Measure && is_violated {
         return Some("informational".into());
     }
-    // An expected verdict speaks of partitions, and says nothing of what a crash may lose.
+    // An expected CAP verdict covers partitions only. It does not excuse data loss after a crash.
     if finding.check == "durable" && is_violated && !data.faults.is_empty() {
         return None;
     }

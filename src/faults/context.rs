@@ -31,18 +31,22 @@ pub(crate) struct FaultContext {
 }
 
 impl FaultContext {
+    /// The affected nodes with their servers, in cluster order.
+    pub fn affected(&self) -> impl Iterator<Item = &(Name, Arc<dyn Server>)> {
+        self.cluster.iter().filter(|(name, _)| self.nodes.contains(name))
+    }
+
     /// Applies an operation to all affected nodes at once.
     pub async fn each<'a, T, F>(&'a self, act: impl Fn(&'a dyn Server) -> F) -> io::Result<Vec<T>>
     where
         F: Future<Output = io::Result<T>>,
     {
-        let affected = self.cluster.iter().filter(|(name, _)| self.nodes.contains(name));
-        try_join_all(affected.map(|(_, server)| act(&**server))).await
+        try_join_all(self.affected().map(|(_, server)| act(&**server))).await
     }
 
     /// The affected nodes, in the order of the results of [`each`](FaultContext::each).
     pub fn names(&self) -> impl Iterator<Item = Name> {
-        self.cluster.iter().map(|(name, _)| name.clone()).filter(|name| self.nodes.contains(name))
+        self.affected().map(|(name, _)| name.clone())
     }
 
     /// Restarts the affected nodes that are down. If a supervisor restarted them, returns when the last

@@ -95,9 +95,7 @@ impl Injector for Member {
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
-        for (name, server) in
-            context.cluster.iter().filter(|(name, _)| context.nodes.contains(name))
-        {
+        for (name, server) in context.affected() {
             server.leave()?;
             at_another(&context, name, &server.membership()?.remove).await?;
         }
@@ -112,9 +110,7 @@ impl Ongoing for Outside {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
         let Outside(context) = *self;
         // One after the other: a cluster takes one change at a time.
-        for (name, server) in
-            context.cluster.iter().filter(|(name, _)| context.nodes.contains(name))
-        {
+        for (name, server) in context.affected() {
             if let Some(command) = server.membership()?.add {
                 at_another(&context, name, &command).await?;
             }

@@ -13,6 +13,7 @@ use super::wipe::{self, WIPE};
 use super::{
     Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options, RecoveredBy,
 };
+use crate::support::text::assignments;
 
 pub const SET: (&str, &str) = ("set", "{ version: 2.10.23 }");
 
@@ -46,12 +47,6 @@ pub struct Reconfiguration {
 pub fn settings(options: &Options) -> Option<Settings> {
     let set = options.value(SET.0)?.as_object().filter(|set| !set.is_empty())?;
     set.iter().map(|(name, value)| Some((name.clone(), written(value)?))).collect()
-}
-
-/// `version=2.10.23, sync=always`.
-pub fn assignments(settings: &Settings) -> String {
-    let each = settings.iter().map(|(name, value)| format!("{name}={value}"));
-    each.collect::<Vec<_>>().join(", ")
 }
 
 struct Restart;

@@ -85,8 +85,7 @@ enum Outcome {
 async fn run(context: &FaultContext, option: &str) -> io::Result<Outcome> {
     let written = context.options.text(option).unwrap_or_default();
     let rendered: Commands = context.options.rendered().unwrap_or_default();
-    let affected = context.cluster.iter().filter(|(name, _)| context.nodes.contains(name));
-    let outcomes = affected.map(|(name, server)| {
+    let outcomes = context.affected().map(|(name, server)| {
         let command = rendered.get(option).and_then(|commands| commands.get(name));
         run_on(&**server, command.unwrap_or(&written))
     });

@@ -22,8 +22,9 @@ use super::recipe::{Condition, Recipe};
 use super::site::{Clients, Process, Server, Site};
 use super::template::{SECOND_IP, TARGET_DIR, Template};
 use crate::faults::Membership;
-use crate::faults::restart::{Settings, assignments};
+use crate::faults::restart::Settings;
 use crate::sandbox::{HostPath, second_ip_of};
+use crate::support::text::assignments;
 
 /// How long clients work unrecorded if the recipe does not say.
 const DEFAULT_WARM_UP: Duration = Duration::from_secs(1);
@@ -301,11 +302,10 @@ impl Recipe {
 
     /// The commands of these admin operations for a target that was resolved from this recipe.
     pub fn admin_commands(&self, target: &Target, operations: &[String]) -> Commands {
-        let count = target.nodes.len();
-        let values = self.cluster_values(&target.settings, count);
+        let placeholders = self.placeholders(target);
         let per_node = |command: &Template| {
-            let fill = |index| (node_name(index), command.fill(&node_values(index, &values)));
-            (1..=count).map(fill).collect()
+            let nodes = (1..).map(node_name).zip(&placeholders);
+            nodes.map(|(node, values)| (node, command.fill(values))).collect()
         };
         let all = self.effective(&target.settings).admin.into_iter().flatten();
         all.filter(|(name, _)| operations.contains(name))

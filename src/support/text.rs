@@ -1,5 +1,6 @@
 //! Numbers and words as every output prints them, and text fitted to a width.
 
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::time::Duration;
 
@@ -190,6 +191,12 @@ pub fn wrap_within(text: &str, width: usize, limit: usize) -> Vec<String> {
 /// The innermost reason of an error: the outer ones often say only that a request failed.
 pub fn root_cause(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
+}
+
+/// `read=one, write=one`. Empty without values.
+pub(crate) fn assignments(values: &BTreeMap<String, String>) -> String {
+    let each: Vec<String> = values.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    each.join(", ")
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use super::home::{Home, file_name};
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
 use super::{command, files};
-use crate::faults::restart::{Settings, assignments};
+use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
 use crate::plan::Configuration;
 use crate::plan::{Ready, Server};
@@ -24,6 +24,7 @@ use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
 use crate::store::node_logs::LogFile;
 use crate::support::error::{HarnessFault, LastWords};
+use crate::support::text::assignments;
 
 /// A node that has been started.
 pub struct RunningNode {

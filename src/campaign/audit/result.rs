@@ -12,6 +12,7 @@ use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use crate::analysis::{
     CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status, faults_of,
 };
+use crate::support::text;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ScheduleResult {
@@ -129,6 +130,17 @@ pub struct Effort {
     pub leader_changes: usize,
     /// Operations of the workload that got a response.
     pub operations: usize,
+}
+
+impl Effort {
+    /// `41 episodes`, `27 leader changes`, `31,200 operations`.
+    pub fn counts(self) -> [String; 3] {
+        [
+            text::count(self.episodes, "episode", "episodes"),
+            text::count(self.leader_changes, "leader change", "leader changes"),
+            text::count(self.operations, "operation", "operations"),
+        ]
+    }
 }
 
 impl Sum for Effort {

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::support::text::assignments;
+
 type Settings = BTreeMap<String, String>;
 
 /// Of `all` settings of a row, those that some row of its table sets. All of them if no row sets any.
@@ -11,17 +13,11 @@ pub fn shown(all: &Settings, varied: &BTreeSet<String>) -> Settings {
     shown
 }
 
-/// `read=one, write=one`. Empty without settings.
-pub fn list(settings: &Settings) -> String {
-    let each = |(name, value): (&String, &String)| format!("{name}={value}");
-    settings.iter().map(each).collect::<Vec<_>>().join(", ")
-}
-
 /// For narrow columns: the settings that the row sets, or else those that are shown.
 pub fn in_words(set: &Settings, shown: &Settings) -> String {
     match (set.is_empty(), shown.is_empty()) {
-        (false, _) => list(set),
-        (true, false) => list(shown),
+        (false, _) => assignments(set),
+        (true, false) => assignments(shown),
         (true, true) => "no settings".into(),
     }
 }

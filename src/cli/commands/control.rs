@@ -41,7 +41,7 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
                 println!("{}", json!({ "error": error }));
             }
             return match response {
-                // The planner's errors are laid out already. Their last line speaks of starting a run.
+                // The planner's errors are laid out already. Their last line applies only to `run`.
                 Response::Rejected(_) if error.trim().contains('\n') => {
                     eprintln!(
                         "{}",

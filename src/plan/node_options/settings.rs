@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
-use crate::faults::restart::{self, RESTART, SET, Settings, assignments};
+use crate::faults::restart::{self, RESTART, SET, Settings};
 use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
 use crate::plan::Configuration;
 use crate::plan::names::instead_of;
 use crate::plan::recipe::Recipe;
 use crate::plan::{Server, Site, Target};
+use crate::support::text::assignments;
 
 /// The settings that each node can have after the faults so far. There are several if a fault selects its
 /// nodes at random or by role.

@@ -49,10 +49,7 @@ fn overlapping(faults: &[&Injected], from: Time, to: Time) -> Phase {
         };
         spec
     };
-    let (partitions, drawn, nodes) = Default::default();
-    let mut phase = Phase::Faults { partitions, drawn, nodes, length, most: length };
-    phase.set_faults(faults.iter().map(timed));
-    phase
+    Phase::of_faults(faults.iter().map(timed), length)
 }
 
 fn rounded(time: Duration) -> Duration {

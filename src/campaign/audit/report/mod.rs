@@ -8,7 +8,7 @@ use std::path::Path;
 
 use splitbrain_checkers::verdict::Kind;
 
-use super::result::{Cause, Effort, Finding, ScheduleResult, Score};
+use super::result::{Cause, Finding, ScheduleResult, Score};
 use super::scorecard::Scorecard;
 use crate::analysis::{Held, Source};
 use crate::report::downtime;
@@ -88,12 +88,7 @@ fn verdict(card: &Scorecard) -> String {
 
 /// `41 episodes, 27 leader changes and 31,200 operations in 3 min 10 s`.
 fn effort(card: &Scorecard) -> String {
-    let Effort { episodes, leader_changes, operations } = card.effort;
-    let counts = [
-        text::count(episodes, "episode", "episodes"),
-        text::count(leader_changes, "leader change", "leader changes"),
-        text::count(operations, "operation", "operations"),
-    ];
+    let counts = card.effort.counts();
     match (card.seconds / 60, card.seconds % 60) {
         (0, seconds) => format!("{} in {seconds} s", text::list(&counts)),
         (minutes, seconds) => format!("{} in {minutes} min {seconds} s", text::list(&counts)),

@@ -8,7 +8,7 @@ use crate::campaign::audit::result::{ScheduleResult, Score};
 use crate::campaign::audit::scorecard::{ClassResult, Scorecard};
 use crate::report::html::{STYLE, state_style};
 use crate::report::labels::State;
-use crate::support::text;
+use crate::support::text::{self, assignments};
 
 #[derive(Template)]
 #[template(path = "audit.html", config = "src/report/askama.toml")]
@@ -55,7 +55,6 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
         cells: row(class.score),
         schedules: card.of_class(class.class).map(|result| schedule(card, result)).collect(),
     };
-    let settings = card.subject.settings.iter().map(|(name, value)| format!("{name}={value}"));
     let page = Page {
         style: STYLE,
         card,
@@ -68,7 +67,7 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
         }),
         verdict: verdict(card),
         effort: effort(card),
-        settings: settings.collect::<Vec<_>>().join(", "),
+        settings: assignments(&card.subject.settings),
         columns: COLUMNS.into_iter().chain(["leader changes", "operations"]).collect(),
         classes: card.classes.iter().map(class).collect(),
     };

@@ -24,11 +24,7 @@ pub fn headline(audit: &Audited) -> String {
 pub fn cell(audit: &Audited) -> String {
     let card = &audit.scorecard;
     let version = card.subject.version.iter().map(|version| format!("version {version}"));
-    let effort = [
-        text::count(card.effort.episodes, "episode", "episodes"),
-        text::count(card.effort.leader_changes, "leader change", "leader changes"),
-        text::count(card.effort.operations, "operation", "operations"),
-    ];
+    let effort = card.effort.counts();
     format!("{} ({})", headline(audit), version.chain(effort).collect::<Vec<_>>().join(", "))
 }
 

@@ -9,7 +9,8 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Mark, cuts, uncut};
 use crate::analysis::Choice;
-use crate::campaign::matrix::{Row, System, is_consistent, settings};
+use crate::campaign::matrix::{Row, System, is_consistent};
+use crate::support::text::assignments;
 
 /// With more settings than this, the vendor's default is labelled with the system's name alone.
 const MOST_SETTINGS: usize = 3;
@@ -93,7 +94,7 @@ fn update<V: Clone>(
         let claim = system.claim.as_ref().filter(|_| number == default);
         let shown = if row.settings.is_empty() { &row.shown_settings } else { &row.settings };
         let is_omitted = row.labels.vendor_default && shown.len() > MOST_SETTINGS;
-        let label = if is_omitted { String::new() } else { settings::list(shown) };
+        let label = if is_omitted { String::new() } else { assignments(shown) };
         Some(Position {
             target: system.name.clone(),
             settings: row.settings.clone(),
