@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::TargetSource;
 use crate::campaign::audit::FaultClass;
 
 /// The arguments of `splitbrain audit`.
@@ -14,6 +15,8 @@ pub struct AuditArguments {
     /// Built-in target (see `splitbrain list targets`) or target file
     #[arg(long, short)]
     pub target: String,
+    #[command(flatten)]
+    pub source: TargetSource,
     /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,

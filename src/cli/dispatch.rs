@@ -2,7 +2,7 @@
 
 use nix::sys::signal::{SigHandler, Signal, signal};
 
-use super::{AnyCommand, Command, CommandLine, TargetsCommand, commands};
+use super::{AnyCommand, BasicCommand, Command, CommandLine, TargetsCommand, commands};
 use crate::support::exit::Exit;
 
 impl CommandLine {
@@ -19,17 +19,17 @@ impl CommandLine {
     }
 }
 
-fn basic(command: Command, verbose: u8) -> Exit {
+fn basic(BasicCommand { command, options }: BasicCommand, verbose: u8) -> Exit {
     if only_prints(&command) {
         end_with_the_reader();
     }
     match command {
         Command::Demo(arguments) => commands::demo::demo(&arguments),
-        Command::Run(arguments) => commands::run::run(&arguments, verbose),
+        Command::Run(arguments) => commands::run::run_with(&arguments, &options, verbose),
         Command::Check(arguments) => commands::check::check(&arguments),
         Command::Report(arguments) => commands::report::report(&arguments),
         Command::Compare(arguments) => commands::compare::compare(&arguments),
-        Command::Plan(arguments) => commands::plan::plan(&arguments),
+        Command::Plan(arguments) => commands::plan::plan_with(&arguments, &options),
         Command::Matrix(arguments) => commands::matrix::matrix(&arguments),
         Command::Cost(arguments) => commands::cost::cost(&arguments, verbose),
         Command::Hunt(arguments) => commands::hunt::hunt(&arguments),

@@ -6,7 +6,7 @@ use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 
 use super::{
-    AuditArguments, Command, ControlArguments, InjectArguments, RevertArguments, UpArguments,
+    AuditArguments, BasicCommand, ControlArguments, InjectArguments, RevertArguments, UpArguments,
 };
 use crate::support::screen::COLUMNS;
 
@@ -31,7 +31,7 @@ pub struct CommandLine {
 #[non_exhaustive]
 pub enum AnyCommand {
     #[command(flatten)]
-    Basic(Box<Command>),
+    Basic(Box<BasicCommand>),
     /// Test a target with a battery of fault schedules and print a scorecard
     ///
     /// Runs schedules with network, process, clock and disk faults and with operations such as a

@@ -8,6 +8,8 @@ mod dispatch;
 mod hunt;
 mod line;
 mod planning;
+mod run;
+mod source;
 mod up;
 
 use std::path::PathBuf;
@@ -27,6 +29,8 @@ pub use hunt::HuntArguments;
 pub(crate) use line::parse;
 pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
+pub use run::{BasicCommand, RunOptions};
+pub use source::TargetSource;
 pub use up::{ControlArguments, InjectArguments, RevertArguments, UpArguments};
 
 // Released as an exhaustive enum. New commands go into `AnyCommand`.

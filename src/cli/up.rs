@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::TargetSource;
+
 #[derive(Debug, Args)]
 #[non_exhaustive]
 pub struct UpArguments {
@@ -14,6 +16,8 @@ pub struct UpArguments {
     /// `target`, or reference]
     #[arg(long, short)]
     pub target: Option<String>,
+    #[command(flatten)]
+    pub source: TargetSource,
     /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,

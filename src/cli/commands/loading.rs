@@ -12,7 +12,7 @@ use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, refuse};
 use crate::backend::access::docker;
-use crate::cli::PlanArguments;
+use crate::cli::{PlanArguments, RunOptions};
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
     Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, load,
@@ -31,6 +31,11 @@ pub struct Planned {
 
 /// The validated plan; what does not fit has been said on standard error.
 pub fn planned(arguments: &PlanArguments) -> Result<Planned, Exit> {
+    planned_with(arguments, &RunOptions::default())
+}
+
+/// [`planned`] with all options of the command line.
+pub fn planned_with(arguments: &PlanArguments, _options: &RunOptions) -> Result<Planned, Exit> {
     if let Some(file) = again::recorded(&arguments.workload) {
         return again::planned(&file, arguments);
     }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::loading::{Planned, planned};
+use super::loading::{Planned, planned_with};
 use super::outlook;
 use crate::backend::attach;
-use crate::cli::PlanArguments;
+use crate::cli::{PlanArguments, RunOptions};
 use crate::faults::FaultSpec;
 use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
@@ -17,7 +17,12 @@ use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
 pub fn plan(arguments: &PlanArguments) -> Exit {
-    match planned(arguments) {
+    plan_with(arguments, &RunOptions::default())
+}
+
+/// [`plan`] with all options of the command line.
+pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
+    match planned_with(arguments, options) {
         Ok(Planned { plan, .. }) => {
             for told in outlook::outlook(&plan) {
                 say(format!("splitbrain: {told}"));

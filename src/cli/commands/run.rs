@@ -2,11 +2,11 @@
 
 use nix::sys::signal::Signal;
 
-use super::loading::{Planned, faults_possible, planned, programs_present};
+use super::loading::{Planned, faults_possible, planned, planned_with, programs_present};
 use super::outlook::outlook;
 use super::{again, consent, fault, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
-use crate::cli::RunArguments;
+use crate::cli::{RunArguments, RunOptions};
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
@@ -19,7 +19,13 @@ use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 
 pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
-    match played(arguments, verbose) {
+    run_with(arguments, &RunOptions::default(), verbose)
+}
+
+/// [`run`] with all options of the command line.
+pub fn run_with(arguments: &RunArguments, options: &RunOptions, verbose: u8) -> Exit {
+    let planned = planned_with(&arguments.plan, options);
+    match planned.and_then(|planned| play(planned, arguments, Purpose::Test, None, verbose)) {
         Ok(conclusion) => say(arguments, &conclusion),
         Err(exit) => exit,
     }

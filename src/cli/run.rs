@@ -1,0 +1,63 @@
+//! More arguments of `run` and `plan`. [`PlanArguments`](super::PlanArguments) is released as an
+//! exhaustive struct, so it cannot gain fields.
+
+use clap::{ArgMatches, Args, FromArgMatches, Subcommand};
+
+use super::{Command, TargetSource};
+
+// Not a doc comment: clap would make it the description of the command.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct RunOptions {
+    #[command(flatten)]
+    pub source: TargetSource,
+    /// End the run at the first violation
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Run this command while the faults are injected. Its exit status is a check
+    #[arg(last = true, value_name = "COMMAND")]
+    pub command: Vec<String>,
+}
+
+/// The commands that take [`RunOptions`].
+const EXTENDED: [&str; 2] = ["run", "plan"];
+
+/// A [`Command`] with its [`RunOptions`], which are empty unless it is `run` or `plan`.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct BasicCommand {
+    pub command: Command,
+    pub options: RunOptions,
+}
+
+impl FromArgMatches for BasicCommand {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let options = match matches.subcommand() {
+            Some((name, matches)) if EXTENDED.contains(&name) => {
+                RunOptions::from_arg_matches(matches)?
+            }
+            _ => RunOptions::default(),
+        };
+        Ok(BasicCommand { command: Command::from_arg_matches(matches)?, options })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Subcommand for BasicCommand {
+    fn augment_subcommands(program: clap::Command) -> clap::Command {
+        let program = Command::augment_subcommands(program);
+        EXTENDED.iter().fold(program, |it, name| it.mut_subcommand(name, RunOptions::augment_args))
+    }
+
+    fn augment_subcommands_for_update(program: clap::Command) -> clap::Command {
+        Self::augment_subcommands(program)
+    }
+
+    fn has_subcommand(name: &str) -> bool {
+        Command::has_subcommand(name)
+    }
+}
