@@ -50,11 +50,13 @@ files:
     [log]
     level = warning
     writer = stderr
+# The launcher cannot resolve a chain of relative symbolic links to itself.
 start: |
-  prefix=$(dirname "$(dirname "$(realpath "$(command -v couchdb)")")")
+  launcher=$(realpath "$(command -v couchdb)")
+  prefix=$(dirname "$(dirname "$launcher")")
   mkdir -p {data}/databases
   HOME={data} COUCHDB_ARGS_FILE={data}/vm.args \
-    COUCHDB_INI_FILES="$prefix/etc/default.ini {data}/couchdb.ini" exec couchdb
+    COUCHDB_INI_FILES="$prefix/etc/default.ini {data}/couchdb.ini" exec "$launcher"
 errors: ["Crash dump is being written"]
 listens: 5984
 # The database is created once every node is connected, so that each gets a copy of its one shard.
