@@ -13,8 +13,8 @@ use crate::campaign::audit::FaultClass;
 #[non_exhaustive]
 pub struct AuditArguments {
     /// Built-in target (see `splitbrain list targets`) or target file
-    #[arg(long, short)]
-    pub target: String,
+    #[arg(long, short, required_unless_present = "node")]
+    pub target: Option<String>,
     #[command(flatten)]
     pub source: TargetSource,
     /// Choose a setting of the target (repeatable)
@@ -44,6 +44,13 @@ pub struct AuditArguments {
     /// Print the scorecard as JSON
     #[arg(long)]
     pub json: bool,
+}
+
+impl AuditArguments {
+    /// The target as a request names it. clap requires `--target` or `--node`.
+    pub(crate) fn target(&self) -> String {
+        self.source.target(self.target.as_deref()).unwrap_or_default()
+    }
 }
 
 const EXIT_CODES: &str = "\

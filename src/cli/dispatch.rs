@@ -38,9 +38,15 @@ fn basic(BasicCommand { command, options }: BasicCommand, verbose: u8) -> Exit {
         Command::Targets { command: TargetsCommand::Install(arguments) } => {
             commands::targets::install(&arguments)
         }
-        Command::Doctor(arguments) => commands::doctor::doctor(&arguments),
+        Command::Doctor(mut arguments) => {
+            arguments.target = options.source.target(arguments.target.as_deref());
+            commands::doctor::doctor(&arguments)
+        }
         Command::DriverTest(arguments) => commands::driver_test::driver_test(&arguments),
-        Command::Heal(arguments) => commands::heal::heal(&arguments),
+        Command::Heal(mut arguments) => {
+            arguments.target = options.source.target(arguments.target.as_deref());
+            commands::heal::heal(&arguments)
+        }
         Command::Shell(arguments) => commands::shell::shell(&arguments),
         Command::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
         Command::ReferenceMember(arguments) => commands::reference_node::change(&arguments),

@@ -30,7 +30,7 @@ pub(crate) use line::parse;
 pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
 pub use run::{BasicCommand, RunOptions};
-pub use source::TargetSource;
+pub use source::{ExistingCluster, TargetSource};
 pub use up::{ControlArguments, InjectArguments, RevertArguments, UpArguments};
 
 // Released as an exhaustive enum. New commands go into `AnyCommand`.
@@ -325,8 +325,9 @@ pub struct InstallArguments {
 
 #[derive(Debug, Args)]
 pub struct DoctorArguments {
-    /// Check the existing cluster that this target file describes
-    #[arg(long, short, value_name = "FILE")]
+    /// Check the existing cluster of this target file, or of this target with `--attach` or
+    /// `--compose`
+    #[arg(long, short)]
     pub target: Option<String>,
     /// Print as JSON
     #[arg(long)]
@@ -347,8 +348,9 @@ pub struct DriverTestArguments {
 
 #[derive(Debug, Args)]
 pub struct HealArguments {
-    /// Target file of the cluster [default: clean up after finished runs on this host]
-    #[arg(long, short, value_name = "FILE")]
+    /// Target file of the cluster, or a target with `--attach` or `--compose` [default: clean up
+    /// after finished runs on this host]
+    #[arg(long, short)]
     pub target: Option<String>,
 }
 

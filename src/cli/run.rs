@@ -3,7 +3,7 @@
 
 use clap::{ArgMatches, Args, FromArgMatches, Subcommand};
 
-use super::{Command, TargetSource};
+use super::{Command, ExistingCluster, TargetSource};
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -21,8 +21,10 @@ pub struct RunOptions {
 
 /// The commands that take [`RunOptions`].
 const EXTENDED: [&str; 2] = ["run", "plan"];
+/// The commands that take only [`ExistingCluster`].
+const MAINTENANCE: [&str; 2] = ["doctor", "heal"];
 
-/// A [`Command`] with its [`RunOptions`], which are empty unless it is `run` or `plan`.
+/// A [`Command`] with its [`RunOptions`], as far as it takes them.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct BasicCommand {
@@ -35,6 +37,10 @@ impl FromArgMatches for BasicCommand {
         let options = match matches.subcommand() {
             Some((name, matches)) if EXTENDED.contains(&name) => {
                 RunOptions::from_arg_matches(matches)?
+            }
+            Some((name, matches)) if MAINTENANCE.contains(&name) => {
+                let existing = ExistingCluster::from_arg_matches(matches)?;
+                RunOptions { source: TargetSource { existing, node: None }, ..Default::default() }
             }
             _ => RunOptions::default(),
         };
@@ -49,7 +55,9 @@ impl FromArgMatches for BasicCommand {
 
 impl Subcommand for BasicCommand {
     fn augment_subcommands(program: clap::Command) -> clap::Command {
-        let program = Command::augment_subcommands(program);
+        let program = MAINTENANCE.iter().fold(Command::augment_subcommands(program), |it, name| {
+            it.mut_subcommand(name, ExistingCluster::augment_args)
+        });
         EXTENDED.iter().fold(program, |it, name| it.mut_subcommand(name, RunOptions::augment_args))
     }
 

@@ -16,6 +16,7 @@ use super::opened::{Opened, Read, open, open_recipe, read_recipe};
 use super::recipe::Recipe;
 use super::registry::Registry;
 use super::request::Request;
+use super::target_ref::TargetRef;
 use super::{
     adapt, admin, audit, draw, enough, expect, fitting, gentle, node_options, other_faults, scale,
     workload,
@@ -52,8 +53,7 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
     let own = own.unwrap_or_default();
     let target = match (&own.target, &draft) {
         (Some((written, bytes)), Some(Read { reader, .. })) if named.is_none() => {
-            let is_beside =
-                !is_built_in && !registry.targets.iter().any(|(name, _)| name == written);
+            let is_beside = !is_built_in && !registry.knows(TargetRef::parse(written));
             let path = Path::new(&request.workload).with_file_name(written);
             request.target =
                 if is_beside { path.to_string_lossy().into() } else { written.clone() };

@@ -9,13 +9,19 @@ use super::kinds::Kind;
 use super::login;
 use super::mistakes::Mistake;
 use super::recipe::{self, Recipe};
-use super::{Registry, Request};
+use super::source::Source;
+use super::target_ref::{SourceFlag, TargetRef};
+use super::{Registry, Request, attached};
+
+const COMMAND_LINE: &str = "command line";
 
 /// A file that was found and parsed.
 pub struct Opened {
     found: Found,
     root: Node,
     pub kind: Kind,
+    /// As it was named, with its flag if it has one.
+    written: String,
 }
 
 /// What was read from a file, and the reader with its mistakes.
@@ -32,10 +38,19 @@ pub fn open(
     registry: &Registry,
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Opened> {
-    let found = files::find(reader, bytes, written, kind, registry)?;
+    let target = TargetRef::parse(written);
+    if kind == Kind::Target && target.attaches() && registry.knows(target) {
+        let (text, base, _) = target.line();
+        let source = Source::new(COMMAND_LINE, text);
+        let found = Found { name: target.base.into(), kind: Some(kind), folder: None, source };
+        let root = attached::driver_only(target.base, &base);
+        return Some(Opened { found, root, kind, written: written.into() });
+    }
+    let name = if kind == Kind::Target { target.base } else { written };
+    let found = files::find(reader, bytes, name, kind, registry)?;
     let root = document::parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
     let kind = found.kind.or_else(|| Kind::of(&root, registry)).unwrap_or(kind);
-    Some(Opened { found, root, kind })
+    Some(Opened { found, root, kind, written: written.into() })
 }
 
 impl Opened {
@@ -77,10 +92,24 @@ pub fn open_recipe(
 }
 
 pub fn read_recipe(file: Opened, registry: &Registry) -> Read<(String, Recipe)> {
-    let folder = file.found.folder.clone();
+    let (folder, written) = (file.found.folder.clone(), file.written.clone());
+    let target = TargetRef::parse(&written);
     file.read(|reader, root, name| {
-        let mut recipe = Recipe { folder, ..recipe::read(reader, root, registry) };
+        let recipe = match target.attaches() {
+            true => attached::read_without_nodes(reader, root, registry),
+            false => recipe::read(reader, root, registry),
+        };
+        let mut recipe = Recipe { folder, ..recipe };
         login::settle(&mut recipe, &reader.source);
+        let (text, _, bytes) = target.line();
+        let line = Reader::new(&Source::new(COMMAND_LINE, text));
+        let flag = attached::Flag { line: &line, bytes, file: root, registry };
+        match target.flag {
+            Some((SourceFlag::Attach, addresses)) => flag.attach(addresses, &mut recipe),
+            Some((SourceFlag::Compose, project)) => flag.compose(project, &mut recipe),
+            Some((SourceFlag::Node, _)) | None => {}
+        }
+        line.into_mistakes().into_iter().for_each(|mistake| reader.note(mistake));
         (name.to_string(), recipe)
     })
 }

@@ -6,6 +6,8 @@ use std::path::Path;
 
 use splitbrain_checkers::history::Function;
 
+use super::target_ref::TargetRef;
+
 /// Targets and drivers that exist.
 pub struct Registry<'a> {
     /// Name and `cluster.yaml` of every built-in target.
@@ -14,6 +16,14 @@ pub struct Registry<'a> {
     /// What a driver can do with its own section, or what is wrong with that.
     pub check_section: &'a CheckSection<'a>,
     pub find_container: &'a FindContainer<'a>,
+}
+
+impl Registry<'_> {
+    /// Whether a target needs no file. An existing cluster needs only the name of a driver.
+    pub(super) fn knows(&self, target: TargetRef) -> bool {
+        self.targets.iter().any(|(name, _)| *name == target.base)
+            || target.attaches() && self.drivers.contains(&target.base)
+    }
 }
 
 /// Looks a container up: from the socket of its engine (`None`: where it usually is) and its name

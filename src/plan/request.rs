@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::built_in::WORKLOADS;
 use super::model::Plan;
 use super::site;
+use super::target_ref::TargetRef;
 
 /// What the user asked for on the command line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +16,7 @@ pub struct Request {
     /// A built-in name or the path of a YAML file.
     pub workload: String,
     /// A built-in name or the path of a YAML file; empty: the workload's own. A plan has that one here.
+    /// It may be followed by `--attach`, `--compose` or `--node` and a value, separated by spaces.
     pub target: String,
     /// `NAME=VALUE` of each `--set`; those of the workload are added in a plan.
     pub set: Vec<String>,
@@ -44,10 +46,10 @@ impl Request {
     /// The words of that command behind the program's name.
     pub fn words(&self) -> Vec<String> {
         let mut words = vec!["run".to_string(), self.workload.clone()];
-        let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
         if !self.target.is_empty() {
-            option("--target", &self.target);
+            words.extend(TargetRef::parse(&self.target).words());
         }
+        let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
         self.set.iter().for_each(|setting| option("--set", setting));
         self.fault.iter().for_each(|fault| option("--fault", fault));
         self.time.iter().for_each(|time| option("--time", time));

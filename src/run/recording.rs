@@ -12,8 +12,8 @@ use tokio::sync::watch;
 
 use super::console::Console;
 use crate::backend::cluster::command;
-use crate::plan::Plan;
 use crate::plan::drivers;
+use crate::plan::{Plan, TargetRef};
 use crate::run;
 use crate::sandbox::{Inside, Running};
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
@@ -89,7 +89,8 @@ async fn play(
     let progress = Progress::new(progress_json, &plan.target.name);
     let (stop, stopped) = watch::channel(false);
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
-    let attached = plan.target.is_attached().then(|| plan.request.target.clone());
+    let attached =
+        plan.target.is_attached().then(|| TargetRef::parse(&plan.request.target).arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
     let result = run::run_with(inside, plan, folder, &progress, stopped, console).await;
@@ -103,7 +104,7 @@ async fn play(
 }
 
 /// The first interrupt asks the run to heal and end; the second ends at once, and the kernel
-/// takes the sandbox away. Of an attached cluster, whose target file is given, the guards take the
+/// takes the sandbox away. Of an attached cluster, whose arguments are given, the guards take the
 /// rules out then.
 async fn listen(
     [mut interrupt, mut terminate]: [Signal; 2],
@@ -119,7 +120,7 @@ async fn listen(
             if let Some(target) = attached {
                 say(format!(
                     "splitbrain: the watchdog removes the firewall rules within 30 s. To remove them now: \
-                     splitbrain heal --target {target}"
+                     splitbrain heal {target}"
                 ));
             }
             std::process::exit(i32::from(ENDED_AT_ONCE));

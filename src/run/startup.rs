@@ -15,7 +15,7 @@ use super::{Run, no_thread};
 use crate::backend::Backend;
 use crate::plan::data::{Data, Preload, has_registers};
 use crate::plan::drivers;
-use crate::plan::{Plan, Workload};
+use crate::plan::{Plan, TargetRef, Workload};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::Update;
@@ -180,7 +180,10 @@ impl Run<'_> {
         for node in clients {
             node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
                 let look = match self.plan.target.is_attached() {
-                    true => "Check the cluster: splitbrain doctor --target FILE".to_string(),
+                    true => {
+                        let target = TargetRef::parse(&self.plan.request.target).arguments();
+                        format!("Check the cluster: splitbrain doctor {target}")
+                    }
                     false => format!("See the logs in {}", self.folder.nodes().display()),
                 };
                 HarnessFault::Sandbox(format!(

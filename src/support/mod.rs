@@ -3,6 +3,7 @@
 pub(crate) mod bytes;
 pub mod clock;
 pub mod duration;
+pub(crate) mod engine;
 pub mod error;
 pub mod exit;
 #[cfg(test)]

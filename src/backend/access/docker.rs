@@ -2,27 +2,17 @@
 //! socket. Docker and podman speak the same.
 
 use std::collections::BTreeMap;
-use std::env;
-use std::io::ErrorKind;
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::path::Path;
 
 use nix::errno::Errno;
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
-use reqwest::{Client, StatusCode};
+use reqwest::StatusCode;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
-use splitbrain_targets::http::client_builder;
-use tokio::net::UnixStream;
 
-use crate::support::text::root_cause;
-
-const DOCKER_SOCKET: &str = "/var/run/docker.sock";
-const PODMAN_SOCKET: &str = "/run/podman/podman.sock";
-/// How long an engine may take to answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+use crate::support::engine::Engine;
+pub use crate::support::engine::default_socket;
 
 /// A container that runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,22 +33,6 @@ pub struct RestartPolicy {
     pub name: String,
     /// After so many failures it gives up; 0: never.
     pub maximum_retry_count: u32,
-}
-
-/// Where the engine's socket is: `DOCKER_HOST` if that is a unix socket, else the first that
-/// exists of docker's, the user's podman's and the system's podman's.
-pub fn default_socket() -> PathBuf {
-    let of_environment = env::var("DOCKER_HOST").ok();
-    if let Some(path) = of_environment.as_deref().and_then(|host| host.strip_prefix("unix://")) {
-        return PathBuf::from(path);
-    }
-    let runtime = env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from);
-    let of_user = runtime.map(|folder| folder.join("podman/podman.sock"));
-    [Some(PathBuf::from(DOCKER_SOCKET)), of_user, Some(PathBuf::from(PODMAN_SOCKET))]
-        .into_iter()
-        .flatten()
-        .find(|socket| socket.exists())
-        .unwrap_or_else(|| PathBuf::from(DOCKER_SOCKET))
 }
 
 /// Looks up a container by its name or id.
@@ -83,89 +57,23 @@ pub(crate) async fn inspect(socket: &Path, name: &str) -> Result<Option<Containe
     match status {
         StatusCode::OK => engine.read::<Inspected>(&answer)?.into_container(name),
         StatusCode::NOT_FOUND => {
-            Err(format!("there is no container `{name}` ({})", engine.running().await))
+            Err(format!("there is no container `{name}` ({})", running(&engine).await))
         }
         _ => Err(engine.complaint(status, &answer)),
     }
 }
 
-/// An engine that answers.
-struct Engine<'a> {
-    socket: &'a Path,
-    client: Client,
-}
-
-impl Engine<'_> {
-    async fn open(socket: &Path) -> Result<Engine<'_>, String> {
-        // The client hides what the system said.
-        UnixStream::connect(socket).await.map_err(|error| {
-            let socket = socket.display();
-            match error.kind() {
-                ErrorKind::NotFound => format!(
-                    "no container engine socket at {socket}. Start docker or podman, or \
-                     set `docker: {{ socket: PATH }}` or DOCKER_HOST=unix://PATH"
-                ),
-                ErrorKind::PermissionDenied => format!(
-                    "permission denied on the container engine socket {socket}. Add \
-                     yourself to the group docker, or run with sudo"
-                ),
-                ErrorKind::ConnectionRefused => {
-                    format!("nothing is listening on {socket}. Start docker or podman")
-                }
-                _ => format!("cannot connect to the container engine socket {socket}: {error}"),
-            }
-        })?;
-        let client = client_builder(None).unix_socket(socket).timeout(PATIENCE).build();
-        let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
-        Ok(Engine { socket, client })
-    }
-
-    async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), String> {
-        let failed = |error: reqwest::Error| {
-            let why = if error.is_timeout() {
-                format!("no response within {} s", PATIENCE.as_secs())
-            } else {
-                root_cause(&error)
-            };
-            format!("the container engine at {}: {why}", self.socket.display())
-        };
-        let answer = self.client.get(format!("http://localhost/{path}")).send().await;
-        let answer = answer.map_err(failed)?;
-        let status = answer.status();
-        Ok((status, answer.bytes().await.map_err(failed)?.to_vec()))
-    }
-
-    fn read<T: DeserializeOwned>(&self, answer: &[u8]) -> Result<T, String> {
-        serde_json::from_slice(answer).map_err(|error| {
-            format!(
-                "unexpected response from {} (not a container engine?): {error}",
-                self.socket.display()
-            )
-        })
-    }
-
-    fn complaint(&self, status: StatusCode, answer: &[u8]) -> String {
-        let text = String::from_utf8_lossy(answer);
-        format!("the container engine at {}: {status} {}", self.socket.display(), text.trim())
-    }
-
-    /// Half a sentence about the containers that run.
-    async fn running(&self) -> String {
-        let listed = match self.get("containers/json").await {
-            Ok((StatusCode::OK, answer)) => self.read::<Vec<Listed>>(&answer),
-            Ok((status, answer)) => Err(self.complaint(status, &answer)),
-            Err(why) => Err(why),
-        };
-        let names = match &listed {
-            Ok(listed) => listed.iter().filter_map(|container| container.names.first()),
-            Err(why) => return format!("cannot list containers: {why}"),
-        };
-        let mut names: Vec<&str> = names.map(|name| name.trim_start_matches('/')).collect();
-        names.sort_unstable();
-        match &*names {
-            [] => "none is running".to_string(),
-            names => format!("running: {}", names.join(", ")),
-        }
+/// The running containers, for an error message.
+async fn running(engine: &Engine<'_>) -> String {
+    let listed = match engine.list(false).await {
+        Ok(listed) => listed,
+        Err(why) => return format!("cannot list containers: {why}"),
+    };
+    let mut names: Vec<&str> = listed.iter().map(|container| container.name()).collect();
+    names.sort_unstable();
+    match &*names {
+        [] => "none is running".to_string(),
+        names => format!("running: {}", names.join(", ")),
     }
 }
 
@@ -207,13 +115,6 @@ struct NetworkSettings {
 struct Attachment {
     #[serde(rename = "IPAddress")]
     ip_address: String,
-}
-
-/// What of `GET /containers/json` is used.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Listed {
-    names: Vec<String>,
 }
 
 impl Inspected {

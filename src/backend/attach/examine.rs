@@ -18,7 +18,7 @@ use crate::plan::Target;
 use crate::plan::drivers::{self, NewTables};
 
 /// How long a node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 /// Clocks that differ by more are told: logs of nodes would be hard to compare.
 const CLOCKS_APART: Duration = Duration::from_millis(500);
 const PACKAGES: &str = "install the missing programs: apt-get install util-linux coreutils \
@@ -49,7 +49,7 @@ pub async fn examine(target: &Target) -> Result<Vec<Check>, String> {
     };
     NewTables::around(&*driver, &cluster, probes).await;
     if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
-        let fix = "reconfigure the cluster or correct the target file";
+        let fix = "reconfigure the cluster or choose another target";
         checks.push(Check::not(Status::Fail, "driver", unsupported, fix));
     }
     checks.push(leads(&*driver, &cluster).await);
@@ -116,11 +116,11 @@ async fn clock(machine: &dyn Machine, short: &str) -> Option<Check> {
     })
 }
 
-async fn connects(node: &Node) -> Check {
+pub(super) async fn connects(node: &Node) -> Check {
     let name = format!("{} connects", node.name);
     let address = node.address(0);
     let began = Instant::now();
-    let mend = "start the node, or correct its address in the target file";
+    let mend = "start the node, or correct its address";
     match timeout(PATIENCE, TcpStream::connect(address)).await {
         Ok(Ok(_)) => Check::ok(&name, format!("{address} in {:.1?}", began.elapsed())),
         Ok(Err(error)) => Check::not(Status::Fail, &name, format!("{address}: {error}"), mend),
@@ -131,26 +131,35 @@ async fn connects(node: &Node) -> Check {
     }
 }
 
-/// Whether a client of the node gets an answer.
-async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
+/// Whether a read succeeds at the node.
+pub(super) async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
     let name = format!("{} answers", node.name);
-    let key = "splitbrain-doctor".into();
-    let request = Request { f: Function::Read, key, value: Value::Nil };
-    let asked = async {
+    let read = Request { f: Function::Read, key: "splitbrain-doctor".into(), value: Value::Nil };
+    let mend = "check that this is the client port of a healthy server, and that the target matches \
+                the database. For a login, set `user`, `password` and `tls` in a target file";
+    match request(driver, cluster, node, &read).await {
+        Ok(_) => Check::ok(&name, "a read succeeded"),
+        Err(error) => Check::not(Status::Fail, &name, error, mend),
+    }
+}
+
+/// Sends one read or write on a new connection.
+pub(super) async fn request(
+    driver: &dyn Driver,
+    cluster: &Cluster,
+    node: &Node,
+    request: &Request,
+) -> Result<Value, String> {
+    let sent = async {
         let mut client = driver.connect(cluster, node).await?;
-        match client.request(&request).await {
-            Reply::Ok(_) => Ok(()),
-            Reply::Mismatch => Err("a read returned a mismatch".to_string()),
+        match client.request(request).await {
+            Reply::Ok(value) => Ok(value),
+            Reply::Mismatch => Err(format!("a {} returned a mismatch", request.f)),
             Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => Err(error),
         }
     };
-    let mend = "check the database's status. If it requires authentication, set `user`, `password` \
-         and `tls` in the target file";
     let late = format!("no response within {} s", PATIENCE.as_secs());
-    match timeout(PATIENCE, asked).await.unwrap_or(Err(late)) {
-        Ok(()) => Check::ok(&name, "a read succeeded"),
-        Err(error) => Check::not(Status::Fail, &name, error, mend),
-    }
+    timeout(PATIENCE, sent).await.unwrap_or(Err(late))
 }
 
 /// Whether the node that leads can be told.

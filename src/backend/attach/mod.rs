@@ -9,6 +9,7 @@
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
 //! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
+//! - `preflight`: rejects a cluster that the driver cannot use.
 
 mod addresses;
 mod backend;
@@ -22,6 +23,7 @@ mod liveness;
 mod local;
 mod marks;
 mod nemesis;
+mod preflight;
 mod probers;
 mod processes;
 mod rounds;
@@ -62,6 +64,7 @@ pub use leftovers::{held_here, mend_host};
 use local::LocalFilter;
 pub use marks::clear as clear_marks;
 use nemesis::AttachedNemesis;
+pub(crate) use preflight::preflight;
 use rounds::Rounds;
 use server::AttachedServer;
 pub(crate) use show::planned_rules;

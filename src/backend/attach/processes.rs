@@ -113,7 +113,8 @@ pub fn roots(node: &NodePlan, sockets: &[Socket]) -> Result<Vec<u32>, String> {
     {
         return Err(format!(
             "{name}: {ip}:{port} belongs to `{program}`, which only forwards connections. \
-             Reach the server with `access: docker`, `namespace` or `ssh`"
+             Use `--compose PROJECT`, `--attach` with the containers' own addresses, or a target \
+             file with `access: docker`, `namespace` or `ssh`"
         ));
     }
     match holders.is_empty() {

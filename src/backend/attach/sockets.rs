@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 pub const COMMAND: [&str; 3] = ["ss", "-H", "-tuanp"];
 
 /// What is said of a server that nodes talk to.
-pub const NOT_IN_FILE: &str = "which is not in the target file. If it belongs to the cluster, add it, or data can \
+pub const NOT_IN_FILE: &str = "which is not one of the nodes. If it belongs to the cluster, add it, or data can \
      bypass a partition through it";
 
 /// A line of `ss`.

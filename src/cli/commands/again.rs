@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use super::loading::{Planned, with_registry};
 use super::refuse;
 use crate::cli::PlanArguments;
-use crate::plan::{Plan, Request, WORKLOADS, as_recorded, expect, load_target, stored};
+use crate::plan::{Plan, Request, TargetRef, WORKLOADS, as_recorded, expect, load_target, stored};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
@@ -59,10 +59,11 @@ pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> 
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     as_recorded(&mut plan, &cuts);
     with_registry(|_| expect::add_to_plan(&mut plan, &arguments.expect))?;
-    let name = Path::new(&plan.request.target).file_name();
-    if let (Some(folder), Some(name)) = (&plan.target.folder, name) {
+    let TargetRef { base, flag } = TargetRef::parse(&plan.request.target);
+    if let (Some(folder), Some(name)) = (&plan.target.folder, Path::new(base).file_name()) {
         // What was written began in the folder where the run was started.
-        plan.request.target = folder.join(name).to_string_lossy().into_owned();
+        let path = folder.join(name);
+        plan.request.target = TargetRef { base: &path.to_string_lossy(), flag }.to_string();
     }
     if plan.target.is_attached() {
         find_nodes_again(&mut plan)?;

@@ -6,11 +6,12 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
 use super::{consent, fault, now, refuse};
+use crate::backend::attach;
 use crate::campaign::audit::{Audit, BATTERY, Planned, Schedule, Scorecard, Subject, report};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::AuditArguments;
 use crate::plan::expect::{self, Expectation};
-use crate::plan::{Mistakes, Plan, Request, Target, command, load, quoted};
+use crate::plan::{Mistakes, Plan, Request, Target, TargetRef, command, load, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -24,18 +25,22 @@ pub fn audit(arguments: &AuditArguments) -> Exit {
 }
 
 fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
-    let target = loading::target(&arguments.target, &arguments.set)?;
+    let target = loading::target(&arguments.target(), &arguments.set)?;
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let mut schedules = plans(arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
     let at_once = at_once(arguments, &target)?;
-    programs_present(&target, &arguments.target)?;
+    programs_present(&target, &arguments.target())?;
     for (_, plan) in &mut schedules {
         if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, arguments)) {
             *plan = Err(why);
         }
     }
-    consent::ask(&combined(&schedules)?, arguments.yes)?;
+    let all = combined(&schedules)?;
+    consent::ask(&all, arguments.yes)?;
+    if target.is_attached() {
+        attach::preflight(&all).map_err(refuse)?;
+    }
     let folder = RunFolder::create_for_audit(&arguments.results, &target.name)
         .and_then(|folder| folder.become_latest().map(|()| folder))
         .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
@@ -83,7 +88,7 @@ fn plans(arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
         let plan = |schedule: &'static Schedule| {
             let request = Request {
                 workload: schedule.workload(),
-                target: arguments.target.clone(),
+                target: arguments.target(),
                 set: arguments.set.clone(),
                 seed: Some(seed),
                 ..Request::default()
@@ -110,7 +115,7 @@ fn rejection(schedule: &Schedule, errors: &Mistakes) -> String {
 /// What this host lacks for one schedule, such as FUSE or the program that changes membership.
 fn missing_here(plan: &Plan, arguments: &AuditArguments) -> Option<String> {
     let missing = missing_programs(&plan.target).first().map(|need| {
-        let target = quoted(&arguments.target);
+        let target = quoted(TargetRef::parse(&arguments.target()).base);
         format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
     });
     missing.or_else(|| host_rejection(plan))
@@ -184,8 +189,8 @@ fn at_once(arguments: &AuditArguments, target: &Target) -> Result<usize, Exit> {
 /// The arguments that repeat the audit.
 fn words(arguments: &AuditArguments, seed: u64) -> Vec<String> {
     let mut words = vec!["audit".to_string()];
+    words.extend(TargetRef::parse(&arguments.target()).words());
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
-    option("--target", &arguments.target);
     arguments.set.iter().for_each(|setting| option("--set", setting));
     arguments.only.iter().for_each(|class| option("--only", class.as_str()));
     option("--seed", &seed.to_string());

@@ -9,7 +9,7 @@ use super::{outlook, refuse, runtime};
 use crate::backend::attach;
 use crate::faults::{FaultSpec, Timing};
 use crate::plan::drivers;
-use crate::plan::{NodePlan, Phase, Plan};
+use crate::plan::{NodePlan, Phase, Plan, Site, ignored_containers};
 use crate::support::duration;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -52,8 +52,13 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
 /// `signalled` lists the units and containers that faults may kill or stop.
 fn announcement(plan: &Plan, signalled: &[String]) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
-    let nodes: Vec<String> =
-        target.nodes.iter().map(|node| format!("{} {}", node.name, node.address())).collect();
+    let node = |node: &NodePlan| match &node.site {
+        Site::Docker { container, .. } => format!("{} {} ({container})", node.name, node.address()),
+        _ => format!("{} {}", node.name, node.address()),
+    };
+    let nodes: Vec<String> = target.nodes.iter().map(node).collect();
+    let ignored = ignored_containers(plan);
+    let ignored = (!ignored.is_empty()).then(|| format!("containers {}", ignored.join(", ")));
     let partitions = per_phase(plan, |fault| {
         fault.shape()?;
         let is_known = !fault.has_roles(&target.node_names()) && fault.timing == Timing::default();
@@ -84,6 +89,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
     });
     let rows = [
         ("nodes", Some(nodes.join(", "))),
+        ("not nodes", ignored),
         ("partitions", partitions.or(Some("none".to_string()))),
         ("processes", processes),
         ("signals to", signalled),

@@ -15,8 +15,8 @@ use crate::backend::access::docker;
 use crate::cli::{PlanArguments, RunOptions};
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
-    Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, load,
-    load_needs, load_target, quoted,
+    Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, TargetRef,
+    load, load_needs, load_target, quoted,
 };
 use crate::sandbox::MemoryGroups;
 use crate::support::exit::Exit;
@@ -35,7 +35,9 @@ pub fn planned(arguments: &PlanArguments) -> Result<Planned, Exit> {
 }
 
 /// [`planned`] with all options of the command line.
-pub fn planned_with(arguments: &PlanArguments, _options: &RunOptions) -> Result<Planned, Exit> {
+pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<Planned, Exit> {
+    let target = options.source.target(arguments.target.as_deref());
+    let arguments = &PlanArguments { target, ..arguments.clone() };
     if let Some(file) = again::recorded(&arguments.workload) {
         return again::planned(&file, arguments);
     }
@@ -71,7 +73,8 @@ pub fn attached_target(file: &str) -> Result<Target, Exit> {
         return Ok(target);
     }
     Err(refuse(format!(
-        "{file} does not describe an existing cluster: it needs `access:` and a map of `nodes:`"
+        "{file} does not describe an existing cluster: add `--attach` or `--compose`, or use \
+         a target file with `access:` and a map of `nodes:`"
     )))
 }
 
@@ -158,7 +161,7 @@ pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
         text += &format!("\n  {program} is missing: {from}");
     }
     if missing.iter().any(|need| !need.from.is_manual()) {
-        let target = quoted(written);
+        let target = quoted(TargetRef::parse(written).base);
         text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
     }
     Err(refuse(text))

@@ -6,7 +6,9 @@ use super::loading::{Planned, faults_possible, planned, planned_with, programs_p
 use super::outlook::outlook;
 use super::{again, consent, fault, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
+use crate::backend::attach;
 use crate::cli::{RunArguments, RunOptions};
+use crate::plan::TargetRef;
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
@@ -59,6 +61,10 @@ pub(super) fn play(
         screen::say(format!("splitbrain: {told}"));
     }
     consent::ask(&plan, arguments.yes)?;
+    // The parent of a child run has done this, and the cluster may still be recovering since.
+    if TargetRef::parse(&plan.request.target).attaches() && !arguments.progress_json {
+        attach::preflight(&plan).map_err(refuse)?;
+    }
     let folder = RunFolder::create(&arguments.results, &plan)
         .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
     if purpose != Purpose::Test {

@@ -27,9 +27,10 @@ pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
 
 fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
+    let target = arguments.source.target(arguments.target.as_deref());
     let request = Request {
         workload: arguments.workload.clone().unwrap_or_else(|| WORKLOAD.into()),
-        target: arguments.target.clone().unwrap_or_else(|| default_target.into()),
+        target: target.unwrap_or_else(|| default_target.into()),
         set: arguments.set.clone(),
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
         ..Request::default()

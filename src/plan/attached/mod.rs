@@ -4,7 +4,10 @@
 //! `driver:` names a driver, or a built-in target, whose requests, settings and operations then
 //! count. Settings that a target's start depends on are left out: the cluster has been started.
 
+mod compose;
+mod flags;
 mod nodes;
+mod tcp;
 mod values;
 
 use super::document::{Entry, Kind, Node};
@@ -15,6 +18,8 @@ use super::recipe::{self, Recipe};
 use super::shape::{Shape, names as words};
 use super::site::Clients;
 use super::{Registry, layer, login, matrix};
+pub(crate) use compose::ignored_containers;
+pub(super) use flags::{Flag, driver_only};
 use nodes::Nodes;
 pub(super) use values::at_home;
 
@@ -79,6 +84,27 @@ pub fn is_attached(root: &Node) -> bool {
 
 /// Reads the file; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+    read_fields(reader, root, registry, |fields, recipe| {
+        read_nodes(reader, fields, registry, recipe);
+    })
+}
+
+/// Reads the client side of any target file, for nodes that a [`Flag`] supplies.
+pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+    if root.entry("start").is_none() {
+        return read_fields(reader, root, registry, |_, _| {});
+    }
+    let mut recipe = recipe::read(reader, root, registry);
+    recipe.leave_out_start();
+    recipe
+}
+
+fn read_fields(
+    reader: &Reader,
+    root: &Node,
+    registry: &Registry,
+    nodes: impl FnOnce(&Fields, &mut Recipe),
+) -> Recipe {
     let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
     let known: Vec<Field> = FIELDS.into_iter().chain(sections).collect();
     let schema = Schema { what: "an attached target", fields: &known };
@@ -91,14 +117,20 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let own = layer::of_an_attached_cluster(reader, &fields);
     recipe.base = own.over(recipe.base);
     recipe.read_measured(reader, &fields);
+    // A built-in target may have nodes of its own.
+    recipe.attached = None;
+    nodes(&fields, &mut recipe);
+    recipe
+}
+
+fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
     let access = fields
         .require("access")
         .and_then(|entry| reader.word(&entry.value, "value of `access`", &ACCESS));
     if let Some(access) = access {
-        recipe.attached = attached(reader, &fields, access, registry);
+        recipe.attached = attached(reader, fields, access, registry);
     }
     recipe.base.nodes = recipe.attached.as_ref().map(|attached| attached.nodes.len());
-    recipe
 }
 
 /// The recipe of the built-in target that `driver:` names, without what starts it; or one that

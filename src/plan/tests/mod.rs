@@ -5,6 +5,7 @@ mod admin;
 mod attached;
 mod data;
 mod enough;
+mod flags;
 mod good;
 mod newcomer;
 mod node_options;

@@ -1,0 +1,156 @@
+//! Rejects an existing cluster that the driver cannot use, before any machine is claimed.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::examine::{PATIENCE, answers, connects, leads, request};
+use crate::backend::doctor::{Check, Status};
+use crate::plan::drivers::{self, NewTables};
+use crate::plan::{Clients, Plan};
+
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+/// Checks that every node responds, that there is a leader if a fault needs one, and that the nodes share
+/// their data.
+///
+/// # Errors
+/// The failures of the first step that has any, each with its fix.
+pub(crate) fn preflight(plan: &Plan) -> Result<(), String> {
+    // Clients inside the nodes' namespaces may reach addresses that this process cannot.
+    if plan.target.clients == Clients::Beside {
+        return Ok(());
+    }
+    let (driver, cluster) = (drivers::driver(&plan.target)?, drivers::cluster(&plan.target));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
+    let result = runtime.block_on(Preflight { plan, driver: &*driver, cluster: &cluster }.run());
+    runtime.shutdown_background();
+    result.map_err(|why| {
+        format!("cannot use this cluster as {}. No fault was injected.{why}", plan.target.name)
+    })
+}
+
+struct Preflight<'a> {
+    plan: &'a Plan,
+    driver: &'a dyn Driver,
+    cluster: &'a Cluster,
+}
+
+impl Preflight<'_> {
+    async fn run(&self) -> Result<(), String> {
+        let (driver, cluster) = (self.driver, self.cluster);
+        passed(join_all(cluster.nodes.iter().map(connects)).await)?;
+        if !self.uses_registers() {
+            return self.has_leader().await;
+        }
+        let probes = async {
+            let reads =
+                |node| retried(async move || named(node, answers(driver, cluster, node).await));
+            passed(join_all(cluster.nodes.iter().map(reads)).await)?;
+            self.has_leader().await?;
+            self.shares_data().await
+        };
+        NewTables::around(driver, cluster, probes).await
+    }
+
+    /// Other workloads must not depend on the table of the registers, nor create it.
+    fn uses_registers(&self) -> bool {
+        let Plan { workload, target, .. } = self.plan;
+        let data_type = workload.data_type;
+        workload.clients > 0
+            && target.operations.contains(&Function::Read)
+            && (data_type.is_of_registers() || !data_type.is_native(&target.types))
+    }
+
+    async fn has_leader(&self) -> Result<(), String> {
+        let nodes = self.plan.target.node_names();
+        if !self.plan.workload.faults().any(|fault| fault.has_roles(&nodes)) {
+            return Ok(());
+        }
+        let mut check = retried(async || leads(self.driver, self.cluster).await).await;
+        check.found = format!("the workload's faults need the leader: {}", check.found);
+        check.mend = Some("check that the leader is among the nodes".into());
+        passed([check])
+    }
+
+    /// Unrelated servers would look like a cluster that loses writes.
+    async fn shares_data(&self) -> Result<(), String> {
+        let (driver, cluster, target) = (self.driver, self.cluster, &self.plan.target);
+        // A target without a warm-up may have a single register, which the write would overwrite.
+        let may_write = target.operations.contains(&Function::Write) && !target.warm_up.is_zero();
+        if !may_write || !driver.deletes() {
+            return Ok(());
+        }
+        let key: Name = format!("splitbrain-preflight-{:08x}", rand::random::<u32>()).into();
+        let write = Request { f: Function::Write, key: key.clone(), value: Value::Int(1) };
+        let (mut failures, mut result) = (Vec::new(), None);
+        let mut tried = cluster.nodes.iter();
+        for node in tried.by_ref() {
+            let Err(error) = request(driver, cluster, node, &write).await else {
+                let reads = cluster.nodes.iter().map(|reader| self.sees(&key, node, reader));
+                result = Some(passed(join_all(reads).await));
+                break;
+            };
+            let fix = "check that the primary is among the nodes, and that the user may write";
+            failures.push(named(
+                node,
+                Check::not(Status::Fail, "write", format!("a write failed: {error}"), fix),
+            ));
+        }
+        // A write that failed may still have been applied.
+        for node in &cluster.nodes[..cluster.nodes.len() - tried.len()] {
+            let delete = async { driver.connect(cluster, node).await?.delete(&key).await };
+            let deleted = timeout(PATIENCE, delete).await.unwrap_or(Err("timed out".into()));
+            if let (Err(error), Some(_)) = (deleted, &result) {
+                tracing::warn!("cannot delete {key} at {}: {error}", node.name);
+            }
+        }
+        result.unwrap_or_else(|| passed(failures))
+    }
+
+    async fn sees(&self, key: &Name, writer: &Node, reader: &Node) -> Check {
+        let read = Request { f: Function::Read, key: key.clone(), value: Value::Nil };
+        let attempt = async || {
+            let found = match request(self.driver, self.cluster, reader, &read).await {
+                Ok(Value::Nil) => format!(
+                    "a write at {} is not visible after {} s",
+                    writer.name,
+                    PATIENCE.as_secs()
+                ),
+                Ok(_) => return Check::ok("replicates", ""),
+                Err(error) => error,
+            };
+            let fix = "check that the nodes belong to one cluster, and that replication works";
+            named(reader, Check::not(Status::Fail, "replicates", found, fix))
+        };
+        retried(attempt).await
+    }
+}
+
+/// Repeats a check until it passes or the time is up.
+async fn retried(check: impl AsyncFn() -> Check) -> Check {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let result = check().await;
+        if result.status == Status::Ok || Instant::now() >= deadline {
+            return result;
+        }
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+fn named(node: &Node, check: Check) -> Check {
+    Check { found: format!("{} ({}): {}", node.name, node.address(0), check.found), ..check }
+}
+
+/// One line per failure, then the fix, which the checks of one step share.
+fn passed(checks: impl IntoIterator<Item = Check>) -> Result<(), String> {
+    let failed: Vec<Check> = checks.into_iter().filter(|it| it.status != Status::Ok).collect();
+    let Some(first) = failed.first() else { return Ok(()) };
+    let lines: Vec<&str> = failed.iter().map(|check| &*check.found).collect();
+    Err(format!("\n  {}\nhelp: {}", lines.join("\n  "), first.mend.as_deref().unwrap_or_default()))
+}

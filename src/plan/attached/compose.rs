@@ -1,0 +1,109 @@
+//! The containers of a Compose project, found by their labels. [`select`] decides which are nodes.
+
+mod select;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use super::super::target_ref::{SourceFlag, TargetRef};
+use super::super::{Plan, Registry, Site};
+use super::tcp;
+use crate::support::engine::{Engine, Listed, default_socket};
+use select::{Container, Running};
+
+// Docker Compose and podman-compose both set these labels.
+const PROJECT: &str = "com.docker.compose.project";
+const SERVICE: &str = "com.docker.compose.service";
+/// `True` on the containers of `docker compose run`.
+const ONE_OFF: &str = "com.docker.compose.oneoff";
+
+#[derive(Debug, PartialEq, Eq)]
+pub struct Rejection {
+    pub message: String,
+    pub advice: String,
+}
+
+impl Rejection {
+    fn new(message: impl Into<String>, advice: impl Into<String>) -> Rejection {
+        Rejection { message: message.into(), advice: advice.into() }
+    }
+}
+
+/// The name and client port of each node's container. `selection` is `PROJECT` or
+/// `PROJECT/SERVICE[:PORT],...`, and `port` is the driver's default.
+pub fn nodes(
+    selection: &str,
+    socket: Option<&Path>,
+    port: Option<u16>,
+    registry: &Registry,
+) -> Result<Vec<(String, u16)>, Vec<Rejection>> {
+    let (project, services) = split(selection);
+    let listed = list(project, socket).map_err(|error| vec![error])?;
+    let container = |listed: Listed| Container {
+        name: listed.name().into(),
+        service: listed.label(SERVICE).unwrap_or(listed.name()).into(),
+        state: (registry.find_container)(socket, listed.name())
+            .map(|(process, _)| running(process)),
+        image: listed.image,
+        command: listed.command,
+    };
+    let containers = listed.into_iter().map(container).collect();
+    select::nodes(project, services, port, containers)
+}
+
+/// The containers of the plan's Compose project that are not nodes. Empty without `--compose`.
+pub fn ignored_containers(plan: &Plan) -> Vec<String> {
+    let Some((SourceFlag::Compose, selection)) = TargetRef::parse(&plan.request.target).flag else {
+        return Vec::new();
+    };
+    let (mut nodes, mut engine) = (BTreeSet::new(), None);
+    for node in &plan.target.nodes {
+        if let Site::Docker { container, socket, .. } = &node.site {
+            nodes.insert(&**container);
+            engine = socket.as_deref();
+        }
+    }
+    let listed = list(split(selection).0, engine).unwrap_or_default();
+    let names: BTreeSet<&str> = listed.iter().map(Listed::name).collect();
+    names.difference(&nodes).map(ToString::to_string).collect()
+}
+
+fn split(selection: &str) -> (&str, Option<&str>) {
+    selection.split_once('/').map_or((selection, None), |(project, rest)| (project, Some(rest)))
+}
+
+/// The project's containers, running or not.
+fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> {
+    let socket = socket.map_or_else(default_socket, Path::to_path_buf);
+    let failed = |why| Rejection::new(why, "check that `docker ps` works for this user");
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| failed(format!("cannot start a runtime: {error}")))?;
+    let all = runtime.block_on(async { Engine::open(&socket).await?.list(true).await });
+    let (mut own, others): (Vec<_>, Vec<_>) =
+        all.map_err(failed)?.into_iter().partition(|it| it.label(PROJECT) == Some(project));
+    own.retain(|it| !it.label(ONE_OFF).is_some_and(|value| value.eq_ignore_ascii_case("true")));
+    if !own.is_empty() {
+        return Ok(own);
+    }
+    let projects: BTreeSet<&str> = others.iter().filter_map(|it| it.label(PROJECT)).collect();
+    let advice = match projects.is_empty() {
+        true => "start it with `docker compose up -d`".to_string(),
+        false => format!(
+            "start it with `docker compose up -d`, or use one of: {}",
+            Vec::from_iter(projects).join(", ")
+        ),
+    };
+    let message = format!("the engine at {} has no Compose project `{project}`", socket.display());
+    Err(Rejection::new(message, advice))
+}
+
+fn running(process: u32) -> Running {
+    let arguments = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
+    Running {
+        ports: tcp::listening_ports(process),
+        namespace: tcp::namespace(process).unwrap_or_default(),
+        started: tcp::start_time(process).unwrap_or_default(),
+        arguments: String::from_utf8_lossy(&arguments).replace('\0', " "),
+    }
+}
