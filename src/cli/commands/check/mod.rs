@@ -205,16 +205,21 @@ fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {
         Beginning::Known(value) => value.clone(),
         Beginning::Unknown => Value::Nil,
     };
-    // Half, because a table that grows is in memory twice.
-    let available = usize::try_from(memory::headroom().bytes / 2).unwrap_or(usize::MAX);
     Options {
         initial,
         observe_failed_cas: arguments.observe_failed_cas,
         negative_balances: arguments.negative_balances,
         isolation: arguments.isolation,
         clock,
-        limits: Limits { memory_bytes: arguments.memory_limit.min(available), ..Limits::default() },
+        limits: limits(arguments),
     }
+}
+
+/// `--memory-limit`, capped by the available memory.
+fn limits(arguments: &CheckArguments) -> Limits<'static> {
+    // Half, because a table that grows is in memory twice.
+    let available = usize::try_from(memory::headroom().bytes / 2).unwrap_or(usize::MAX);
+    Limits { memory_bytes: arguments.memory_limit.min(available), ..Limits::default() }
 }
 
 /// An error that names the first function that the checker does not support.

@@ -8,7 +8,6 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::plume::{self, Table};
 use splitbrain_checkers::history::{Operation, Outcome, Value};
-use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::transactions::{Level, Workload, prove_plume};
 
 use super::Completions;
@@ -41,7 +40,7 @@ pub(super) fn prove(
         return None;
     }
     let table = Table::parse(&read_bytes(path).ok()?);
-    let limits = Limits { memory_bytes: arguments.memory_limit, ..Limits::default() };
+    let limits = super::limits(arguments);
     let finding = within(arguments.time_limit, limits, |it| prove_plume(&table, level, &it))?;
     let (ok, fail) = table.outcomes();
     Some((finding, Completions { ok, fail, info: 0, open: 0 }))
