@@ -45,7 +45,16 @@ pub fn classified<'a>(windows: &'a [Partition], faults: &[FaultRecord]) -> &'a [
 }
 
 fn join(window: &mut Partition, other: Partition) {
-    window.name = format!("{} and {}", window.name, other.name);
+    // The record of overlapping partitions names all that were in effect.
+    let parts = match other.cut.is_empty() {
+        true => vec![other.name.as_str()],
+        false => other.name.split(" and ").collect(),
+    };
+    for part in parts {
+        if !window.name.split(" and ").any(|named| named == part) {
+            window.name = format!("{} and {part}", window.name);
+        }
+    }
     window.commanded = window.commanded.min(other.commanded);
     window.heal_commanded = window.heal_commanded.max(other.heal_commanded);
     // The window has healed only if both parts were seen to.
@@ -57,5 +66,21 @@ fn join(window: &mut Partition, other: Partition) {
     }
     if other.proof != Proof::Confirmed {
         window.proof = other.proof;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn a_window_names_each_overlapping_partition_once() {
+        let partition = synthetic::consistent().partitions.remove(0);
+        let named = |name: &str| Partition { name: name.into(), ..partition.clone() };
+        let mut window = named("isolate n1");
+        join(&mut window, named("isolate n1 and isolate n2"));
+        join(&mut window, named("isolate n2"));
+        assert_eq!(window.name, "isolate n1 and isolate n2");
     }
 }
