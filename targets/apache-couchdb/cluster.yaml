@@ -10,7 +10,7 @@ claim:
   says: "AP: multi-master replication, revisions"
   vendor: "eventual consistency; conflicts are kept"
 matrix:
-  - { expect: AP, workload: register-light, vendor-default: true }
+  - { expect: AP, workload: register-many-keys, vendor-default: true }
 needs:
   - program: couchdb
     conda:
