@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
-about: MySQL group replication; all three nodes accept writes, which a majority must order
+about: MySQL group replication; an elected primary, and a majority orders every write
 nodes: 3
 operations: [read, write, cas]
-primary: false
 failover-allowance: 12s              # 5 s of suspicion, then the expulsion
 max-value-size: 16kB  # the column `value`
 settings:
+  read: [primary, local]         # local: read from the client's node, which may be a secondary
   consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
   isolation: [repeatable-read, read-committed]
 claim:
@@ -14,8 +14,8 @@ claim:
   says: "CP: a majority orders every transaction"
   vendor: "secondaries can lag unless consistency is BEFORE or AFTER"
 matrix:
-  - { expect: mixed, workload: register-light, vendor-default: true }
-  - { set: { consistency: BEFORE }, expect: CP, workload: register-light, audit: true }
+  - { expect: neither, workload: failover, vendor-default: true }
+  - { set: { consistency: BEFORE }, expect: CP, workload: failover, audit: true }
 # MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
 needs:
   - program: ibd2sdi
@@ -33,10 +33,6 @@ needs:
 lists:
   addresses: { each: "{ip}", join: " " }
   peers: { each: "{ip}:33061", join: "," }
-sysctl:
-  # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
-  net.ipv4.tcp_retries2: 4
-  net.ipv4.tcp_syn_retries: 1
 files:
   my.cnf: |
     [mysqld]
@@ -62,10 +58,11 @@ files:
     loose-group-replication-local-address = {ip}:33061
     loose-group-replication-group-seeds = {peers}
     loose-group-replication-ip-allowlist = {ip}/24
-    loose-group-replication-single-primary-mode = OFF
     loose-group-replication-start-on-boot = OFF
     # Expel a silent member after the 5 s of suspicion, without the default of 5 s more.
     loose-group-replication-member-expel-timeout = 0
+    # By default a member without a majority waits forever. This makes it leave and try to rejoin.
+    loose-group-replication-unreachable-majority-timeout = 10
   # Not logged, because every node runs it. A node that is outside the group accepts no writes.
   init.sql: |
     SET sql_log_bin = 0;
@@ -101,8 +98,8 @@ ready:
   command: >
     PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
     mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SELECT CONCAT('members: ', SUM(member_state
-    = 'ONLINE'), ', read-only: ', @@read_only) FROM performance_schema.replication_group_members"
-  contains: "members: 3, read-only: 0"
+    = 'ONLINE')) FROM performance_schema.replication_group_members"
+  contains: "members: 3"
   within: 120s
 version: >
   PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH
