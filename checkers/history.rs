@@ -305,6 +305,10 @@ impl Operation {
 /// As the reports print it: `w(7)`, `r -> 5`, `cas(5 -> 7)`, `T(append x 1, r y -> [1 2])`.
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some((request, response)) = crate::invariants::describe(self) {
+            f.write_str(&request)?;
+            return response.map_or(Ok(()), |response| write!(f, " -> {response}"));
+        }
         match (&self.f, self.input.as_pair(), self.outcome) {
             (Function::Read | Function::ReplicaRead, _, Outcome::Ok) => {
                 write!(f, "r -> {:#}", self.output)

@@ -46,6 +46,7 @@
 //! - [`transactions`]: isolation levels from read uncommitted to strict serializable
 //! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`]:
 //!   invariants of specific workloads
+//! - [`invariants`]: an application's own invariants, as queries that must return no rows
 //!
 //! # Behaviour under network partitions
 //!
@@ -66,6 +67,7 @@ mod evidence;
 pub mod finding;
 pub mod format;
 pub mod history;
+pub mod invariants;
 pub mod keys;
 pub mod ladder;
 pub mod limits;

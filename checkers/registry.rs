@@ -3,8 +3,8 @@
 use crate::checker::Checker;
 use crate::queue::{self, total};
 use crate::{
-    bank, counter, ladder, lock, log, long_fork, monotonic, priority_queue, register, search, set,
-    stack, staleness, stock, transactions, unique_ids,
+    bank, counter, invariants, ladder, lock, log, long_fork, monotonic, priority_queue, register,
+    search, set, stack, staleness, stock, transactions, unique_ids,
 };
 
 /// In the order in which they are listed. Not a constant: each crate that uses one compiles again
@@ -29,6 +29,7 @@ pub static CHECKERS: &[Checker] = &[
     unique_ids::UNIQUE_IDS,
     stock::STOCK,
     bank::BANK,
+    invariants::INVARIANTS,
     long_fork::LONG_FORK,
     monotonic::MONOTONIC,
     monotonic::MONOTONIC_PROCESS,

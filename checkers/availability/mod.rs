@@ -105,7 +105,9 @@ impl Class {
     pub fn of(f: &Function) -> Option<Class> {
         match f {
             Function::Read => Some(Class::Read),
-            Function::Other(name) if matches!(&**name, "contains" | "poll") => Some(Class::Read),
+            Function::Other(name) if matches!(&**name, "contains" | "poll" | "invariant") => {
+                Some(Class::Read)
+            }
             Function::Write | Function::Cas | Function::Other(_) => Some(Class::Write),
             Function::ReplicaRead => None,
         }

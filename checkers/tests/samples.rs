@@ -127,6 +127,13 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
         "1 poll@x 0 -> [[0 a] [1 b]]",
         "1 poll@x 0 -> [[1 b]]",
     ),
+    (
+        "invariants",
+        "nil",
+        "0 invariant@funded -> [0 []]; 1 transaction@pay [[id 7]] -> [1 []]",
+        "0 invariant@funded final -> [0 []]",
+        "0 invariant@funded final -> [1 [[[id 7]]]]",
+    ),
     ("append-string", "nil", "0 append a; 0 append b", "1 get -> ab", "1 get -> ba"),
     (
         "multi-register rw-register",

@@ -1,0 +1,134 @@
+//! The counterexample of a violated invariant: its rows, and the transactions around that time.
+
+use super::{FINAL, INVARIANT, TRANSACTION, end, items, name, row_count};
+use crate::abbreviate;
+use crate::clock::Clock;
+use crate::evidence::witness;
+use crate::finding::Witness;
+use crate::history::{History, Operation, Outcome, Time, Value};
+use crate::words::{NOT_MINIMAL, count, place};
+
+/// The most transactions in a counterexample.
+const TRANSACTIONS: usize = 10;
+/// The most rows, fields of a row and further invariants that a text names.
+const ROWS: usize = 3;
+const FIELDS: usize = 8;
+const OTHERS: usize = 3;
+
+/// A transaction or an evaluation of an invariant for people: the request, and the response if it
+/// succeeded. `None` for other operations.
+pub fn describe(operation: &Operation) -> Option<(String, Option<String>)> {
+    let name = abbreviate::name(operation.key.as_deref()?);
+    let (request, response) = match operation.f.as_str() {
+        INVARIANT => {
+            let check = if operation.input == FINAL.into() { "final check" } else { "check" };
+            (format!("{check} {name}"), count(row_count(operation).unwrap_or(0), "row"))
+        }
+        TRANSACTION => {
+            let response = match details(operation) {
+                [] => "committed".to_string(),
+                results => format!("committed, {}", fields(results)),
+            };
+            (format!("{name}({})", fields(items(&operation.input))), response)
+        }
+        _ => return None,
+    };
+    Some((request, (operation.outcome == Outcome::Ok).then_some(response)))
+}
+
+/// The rows of an invariant, or the results of a transaction.
+fn details(operation: &Operation) -> &[Value] {
+    operation.output.as_pair().map_or(&[], |(_, details)| items(details))
+}
+
+/// `shift=2, doctor=bob`.
+fn fields(pairs: &[Value]) -> String {
+    let field = |(name, value): (&Value, &Value)| match value {
+        Value::Nil => format!("{name:#}=NULL"),
+        _ => format!("{name:#}={value:#}"),
+    };
+    let shown = pairs.iter().filter_map(Value::as_pair).take(FIELDS).map(field);
+    shown.chain((pairs.len() > FIELDS).then(|| "…".into())).collect::<Vec<_>>().join(", ")
+}
+
+/// `2 rows at n1 at 3.102 s: (shift=2), (shift=5)`.
+fn rows(check: &Operation, most: usize, clock: Clock) -> String {
+    let total = row_count(check).unwrap_or(0);
+    let shown = details(check).iter().take(most).map(|row| format!("({})", fields(items(row))));
+    let shown: Vec<String> = shown.chain((total > most).then(|| "…".into())).collect();
+    let (place, time) = (place(check), clock.instant(end(check)));
+    format!("{}{place} at {time}: {}", count(total, "row"), shown.join(", "))
+}
+
+/// Explains the first of the `violations`, which are in order of time.
+pub(super) fn counterexample(
+    history: &History,
+    violations: &[&Operation],
+    clock: Clock,
+) -> Witness {
+    let first = violations[0];
+    let invariant = abbreviate::name(name(first));
+    let mut sentence = format!("Invariant {invariant} returned {}.", rows(first, ROWS, clock));
+    // On the same node, because a replica may lag behind the others.
+    let held = history.operations.iter().rfind(|it| {
+        (&it.f, &it.key, &it.node) == (&first.f, &first.key, &first.node)
+            && row_count(it) == Some(0)
+            && end(it) <= first.invoke
+    });
+    if let Some(held) = held {
+        sentence += &format!(" It still held there at {}.", clock.instant(held.invoke));
+    }
+    let mut shown = suspects(history, first, held.map_or(Time(0), |it| it.invoke));
+    sentence += match shown.first() {
+        None => " No transaction changed a row before that.",
+        Some(suspect) if matches_a_row(suspect, first) => {
+            " Shown are the last writes whose parameters match a returned row."
+        }
+        Some(_) => " Shown are the last writes before that.",
+    };
+    let mut named = vec![name(first)];
+    for other in violations {
+        if !named.contains(&name(other)) && named.len() <= OTHERS {
+            named.push(name(other));
+            let name = abbreviate::name(name(other));
+            sentence += &format!(" Invariant {name} returned {}.", rows(other, 1, clock));
+        }
+    }
+    shown.push(first);
+    witness(sentence + NOT_MINIMAL, &shown, &[])
+}
+
+/// The transactions that may have caused a violation that did not exist at `held`.
+fn suspects<'h>(history: &'h History, violation: &Operation, held: Time) -> Vec<&'h Operation> {
+    let may_have_written = |it: &&Operation| {
+        it.f.as_str() == TRANSACTION
+            && it.outcome != Outcome::Fail
+            && row_count(it) != Some(0)
+            && it.invoke <= end(violation)
+    };
+    let mut suspects: Vec<&Operation> =
+        history.operations.iter().filter(may_have_written).collect();
+    // Read-only transactions report no count, like those that write through a function.
+    prefer(&mut suspects, |it| it.outcome == Outcome::Info || row_count(it).is_some());
+    prefer(&mut suspects, |it| matches_a_row(it, violation));
+    // The first half of a write skew may commit while the invariant still holds, so those that overlap a
+    // later transaction count too.
+    let last = suspects.last().map_or(held, |it| it.invoke);
+    let recent = suspects.iter().filter(|it| end(it) >= held).map(|it| it.invoke);
+    let from = recent.fold(last, Time::min);
+    suspects.retain(|it| end(it) >= from);
+    suspects.split_off(suspects.len().saturating_sub(TRANSACTIONS))
+}
+
+/// Keeps those that `is_preferred`, unless there are none.
+fn prefer(operations: &mut Vec<&Operation>, is_preferred: impl Fn(&Operation) -> bool) {
+    if operations.iter().any(|it| is_preferred(it)) {
+        operations.retain(|it| is_preferred(it));
+    }
+}
+
+/// Whether a parameter has the name and the value of a field in a returned row.
+fn matches_a_row(transaction: &Operation, violation: &Operation) -> bool {
+    let mut fields = details(violation).iter().flat_map(items);
+    fields.any(|field| items(&transaction.input).contains(field))
+}
