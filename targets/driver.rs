@@ -333,6 +333,17 @@ pub trait Driver: Send + Sync {
         self.connect(cluster, node).await
     }
 
+    /// A session for a workload's own SQL, or `None` if the database has none. `schema` is an identifier that
+    /// needs no quotes. Called where [`Driver::connect`] is, or from outside the nodes. Creates nothing.
+    fn sql_session(
+        &self,
+        _cluster: &Cluster,
+        _node: &Node,
+        _schema: Option<&str>,
+    ) -> Option<Box<dyn crate::sql::Session>> {
+        None
+    }
+
     /// The register operations that it supports.
     fn operations(&self) -> Vec<Function> {
         vec![Function::Read, Function::Write, Function::Cas, Function::ReplicaRead]

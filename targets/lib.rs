@@ -48,6 +48,7 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod reference;
 mod section;
+pub mod sql;
 mod text;
 pub mod tools;
 pub mod transaction;

@@ -48,6 +48,8 @@ files:
     # On by default from 11.6.2, which changes repeatable read. `loose`: old versions lack the option.
     loose-innodb-snapshot-isolation = OFF
     binlog-format = ROW
+    # Lets a SQL workload create triggers and functions.
+    log-bin-trust-function-creators = ON
     innodb-flush-log-at-trx-commit = {flush}
     innodb-log-file-size = 16M
     innodb-buffer-pool-size = 32M
@@ -63,6 +65,7 @@ files:
   first.sql: |
     CREATE USER splitbrain IDENTIFIED BY 'splitbrain';
     GRANT ALL ON splitbrain.* TO splitbrain;
+    GRANT ALL ON `splitbrain\_%`.* TO splitbrain;
     GRANT SHUTDOWN ON *.* TO splitbrain;
     CREATE DATABASE splitbrain;
     CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);

@@ -61,6 +61,8 @@ files:
     server-id = {index}
     log-bin = binlog
     binlog-format = ROW
+    # Lets a SQL workload create triggers and functions.
+    log-bin-trust-function-creators = ON
     innodb-log-file-size = 16M
     innodb-buffer-pool-size = 32M
     # By default a replica takes a minute to notice a dead connection.
@@ -72,6 +74,7 @@ files:
     GRANT REPLICATION SLAVE ON *.* TO replica;
     CREATE USER splitbrain IDENTIFIED BY 'splitbrain';
     GRANT ALL ON splitbrain.* TO splitbrain;
+    GRANT ALL ON `splitbrain\_%`.* TO splitbrain;
     CREATE DATABASE splitbrain;
     CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
     SET GLOBAL rpl_semi_sync_master_timeout = IF('{replication}' = 'semi-sync', 2000, 4294967295);

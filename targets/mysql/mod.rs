@@ -7,6 +7,7 @@ mod account;
 mod outcome;
 mod queue;
 mod routes;
+mod sql;
 mod transactions;
 
 use std::collections::BTreeMap;
@@ -22,6 +23,7 @@ use self::account::{Account, leave_room};
 use self::outcome::{of_a_read, of_a_write};
 use self::queue::QueueClient;
 use self::routes::{Routes, find_writable};
+use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::section::Mistake;
@@ -100,6 +102,7 @@ impl MysqlDriver {
             cluster: cluster.clone(),
             node: node.clone(),
             reads_local: self.reads_local,
+            schema: None,
             own: None,
             writable: None,
         }
@@ -138,6 +141,17 @@ impl Driver for MysqlDriver {
             return Ok(Box::new(QueueClient(client)));
         }
         Ok(Box::new(Transactions { client, isolation, is_committing: false }))
+    }
+
+    fn sql_session(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        schema: Option<&str>,
+    ) -> Option<Box<dyn crate::sql::Session>> {
+        let client =
+            MysqlClient { schema: schema.map(str::to_string), ..self.client(cluster, node) };
+        Some(Box::new(SqlSession::new(client, self.isolation)))
     }
 
     fn max_connections(&self) -> usize {
@@ -188,6 +202,8 @@ struct MysqlClient {
     cluster: Cluster,
     node: Node,
     reads_local: bool,
+    /// The database that its connections use instead of the account's.
+    schema: Option<String>,
     /// To the client's own node.
     own: Option<Conn>,
     /// To a server that accepts writes.
@@ -283,7 +299,8 @@ impl MysqlClient {
             Some(connection) => connection,
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
-                admit(&self.cluster, self.routes.account.open(&self.node, time).await?).await?
+                let opened = self.routes.account.open(&self.node, time).await?;
+                self.admit(opened).await?
             }
         };
         Ok(self.own.insert(connection))
@@ -293,7 +310,8 @@ impl MysqlClient {
         let connection = match self.writable.take() {
             Some(connection) => connection,
             None => {
-                admit(&self.cluster, self.routes.open(&self.cluster, &self.node).await?).await?
+                let opened = self.routes.open(&self.cluster, &self.node).await?;
+                self.admit(opened).await?
             }
         };
         Ok(self.writable.insert(connection))
@@ -307,12 +325,19 @@ impl MysqlClient {
             self.writable = None;
         }
     }
-}
 
-/// Applies the cluster's connection limit to a new connection.
-async fn admit(cluster: &Cluster, connection: Conn) -> Result<Conn, String> {
-    match cluster.connection_limit() {
-        Some(_) => leave_room(connection).await,
-        None => Ok(connection),
+    /// Applies the cluster's connection limit and the client's schema to a new connection.
+    async fn admit(&mut self, connection: Conn) -> Result<Conn, String> {
+        let mut connection = match self.cluster.connection_limit() {
+            Some(_) => leave_room(connection).await?,
+            None => connection,
+        };
+        if let Some(schema) = &self.schema {
+            connection
+                .query_drop(format!("USE {schema}"))
+                .await
+                .map_err(|it| outcome::text(&it))?;
+        }
+        Ok(connection)
     }
 }

@@ -53,7 +53,7 @@ pub fn of_a_write(error: &Error) -> Reply {
     }
 }
 
-fn text(error: &Error) -> String {
+pub fn text(error: &Error) -> String {
     match error {
         Error::Server(server) => {
             let kind = match server.code {

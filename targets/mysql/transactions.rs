@@ -55,7 +55,7 @@ impl Client for Transactions {
         };
         let statements: &[&str] =
             if only_reads(request) { &[READ] } else { &[READ, WRITE, APPEND] };
-        let answer = match begin(connection, statements, self.isolation).await {
+        let answer = match begin(connection, statements, self.isolation, "BEGIN").await {
             Ok(()) => carry_out(connection, request).await,
             Err(error) => Err(error),
         };
@@ -99,14 +99,16 @@ pub async fn prepare(connection: &mut Conn, statements: &[&str]) -> Result<(), E
     Ok(())
 }
 
-async fn begin(
+/// `start` is the statement that starts the transaction.
+pub async fn begin(
     connection: &mut Conn,
     statements: &[&str],
     isolation: Option<&str>,
+    start: &str,
 ) -> Result<(), Error> {
     prepare(connection, statements).await?;
     if let Some(level) = isolation {
         connection.query_drop(format!("SET TRANSACTION ISOLATION LEVEL {level}")).await?;
     }
-    connection.query_drop("BEGIN").await
+    connection.query_drop(start).await
 }

@@ -6,6 +6,7 @@ operations: [read, write, cas]
 failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every 10 s
 settings:
   synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
+  isolation: [read-committed, repeatable-read, serializable]
 claim:
   verdict: CP
   says: "CP with synchronous replication"

@@ -8,6 +8,7 @@ mod pool;
 mod primary;
 mod queue;
 mod session;
+mod sql;
 mod tls;
 mod transactions;
 
@@ -25,6 +26,7 @@ use self::outcome::Trouble;
 use self::pool::Pool;
 use self::queue::QueueClient;
 use self::session::Session;
+use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::{Login, Tls};
@@ -236,6 +238,15 @@ impl Driver for PostgresDriver {
         }
         create(&self.table, &pools, CREATE).await?;
         Ok(Box::new(Transactions { pools, is_committing: false }))
+    }
+
+    fn sql_session(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        schema: Option<&str>,
+    ) -> Option<Box<dyn crate::sql::Session>> {
+        Some(Box::new(SqlSession::new(self.pools(cluster, node), schema)))
     }
 
     fn max_connections(&self) -> usize {

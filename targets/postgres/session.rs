@@ -1,5 +1,6 @@
 //! One connection, and whether the server warned about the last statement.
 
+use std::collections::HashMap;
 use std::error::Error;
 use std::future::poll_fn;
 use std::net::{IpAddr, SocketAddrV4};
@@ -11,7 +12,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio_postgres::error::Severity;
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{AsyncMessage, Client};
+use tokio_postgres::{AsyncMessage, Client, Statement};
 
 use super::outcome::{Trouble, classify};
 use super::tls::Connector;
@@ -24,12 +25,14 @@ const CANCEL_LIMIT: Duration = Duration::from_secs(2);
 
 /// A connection to one server.
 pub struct Session {
-    client: Client,
+    pub client: Client,
     connector: Connector,
     pub server: Name,
     address: SocketAddrV4,
     /// What the server warned of since it was last taken.
     warning: Arc<Mutex<Option<String>>>,
+    /// By their text.
+    prepared: Mutex<HashMap<String, Statement>>,
 }
 
 impl Session {
@@ -67,7 +70,8 @@ impl Session {
                 }
             }
         });
-        Ok(Session { client, connector, server: server.name.clone(), address, warning })
+        let (server, prepared) = (server.name.clone(), Mutex::default());
+        Ok(Session { client, connector, server, address, warning, prepared })
     }
 
     /// Whether it can still be used.
@@ -92,7 +96,18 @@ impl Session {
         rows.iter().map(|row| row.try_get(0).map_err(sorted)).collect()
     }
 
-    fn take_warning(&self) -> Option<String> {
+    /// Prepares a statement, once per connection.
+    pub async fn prepare(&self, sql: &str) -> Result<Statement, tokio_postgres::Error> {
+        let prepared = || self.prepared.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(statement) = prepared().get(sql) {
+            return Ok(statement.clone());
+        }
+        let statement = self.client.prepare(sql).await?;
+        prepared().insert(sql.to_string(), statement.clone());
+        Ok(statement)
+    }
+
+    pub fn take_warning(&self) -> Option<String> {
         self.warning.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
