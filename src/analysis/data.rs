@@ -19,6 +19,7 @@ use crate::faults::FaultRecord;
 use crate::plan::Plan;
 use crate::sandbox::LinkEvent;
 use crate::support::text::assignments;
+use crate::workload::sql::SQL;
 
 /// The checks that have a place in every report, asked for or not.
 pub const USUAL_CHECKS: [&str; 3] = ["linearizable", "convergent", "available"];
@@ -110,8 +111,8 @@ impl RunData {
     pub fn subject(&self) -> String {
         let mut settings = self.plan.request.set.clone();
         // An anomaly means little without the isolation level that was configured.
-        if let Some(level) =
-            self.scope.settings.get("isolation").filter(|_| self.isolation.is_some())
+        let has_transactions = self.isolation.is_some() || *self.plan.workload.data_type == SQL;
+        if let Some(level) = self.scope.settings.get("isolation").filter(|_| has_transactions)
             && !settings.iter().any(|setting| setting.starts_with("isolation="))
         {
             settings.push(format!("isolation={level}"));

@@ -194,7 +194,8 @@ fn judge(recorded: &Recorded) -> Judged {
             (None, Check::Model(name)) => (registry::find(name), None),
             _ => continue,
         };
-        let options = Options { isolation, initial: (data_type.beginning)(), ..options.clone() };
+        let initial = plan.target.extras().sql.map_or_else(data_type.beginning, |it| it.declared());
+        let options = Options { isolation, initial, ..options.clone() };
         let mut finding = checker.map(|it| check::run(it, reading, &options, Duration::MAX));
         if data_type.name == "causal" && !reading.has_gaps() {
             finding = finding.map(|finding| invented::reject(finding, history));

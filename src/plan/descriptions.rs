@@ -31,6 +31,12 @@ pub const WORKLOAD: Descriptions = &[
     ("target", "The target to use without `--target`: a built-in name or a relative path."),
     ("set", "Settings of the target, as with `--set`."),
     ("control", "The target or settings with which the workload should pass, for `--control`."),
+    ("setup", "For `type: sql`: the statements that create and fill the tables."),
+    (
+        "transactions",
+        "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`.",
+    ),
+    ("invariants", "For `type: sql`: queries by name, which must never return a row."),
 ];
 
 const PARTITION: (&str, &str) = ("partition", "A network partition. See `splitbrain list faults`.");

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::admin::Commands;
 use super::data::Data;
 use super::model::Target;
+use crate::workload::sql::Script;
 
 const KEY: &str = "$splitbrain";
 
@@ -20,6 +21,16 @@ pub(crate) struct Extras {
     pub admin: Commands,
     #[serde(skip_serializing_if = "Data::is_default")]
     pub data: Data,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sql: Option<Script>,
+}
+
+impl Extras {
+    /// The fields of a workload file that [`written`](super::written()) cannot know.
+    pub fn written(&self) -> String {
+        let data = self.data.fields().into_iter().map(|(name, value)| format!("{name}: {value}\n"));
+        data.chain(self.sql.as_ref().map(super::sql::written)).collect()
+    }
 }
 
 impl Target {

@@ -15,6 +15,7 @@ use splitbrain_checkers::history::{Function, Name};
 use super::expect;
 use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
+use crate::workload::sql::SQL;
 use crate::workload::{HOLD, REGISTER};
 
 /// Describes the phases that [`cap_phases`] selects.
@@ -183,6 +184,12 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
         let (who, kind) = (&cluster.description, data_type.name);
         match data_type.on_cas {
             _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
+            None if *data_type == SQL => {
+                let message = format!("{who} does not support `type: sql`");
+                let accepted =
+                    "a target with the driver postgres or mysql, such as postgres or mariadb";
+                problems.add(Subject::Type, message, accepted);
+            }
             None => {
                 let message =
                     format!("{who} does not support the transactions that `type: {kind}` requires");

@@ -154,6 +154,8 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             let mut extras = target.extras();
             extras.admin = recipe.admin_commands(target, &admin::used(&draft.workload));
             extras.data = draft.data.data;
+            draft.sql.iter().for_each(|script| super::sql::check(&reader, script, &target.driver));
+            extras.sql = draft.sql;
             target.set_extras(&extras);
         }
         workload = Some(draft.workload);

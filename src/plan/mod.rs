@@ -62,6 +62,7 @@ mod scale;
 mod shape;
 mod site;
 mod source;
+mod sql;
 pub mod stored;
 mod target;
 mod target_ref;

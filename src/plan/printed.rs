@@ -10,6 +10,7 @@ use super::workload::running_time;
 use crate::faults::FaultSpec;
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
+use crate::workload::sql::{SQL, Script};
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
 
 /// Column of values beside a label.
@@ -79,6 +80,9 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
         };
         let mut what = match phase {
             Phase::Healthy { .. } => "healthy".to_string(),
+            Phase::Settle { .. } if *workload.data_type == SQL => {
+                "settle: final check of every invariant".to_string()
+            }
             Phase::Settle { .. } => {
                 "settle: final reads of every key until all nodes agree".to_string()
             }
@@ -167,7 +171,10 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
         Some(writes) => format!(", replaced after {writes} writes"),
         None => String::new(),
     };
-    line(page, "keys", &format!("{} active{retire}", workload.keys));
+    match target.extras().sql {
+        Some(script) => sql(page, &script),
+        None => line(page, "keys", &format!("{} active{retire}", workload.keys)),
+    }
     let data = target.extras().data;
     if let Some(size) = data.value_size {
         let size = crate::support::bytes::format(size);
@@ -190,6 +197,15 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
     if !expected.is_empty() {
         line(page, "expected", &expected.join(", "));
     }
+}
+
+fn sql(page: &mut Page, script: &Script) {
+    line(page, "setup", "in a new schema, where the server checks all SQL before the first fault");
+    let transactions =
+        script.transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
+    line(page, "transactions", &transactions.collect::<Vec<_>>().join(", "));
+    let invariants: Vec<&str> = script.invariants.iter().map(|it| &*it.name).collect();
+    line(page, "invariants", &invariants.join(", "));
 }
 
 /// What belongs to the cluster as a whole.

@@ -8,6 +8,7 @@ use super::fit::{self, Cluster, Subject, Unclear};
 use super::mistakes::{Mistake, Mistakes};
 use super::model::{Phase, Plan};
 use super::source::{Place, Source};
+use crate::workload::sql::SQL;
 
 /// The content of `plan.yaml`. [`parse`] reads back an equal plan.
 pub fn to_yaml(plan: &Plan) -> Result<String, serde_yaml::ser::Error> {
@@ -62,7 +63,13 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         message,
         accepted,
     };
-    if let Err(error) = target.try_extras() {
+    let is_sql = *plan.workload.data_type == SQL;
+    let error = match target.try_extras() {
+        Ok(extras) => (is_sql != extras.sql.is_some_and(|script| script.is_complete()))
+            .then(|| "`type: sql` requires a transaction and an invariant".to_string()),
+        Err(error) => Some(error.to_string()),
+    };
+    if let Some(error) = error {
         return Err(Mistakes::from(mistake(
             &["target", "driver_config"].map(str::to_string),
             format!("invalid plan: {error}"),

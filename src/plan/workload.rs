@@ -18,8 +18,9 @@ use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use super::own_target::{self, CONTROL, OwnTargets};
 use super::shape::{Shape, names};
-use super::{expect, phases};
+use super::{expect, phases, sql};
 use crate::support::duration;
+use crate::workload::sql::Script;
 use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
 
 /// Operations per second of a client: less is none in a day, more is none that could be kept.
@@ -38,7 +39,7 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 18] = [
+pub const FIELDS: [Field; 21] = [
     ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
@@ -65,6 +66,9 @@ pub const FIELDS: [Field; 18] = [
     ("target", "etcd", Shape::Text),
     ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
     ("control", "{ set: { read: linearizable } }", Shape::Fields(&CONTROL)),
+    sql::SETUP,
+    sql::TRANSACTIONS,
+    sql::INVARIANTS,
 ];
 const TRANSACTION: Schema = Schema {
     what: "a transaction",
@@ -103,6 +107,7 @@ pub struct Draft {
     /// What it is run against if nothing else is said.
     pub own_targets: OwnTargets,
     pub data: DataFields,
+    pub sql: Option<Script>,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
     /// Where one node was to be isolated and several are named: which, and where.
@@ -134,6 +139,7 @@ impl Draft {
             },
             own_targets: OwnTargets::default(),
             data: DataFields::default(),
+            sql: None,
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
             unclear: Unclear { operations: true, phases: true, checks: true },
@@ -178,6 +184,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     }
     if let Some(entry) = fields.require("phases") {
         phases::read(reader, entry, &mut draft);
+        sql::add_final_checks(&mut draft);
     }
     if fields.get("keys").is_none() && fields.get("writes-per-key").is_none() {
         default_retirement(&mut draft.workload);
@@ -190,6 +197,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         expect::read(reader, entry, &mut draft);
     }
     draft.data = data::read(reader, &fields);
+    sql::read(reader, &fields, &mut draft);
     draft.own_targets = own_target::read(reader, &fields);
     draft
 }

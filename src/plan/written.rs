@@ -9,6 +9,7 @@ use super::workload::AUTO;
 use crate::faults::partition::BOTH_WAYS;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
 use crate::support::duration::format as time;
+use crate::workload::sql::SQL;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The phases with the nodes that the seed drew by their names, so that they stay the same when others
@@ -66,7 +67,9 @@ pub fn written(workload: &Workload, target: &str, set: &[String], about: &str) -
             "transaction: {{ length: {least}..{most}, reads: {reads_percent}%, appends: {appends} }}\n"
         );
     }
-    text += &format!("keys: {}\n", workload.keys);
+    if *workload.data_type != SQL {
+        text += &format!("keys: {}\n", workload.keys);
+    }
     match workload.writes_per_key {
         Some(AUTO_WRITES_PER_KEY) => text += &format!("writes-per-key: {AUTO}\n"),
         Some(writes) => text += &format!("writes-per-key: {writes}\n"),

@@ -3,6 +3,7 @@
 
 use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{Function, Operation, Outcome};
+use splitbrain_checkers::invariants;
 use splitbrain_checkers::ladder::Standing;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
@@ -56,6 +57,8 @@ pub struct Counterexample {
     /// `Counterexample, key k17`.
     pub title: String,
     pub operations: Vec<OperationRow>,
+    /// Whether a shortened list omits the earliest operations: they are context for the later ones.
+    pub omits_earliest: bool,
     pub explanation: String,
 }
 
@@ -228,7 +231,8 @@ fn counterexample(data: &RunData) -> Option<Counterexample> {
     let Witness { sentence, operations, .. } = finding.validity.witness()?;
     let first = operations.first().and_then(|operation| operation.key.as_ref());
     let key = first.filter(|&key| operations.iter().all(|it| it.key.as_ref() == Some(key)));
-    let is_transaction = operations.iter().any(|operation| operation.f.as_str() == "txn");
+    let is_transaction =
+        operations.iter().any(|it| ["txn", invariants::INVARIANT].contains(&it.f.as_str()));
     let title = match key {
         _ if operations.is_empty() => format!("Evidence for {}", finding.check),
         Some(key) if !is_transaction => format!("Counterexample, key {}", text::fit(key, 40)),
@@ -239,7 +243,8 @@ fn counterexample(data: &RunData) -> Option<Counterexample> {
         .zip(1..)
         .map(|(it, number)| operation_row(it, number, key.is_none()))
         .collect();
-    Some(Counterexample { title, operations, explanation: sentence.clone() })
+    let omits_earliest = finding.check == invariants::INVARIANTS.check;
+    Some(Counterexample { title, operations, omits_earliest, explanation: sentence.clone() })
 }
 
 /// The checker's sentence names a transaction by its `number`.
@@ -263,6 +268,10 @@ fn operation_row(operation: &Operation, number: usize, with_key: bool) -> Operat
         Outcome::Fail if operation.answered() => "mismatch".into(),
         Outcome::Fail => "failed".into(),
         Outcome::Info => "no response".into(),
+    };
+    let (request, response) = match invariants::describe(operation) {
+        Some((request, result)) => (request, result.unwrap_or(response)),
+        None => (request, response),
     };
     let end = operation.complete.filter(|_| operation.outcome != Outcome::Info);
     let end = end.map(|end| format!("–{:.3}", end.as_secs_f64())).unwrap_or_default();

@@ -183,12 +183,13 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     let mut rows: Vec<[String; 4]> = example.operations.iter().map(cells).collect();
     // The last operation is usually the one that contradicts the others.
     let omitted = rows.len().saturating_sub(OPERATIONS);
+    let gap = if example.omits_earliest { 0 } else { OPERATIONS - 1 };
     if omitted > 0 {
-        rows.drain(OPERATIONS - 1..rows.len() - 1);
+        rows.drain(gap..gap + omitted);
     }
     let mut table = align(&rows, 2, screen.columns - 2);
     if omitted > 0 {
-        table.insert(OPERATIONS - 1, vec![screen.soft(&format!("({omitted} more in the report)"))]);
+        table.insert(gap, vec![screen.soft(&format!("({omitted} more in the report)"))]);
     }
     let title = screen.bold(&text::fit(&text::plain(&example.title), screen.columns));
     let table = table.iter().flatten().map(|line| format!("  {line}"));

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Relation, Witness};
-use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
+use splitbrain_checkers::history::{Operation, Outcome, Time};
 
 use super::labels;
 use crate::analysis::RunData;
@@ -176,10 +177,7 @@ impl<'a> Drawing<'a> {
         let middle = self.middle(self.lane(operation));
         let height = self.bar_height;
         let top = middle - height / 2.0;
-        let class = match operation.f {
-            Function::Read | Function::ReplicaRead => "read",
-            _ => "write",
-        };
+        let class = if Class::of(&operation.f) == Some(Class::Write) { "write" } else { "read" };
         let open = if end(operation).is_none() { " open" } else { "" };
         write!(out, r#"<g class="op {class}{open}"><title>{}</title>"#, escape(&title(operation)))?;
         if end(operation).is_some() {

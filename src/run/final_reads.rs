@@ -33,7 +33,9 @@ pub async fn final_reads(
     limit: Duration,
 ) -> Result<(), HarnessFault> {
     let data_type = shared.workload.data_type;
-    if data_type.copies.is_some() {
+    if let Some(checks) = shared.objects.final_checks() {
+        super::sql::final_checks(clients, &checks, limit).await;
+    } else if data_type.copies.is_some() {
         settle(clients, &shared.objects.keys(), limit).await;
     } else if data_type.stores_data() {
         let path = history.to_path_buf();

@@ -21,6 +21,7 @@ mod sabotage;
 mod schedule;
 mod session;
 mod settle;
+mod sql;
 mod startup;
 #[cfg(test)]
 mod tests;
@@ -311,7 +312,10 @@ impl Run<'_> {
                 }
             }
         };
-        say(format!("splitbrain: keys with the prefix `{}`: {stay}", self.key_prefix()));
+        say(match self.plan.target.extras().sql {
+            Some(_) => format!("splitbrain: schemas named `{}*`: {stay}", self.schema_prefix()),
+            None => format!("splitbrain: keys with the prefix `{}`: {stay}", self.key_prefix()),
+        });
     }
 
     /// A cluster that runs already may hold the keys of an earlier run. Whoever finds them can tell

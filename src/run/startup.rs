@@ -21,6 +21,7 @@ use crate::support::error::HarnessFault;
 use crate::support::progress::Update;
 use crate::workload::padding::with_value_size;
 use crate::workload::preload::Preloader;
+use crate::workload::sql::Requests;
 use crate::workload::{Create, Heard, Keys, Objects, REGISTER};
 
 /// How long all clients may take until each has had one answer.
@@ -56,13 +57,21 @@ impl Run<'_> {
                 self.driver.set_clock(&node.name, clock);
             }
         }
-        let objects = self.objects(&cluster, &format!("{unique}k")).await?;
-        let warm_up_objects =
-            self.objects(&cluster, &format!("{unique}warm-up-")).await?.for_warm_up();
-        let driver = plan.workload.data_type.driver(self.driver.clone(), &plan.target.operations);
+        let sql = self.set_up_sql(&cluster).await?;
+        let objects = async |prefix: String| match &sql {
+            Some(sql) => Ok(Objects::of_sql(Requests::new(sql.program.clone()))),
+            None => self.objects(&cluster, &prefix).await,
+        };
+        let (objects, warm_up_objects) = (
+            objects(format!("{unique}k")).await?,
+            objects(format!("{unique}warm-up-")).await?.for_warm_up(),
+        );
+        // A SQL run must not create the table of registers, even to probe the nodes.
+        let database = sql.map_or(self.driver.clone(), |sql| sql as _);
+        let driver = plan.workload.data_type.driver(database.clone(), &plan.target.operations);
         let shared = Arc::new(Shared {
             driver: with_value_size(driver, plan.target.extras().data.value_size),
-            registers: self.driver.clone(),
+            registers: database,
             cluster,
             workload: plan.workload.clone(),
             seed: plan.seed,

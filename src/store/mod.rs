@@ -50,6 +50,8 @@ pub const COST: &str = "cost.json";
 pub(crate) const KEPT_DATA: &str = "data.json";
 /// The scorecard of an audit.
 pub(crate) const AUDIT: &str = "audit.json";
+/// The errors that the server found in a workload's SQL.
+pub(crate) const SQL_ERRORS: &str = "sql-errors.json";
 const EXITS: &str = "exits.json";
 const LEADERS: &str = "leaders.jsonl";
 

@@ -12,7 +12,7 @@ pub enum Exit {
     Invalid = 1,
     /// Never passes: not exercised, a limit was reached, data are missing.
     Unknown = 2,
-    /// Arguments or files that do not fit; nothing was started.
+    /// Invalid arguments or files. No fault was injected.
     BadArguments = 254,
     /// The harness or the cluster failed; there is no verdict.
     HarnessFault = 255,

@@ -25,6 +25,7 @@ mod register;
 mod rehearse;
 mod rw_registers;
 mod set;
+pub(crate) mod sql;
 mod steps;
 mod stock;
 #[cfg(test)]
@@ -69,6 +70,7 @@ pub static TYPES: &[&DataType] = &[
     &lists::LIST_APPEND,
     &rw_registers::RW_REGISTER,
     &causal::CAUSAL,
+    &sql::SQL,
 ];
 
 /// Prefixes of the entries in a target's `types` that restrict a native type, as in `grow-only-set`.
@@ -233,9 +235,10 @@ impl DataType {
         self.functions().all(|f| matches!(f, Function::Read | Function::Write | Function::Cas))
     }
 
-    /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased.
+    /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased,
+    /// and only the invariants of a SQL workload know what its tables must hold.
     pub fn stores_data(&self) -> bool {
-        !self.is_held()
+        !self.is_held() && *self != sql::SQL
     }
 
     /// Whether a write replaces the value before it.
@@ -288,10 +291,12 @@ impl DataType {
         const WRITTEN: &str =
             "the data type was built on read and write, as the target has no compare-and-set";
         let own = || format!("the database's native {} operations were used", self.name);
-        (!self.is_of_registers()).then(|| match able.contains(&Function::Cas) {
-            _ if self.is_native(native) => own(),
-            true => COMPARED.to_string(),
-            false => WRITTEN.to_string(),
+        (!self.is_of_registers() && *self != sql::SQL).then(|| {
+            match able.contains(&Function::Cas) {
+                _ if self.is_native(native) => own(),
+                true => COMPARED.to_string(),
+                false => WRITTEN.to_string(),
+            }
         })
     }
 

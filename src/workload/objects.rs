@@ -7,6 +7,7 @@ use rand::RngCore;
 use splitbrain_checkers::history::{Function, Kind, Name, Value};
 use splitbrain_targets::driver::Request;
 
+use super::sql::{Requests, SQL};
 use super::{Asked, DataType, HOLD, Keys, Transaction};
 
 /// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
@@ -22,6 +23,8 @@ pub struct Objects {
     transaction: Transaction,
     hold: Duration,
     keys: Mutex<Keys>,
+    /// Of `type: sql`, whose operations come from the workload file.
+    sql: Option<Requests>,
 }
 
 impl Objects {
@@ -33,7 +36,18 @@ impl Objects {
             (data_type.parts)(name).iter().for_each(|part| keys.tell_of(part));
         }
         let transaction = transaction.clone();
-        Objects { data_type, transaction, hold: HOLD, keys: Mutex::new(keys) }
+        Objects { data_type, transaction, hold: HOLD, keys: Mutex::new(keys), sql: None }
+    }
+
+    /// The tables of a SQL workload, which have no keys.
+    pub(crate) fn of_sql(requests: Requests) -> Objects {
+        let empty = Objects::new(&SQL, Keys::fixed(Vec::new()), &Transaction::default());
+        Objects { sql: Some(requests), ..empty }
+    }
+
+    /// The final checks, if these are the tables of a SQL workload.
+    pub(crate) fn final_checks(&self) -> Option<Vec<Request>> {
+        self.sql.as_ref().map(Requests::final_checks)
     }
 
     /// Locks that are kept for so long.
@@ -44,7 +58,7 @@ impl Objects {
     /// Objects for the warm-up, whose values cannot be mistaken for recorded ones.
     pub fn for_warm_up(self) -> Objects {
         self.lock().count_from(WARM_UP_BASE);
-        self
+        Objects { sql: self.sql.map(Requests::read_only), ..self }
     }
 
     /// Call when a fault begins or ends. With `writes-per-key: auto` the keys in use are replaced, so
@@ -67,6 +81,9 @@ impl Objects {
 
     /// An operation of this kind on the object in this slot.
     pub fn request(&self, f: &Function, slot: usize, random: &mut dyn RngCore) -> Request {
+        if let Some(sql) = &self.sql {
+            return sql.next(f, random);
+        }
         let asked = Asked { f, slot, transaction: &self.transaction };
         (self.data_type.request)(&mut self.lock(), &asked, random)
     }

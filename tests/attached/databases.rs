@@ -40,6 +40,15 @@ mod sql {
     const QUEUE: &str =
         "{ type: queue, operations: { enqueue: 5, dequeue: 1 }, phases: [{ healthy: 1s }] }";
 
+    /// Its table has the name of one that the database has already.
+    const OWN_SQL: &str = "
+type: sql
+setup: DROP TABLE IF EXISTS registers; CREATE TABLE registers (name varchar(40) PRIMARY KEY)
+transactions:
+  add: { parameters: { name: uuid }, statements: 'INSERT INTO registers VALUES (:name)' }
+invariants: { ours: SELECT name FROM registers WHERE name = 'theirs' }
+phases: [{ healthy: 1s }]";
+
     /// What a shell command prints, if it succeeds.
     fn shell(namespace: &Namespace, script: &str) -> Option<String> {
         let output = namespace.command("sh").args(["-c", script]).output().unwrap();
@@ -57,33 +66,79 @@ mod sql {
     }
 
     #[cfg(feature = "postgres")]
-    #[test]
-    fn postgres_keeps_its_connections_and_its_tables() {
-        const PATH: &str = "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH";
+    const PATH: &str = "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH";
+
+    #[cfg(feature = "postgres")]
+    fn postgres(namespace: &Namespace) -> Server {
         need("/usr/lib/postgresql", "postgresql");
-        let namespace = Namespace::new();
         let start = format!(
             "{PATH}; initdb --username postgres --no-sync --no-locale data && exec postgres -D data \
              -c unix_socket_directories= -c dynamic_shared_memory_type=mmap -c max_connections=24"
         );
         let mut command = namespace.command("unshare");
-        command.args([
-            "--user",
-            "--map-user=postgres",
-            "--map-group=postgres",
-            "--ipc",
-            "sh",
-            "-c",
-            &start,
-        ]);
-        let mut server = Server::start("postgres", &home(&namespace, "postgres"), &mut command);
-        let sql = |text: &str| {
-            shell(&namespace, &format!("{PATH}; psql -h 127.0.0.1 -U postgres -Atc \"{text}\""))
-        };
-        server.wait_until(|| sql("SELECT 1").is_some());
+        command.args(["--user", "--map-user=postgres", "--map-group=postgres", "--ipc"]);
+        command.args(["sh", "-c", &start]);
+        let mut server = Server::start("postgres", &home(namespace, "postgres"), &mut command);
+        server.wait_until(|| psql(namespace, "SELECT 1").is_some());
+        server
+    }
+
+    #[cfg(feature = "postgres")]
+    fn psql(namespace: &Namespace, text: &str) -> Option<String> {
+        shell(namespace, &format!("{PATH}; psql -h 127.0.0.1 -U postgres -Atc \"{text}\""))
+    }
+
+    #[cfg(feature = "postgres")]
+    const SINGLE_POSTGRES: &str = "{ driver: postgres, access: local, nodes: { n1: '127.0.0.1:5432' }, \
+                                   postgres: { max-connections: 20 } }";
+
+    #[cfg(feature = "postgres")]
+    #[test]
+    fn a_sql_workload_touches_only_its_own_schema_and_drops_it() {
+        let namespace = Namespace::new();
+        let _server = postgres(&namespace);
+        let sql = |text: &str| psql(&namespace, text).unwrap();
+        sql("CREATE TABLE registers (name text); INSERT INTO registers VALUES ('theirs')");
+        let objects =
+            "SELECT nspname FROM pg_namespace UNION SELECT relname FROM pg_class ORDER BY 1";
+        let before = sql(objects);
+        let qualified = OWN_SQL.replace("EXISTS registers", "EXISTS public.registers");
+        for (workload, exit) in [(OWN_SQL, 0), (&qualified, 254)] {
+            let run = Scene::new(&namespace, SINGLE_POSTGRES, workload).run(&[]);
+            assert_eq!(run.exit, exit, "{}", run.story());
+            assert!(run.stderr.contains("in a new schema `splitbrain_*`"), "{}", run.stderr);
+            assert_eq!(sql(objects), before);
+            assert_eq!(sql("SELECT name FROM registers"), "theirs");
+        }
+    }
+
+    #[cfg(feature = "postgres")]
+    #[test]
+    #[ignore = "long: make test-all"]
+    fn the_schema_of_a_killed_run_is_dropped() {
+        use crate::support::holds_within;
+        let namespace = Namespace::new();
+        let _server = postgres(&namespace);
+        let has = |query: &str| !psql(&namespace, query).unwrap().is_empty();
+        let scene = Scene::new(&namespace, SINGLE_POSTGRES, &OWN_SQL.replace("1s", "60s"));
+        let (run, limit) = (scene.start(), std::time::Duration::from_secs(60));
+        let is_set_up = || has("SELECT 1 FROM pg_tables WHERE tablename = 'splitbrain_ready'");
+        assert!(holds_within(limit, is_set_up), "{}", run.stderr());
+        // Dropping it sends SIGKILL.
+        drop(run);
+        assert!(holds_within(limit, || !has(
+            "SELECT 1 FROM pg_namespace WHERE nspname LIKE 'splitbrain%'"
+        )));
+    }
+
+    #[cfg(feature = "postgres")]
+    #[test]
+    fn postgres_keeps_its_connections_and_its_tables() {
+        let namespace = Namespace::new();
+        let server = postgres(&namespace);
+        let sql = |text: &str| psql(&namespace, text);
         let tables = || sql("SELECT tablename FROM pg_tables WHERE schemaname = 'public'").unwrap();
-        let target = "{ driver: postgres, access: local, nodes: { n1: '127.0.0.1:5432' }, \
-                      postgres: { max-connections: 20 } }";
+        let target = SINGLE_POSTGRES;
 
         let (said, _) = run(&namespace, target, BANK);
         assert!(said.contains("connections  at most 20 per server"), "{said}");
@@ -128,6 +183,18 @@ mod sql {
         assert!(said.contains("connections  at most 64 per server"), "{said}");
         assert!(!history.contains("Too many connections") && !history.contains("error 1020"));
         run(&namespace, target, QUEUE);
+        let databases = sql("SHOW DATABASES").unwrap();
+        let denied = Scene::new(&namespace, target, OWN_SQL).run(&[]);
+        assert!(
+            denied.exit == 255 && denied.stderr.contains("Grant the user"),
+            "{}",
+            denied.stderr
+        );
+        assert!(!denied.stderr.contains("could not be deleted"), "{}", denied.stderr);
+        sql(r"GRANT ALL ON \`splitbrain\_%\`.* TO app").unwrap();
+        let own = Scene::new(&namespace, target, OWN_SQL).run(&[]);
+        assert_eq!(own.exit, 0, "{}", own.story());
+        assert_eq!(sql("SHOW DATABASES").unwrap(), databases);
         assert_eq!(sql("SHOW TABLES FROM splitbrain").unwrap(), "registers");
         assert_eq!(sql("SELECT name FROM splitbrain.registers").unwrap(), "theirs");
 

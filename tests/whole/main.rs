@@ -43,6 +43,8 @@ mod scenarios;
 mod scene;
 #[path = "../shared/mod.rs"]
 mod shared;
+#[cfg(feature = "postgres")]
+mod sql;
 mod support;
 mod triggers;
 mod tutorial;

@@ -87,6 +87,11 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
     let tables = tables.map(|tables| {
         format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
     });
+    let keys = format!("new keys with the prefix `splitbrain-`, {keys}");
+    let (keys, tables) = match target.extras().sql {
+        Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
+        None => (Some(keys), tables),
+    };
     let rows = [
         ("nodes", Some(nodes.join(", "))),
         ("not nodes", ignored),
@@ -95,7 +100,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         ("signals to", signalled),
         ("operations", Some(rate)),
         ("connections", connections),
-        ("keys", Some(format!("new keys with the prefix `splitbrain-`, {keys}"))),
+        ("keys", keys),
         ("preload", target.extras().data.preload.map(|preload| preload.to_string())),
         ("tables", tables),
     ];

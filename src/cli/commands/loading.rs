@@ -8,6 +8,7 @@ use std::path::Path;
 use splitbrain_checkers::history::Function;
 use splitbrain_injectors::{clock, disk};
 use splitbrain_targets::driver::Driver;
+use splitbrain_targets::sql::Dialect;
 use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, refuse};
@@ -21,6 +22,7 @@ use crate::plan::{
 use crate::sandbox::MemoryGroups;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
+use crate::workload::sql::SQL;
 
 /// What is to be run.
 pub struct Planned {
@@ -121,11 +123,11 @@ fn section_mistakes(
         accepted: mistake.accepted,
     };
     match splitbrain_targets::make_driver(driver, section, settings) {
-        Ok(driver) => Ok(Able {
-            operations: driver.operations(),
-            types: native_types(&*driver),
-            primary: driver.knows_primary(),
-        }),
+        Ok(made) => {
+            let mut types = native_types(&*made);
+            types.extend(Dialect::of_driver(driver).map(|_| SQL.name.to_string()));
+            Ok(Able { operations: made.operations(), types, primary: made.knows_primary() })
+        }
         // Has been said of the field `driver`.
         Err(DriverError::Unknown { .. }) => Err(Vec::new()),
         Err(DriverError::Mistakes(mistakes)) => Err(mistakes.into_iter().map(mistake).collect()),

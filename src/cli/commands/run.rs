@@ -15,8 +15,8 @@ use crate::report::terminal::terminal;
 use crate::run::console::Console;
 use crate::run::recording;
 use crate::sandbox::{self, Running, Side};
-use crate::store::RunFolder;
 use crate::store::node_data::NodeData;
+use crate::store::{RunFolder, SQL_ERRORS};
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 
@@ -132,6 +132,9 @@ fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, Stri
     let path = folder.path().display();
     if exit_code == i32::from(recording::ENDED_AT_ONCE) {
         return Some((Exit::Unknown, format!("aborted; the partial recording is in {path}")));
+    }
+    if folder.path().join(SQL_ERRORS).exists() {
+        return Some((Exit::BadArguments, "the workload was rejected before any fault".into()));
     }
     if exit_code != Exit::Valid as i32 {
         let why = match Signal::try_from(exit_code - 128) {

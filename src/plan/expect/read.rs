@@ -144,9 +144,11 @@ pub fn unfit(
             "the workload does not check `linearizable`",
             "add `linearizable` to `check`",
         ),
-        Needs::Convergent if is_loss && !workload.data_type.stores_data() => {
-            (false, "this type stores no data", "use another `type`, or remove the limit")
-        }
+        Needs::Convergent if is_loss && !workload.data_type.stores_data() => (
+            false,
+            "this type does not track acknowledged writes",
+            "use another `type`, or remove the limit",
+        ),
         Needs::Convergent if is_loss => (
             unclear.phases || workload.phases.iter().any(Phase::is_settle),
             "there are no final reads without a `settle` phase",

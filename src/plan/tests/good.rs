@@ -210,6 +210,7 @@ fn every_built_in_workload_loads() {
                 "http: { read: { method: GET } }",
                 "",
             ),
+            "sql" => super::sql::target(),
             _ => TARGET.to_string(),
         };
         let request = Request {

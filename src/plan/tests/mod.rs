@@ -13,6 +13,7 @@ mod own_target;
 mod recipes;
 mod refused;
 mod schedule;
+mod sql;
 mod stored;
 mod timing;
 mod together;
@@ -68,7 +69,7 @@ members: { remove: \"store remove {node} --at {at}\", start: \"rm {data}/db; {st
 pub fn registry<'a>(targets: &'a [(&'a str, &'a str)]) -> Registry<'a> {
     Registry {
         targets,
-        drivers: &["http", "redis", "zookeeper", "sql"],
+        drivers: &["http", "redis", "zookeeper", "sql", "postgres"],
         check_section: &check_section,
         find_container: &|_, name| match name {
             "store-1" => Ok((71, Some([172, 18, 0, 2].into()))),
@@ -91,8 +92,11 @@ fn check_section(
             accepted: "GET".into(),
         }]);
     }
-    let types: &[&str] =
-        if driver == "sql" { &["bank", "list-append", "rw-register"] } else { &[] };
+    let types: &[&str] = match driver {
+        "sql" => &["bank", "list-append", "rw-register"],
+        "postgres" => &["sql"],
+        _ => &[],
+    };
     let types = types.iter().map(ToString::to_string).collect();
     Ok(Able { operations: vec![Function::Read, Function::Write], types, primary: true })
 }

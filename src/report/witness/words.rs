@@ -1,7 +1,7 @@
 //! The text in the bars of a counterexample, and the space that it needs.
 
-use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::history::{Operation, Outcome};
+use splitbrain_checkers::{abbreviate, invariants};
 
 use super::end;
 use crate::support::screen::wrap;
@@ -23,7 +23,8 @@ pub fn labels(operations: &[Operation]) -> Vec<Vec<String>> {
                 let steps = steps.split(", ").map(str::to_string);
                 [format!("T{}", position + 1)].into_iter().chain(steps).collect()
             }
-            (None, Some(key)) if has_keys => {
+            // Those of a SQL workload name themselves.
+            (None, Some(key)) if has_keys && invariants::describe(operation).is_none() => {
                 vec![format!("{}: {shown}", text::plain(&abbreviate::name(key)))]
             }
             (None, _) => vec![shown.clone()],

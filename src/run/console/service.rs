@@ -150,7 +150,8 @@ impl<'a> Service<'a> {
         let target = file.map_or(plan.request.target.clone(), |it| it.to_string_lossy().into());
         let about =
             "The faults of a `splitbrain up` session. Replay them with `splitbrain run FILE`.";
-        let text = plan::written(&plan.workload, &target, &plan.request.set, about);
+        let text = plan::written(&plan.workload, &target, &plan.request.set, about)
+            + &plan.target.extras().written();
         folder.write(WORKLOAD_FILE, text.as_bytes()).map_err(HarnessFault::unwritten)
     }
 

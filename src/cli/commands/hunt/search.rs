@@ -45,7 +45,8 @@ struct Search<'a> {
 struct Clusters {
     target: String,
     set: BTreeMap<usize, Vec<String>>,
-    data: crate::plan::data::Data,
+    /// Workload fields that the plan keeps with its target.
+    extras: String,
 }
 
 impl Search<'_> {
@@ -268,18 +269,17 @@ impl Clusters {
                 }
             }
         }
-        let data = target.extras().data;
+        let extras = target.extras().written();
         let is_file = target.folder.is_some();
         let path = is_file.then(|| std::path::absolute(&request.target).ok()).flatten();
         let path = path.map(|path| path.to_string_lossy().into_owned());
-        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set, data }
+        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set, extras }
     }
 
     /// The workload with its target.
     fn written(&self, case: &Case, about: &str) -> String {
         let set = self.set.get(&case.nodes.len()).map_or(&[][..], Vec::as_slice);
-        let data = self.data.fields().into_iter().map(|(name, value)| format!("{name}: {value}\n"));
-        written(&case.workload, &self.target, set, about) + &data.collect::<String>()
+        written(&case.workload, &self.target, set, about) + &self.extras
     }
 }
 

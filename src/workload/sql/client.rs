@@ -1,0 +1,224 @@
+//! Executes the transactions and invariants of a program.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::invariants::{self, FINAL, INVARIANT, SQL_ERROR, TRANSACTION};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::sql::{Access, Error, ErrorKind, Rows, Session};
+
+use super::condition::Variables;
+use super::program::{Effect, Program, Step, Transaction};
+use super::schema::session;
+use super::statement::{SqlMistake, Statement};
+
+/// The rows of a violated invariant that are recorded.
+const RECORDED_ROWS: usize = 10;
+
+/// The last table that the setup creates. A replica that has it has the whole setup, and cannot violate an
+/// invariant merely because it is still applying it.
+pub(super) const READY_TABLE: &str = "splitbrain_ready";
+
+/// A driver whose clients execute a program in a schema that has been set up. It has no registers.
+pub struct SqlDriver {
+    pub database: Arc<dyn Driver>,
+    pub program: Arc<Program>,
+    pub schema: String,
+}
+
+#[async_trait]
+impl Driver for SqlDriver {
+    async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
+        let session = session(&*self.database, cluster, node, Some(&self.schema))?;
+        Ok(Box::new(SqlClient { session, program: self.program.clone(), is_committing: false }))
+    }
+
+    async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
+        self.database.primary(cluster).await
+    }
+
+    fn operations(&self) -> Vec<Function> {
+        Vec::new()
+    }
+}
+
+struct SqlClient {
+    session: Box<dyn Session>,
+    program: Arc<Program>,
+    is_committing: bool,
+}
+
+#[async_trait]
+impl Client for SqlClient {
+    async fn request(&mut self, request: &Request) -> Reply {
+        self.is_committing = false;
+        let (program, name) = (self.program.clone(), &*request.key);
+        let transaction = program.transactions.iter().find(|it| it.name == name);
+        let invariant = program.invariants.iter().find(|(it, _)| it == name);
+        match (request.f.as_str(), transaction, invariant) {
+            (TRANSACTION, Some(transaction), _) => self.transact(transaction, &request.value).await,
+            (INVARIANT, _, Some((_, query))) => self.check(query, &request.value).await,
+            // The readiness probe.
+            ("read", ..) => {
+                let sql = format!("SELECT 1 FROM {READY_TABLE}");
+                let read = read(&mut *self.session, Access::Read, &sql, 0).await;
+                read.map_or_else(|error| Reply::Fail(error.message), |_| Reply::Ok(Value::Nil))
+            }
+            (f, ..) => Reply::Fail(format!("`type: sql` does not support `{f}` of `{name}`")),
+        }
+    }
+
+    fn changed_nothing(&self) -> bool {
+        !self.is_committing
+    }
+}
+
+impl SqlClient {
+    async fn transact(&mut self, transaction: &Transaction, parameters: &Value) -> Reply {
+        let failure = match run(&mut *self.session, transaction, parameters).await {
+            Ok(Some(output)) => {
+                self.is_committing = true;
+                match self.session.commit().await {
+                    Ok(()) => return Reply::Ok(output),
+                    Err(error) if error.is_indeterminate => return Reply::Info(error.message),
+                    Err(error) => Some(Failure { statement: None, error }),
+                }
+            }
+            ended => {
+                self.session.rollback().await;
+                ended.err()
+            }
+        };
+        match failure {
+            // The database responded and nothing changed, as with a compare-and-set that does not match.
+            None => Reply::Mismatch,
+            Some(failure) if failure.error.kind == ErrorKind::Constraint => Reply::Mismatch,
+            Some(failure) => failure.reply(&self.program.file),
+        }
+    }
+
+    async fn check(&mut self, query: &Statement, input: &Value) -> Reply {
+        // A lagging replica could hide a violation from the final check.
+        let access = if *input == FINAL.into() { Access::ReadPrimary } else { Access::Read };
+        match read(&mut *self.session, access, &query.sql, RECORDED_ROWS).await {
+            Ok(rows) => Reply::Ok(invariants::returned(rows.count, &rows.columns, rows.first)),
+            Err(error) => Failure { statement: Some(query), error }.reply(&self.program.file),
+        }
+    }
+}
+
+/// An error, and the statement that it occurred in if that is known.
+pub(super) struct Failure<'p> {
+    pub statement: Option<&'p Statement>,
+    pub error: Error,
+}
+
+impl Failure<'_> {
+    pub fn mistake(&self) -> Option<SqlMistake> {
+        let Error { position, message, .. } = &self.error;
+        Some(self.statement?.mistake(position.unwrap_or(0), message, ""))
+    }
+
+    fn reply(self, file: &str) -> Reply {
+        match self.error.kind {
+            ErrorKind::Conflict => Reply::Mismatch,
+            ErrorKind::Server | ErrorKind::Connection => Reply::Fail(self.error.message),
+            _ => {
+                let line = self.mistake().map(|it| format!(":{}", it.line)).unwrap_or_default();
+                Reply::Fail(format!("{SQL_ERROR}{file}{line}: {}", self.error.message))
+            }
+        }
+    }
+}
+
+/// Runs a query in a read-only transaction. Its rows count only if that commits: a serializable server may
+/// still reject the snapshot.
+pub(super) async fn read(
+    session: &mut dyn Session,
+    access: Access,
+    sql: &str,
+    limit: usize,
+) -> Result<Rows, Error> {
+    let rows = match session.begin(access, &[sql]).await {
+        Ok(()) => session.query(sql, &[], limit).await,
+        Err(error) => Err(error),
+    };
+    match rows {
+        Ok(_) => session.commit().await?,
+        Err(_) => session.rollback().await,
+    }
+    rows
+}
+
+/// Runs a transaction up to its end, which is left to the caller. Returns its output, or `None` if it
+/// reached a `ROLLBACK`.
+pub(super) async fn run<'p>(
+    session: &mut dyn Session,
+    transaction: &'p Transaction,
+    parameters: &Value,
+) -> Result<Option<Value>, Failure<'p>> {
+    let steps = &transaction.steps;
+    let sent = steps.iter().filter(|step| step.effect != Effect::RollsBack);
+    let statements: Vec<&str> = sent.map(|step| &*step.statement.sql).collect();
+    let begun = session.begin(Access::Write, &statements).await;
+    begun.map_err(|error| Failure { statement: None, error })?;
+    let mut variables = variables(parameters);
+    let (mut results, mut changed) = (Vec::new(), 0);
+    let mut is_counted = steps.iter().any(|step| step.effect == Effect::Writes);
+    for step in steps {
+        if step.condition.as_ref().is_some_and(|condition| !condition.holds(&variables)) {
+            continue;
+        }
+        if !step.delay.is_zero() {
+            tokio::time::sleep(step.delay).await;
+        }
+        if step.effect == Effect::RollsBack {
+            return Ok(None);
+        }
+        let failure = |error| Failure { statement: Some(&step.statement), error };
+        let Rows { count, mut first, .. } =
+            query(session, step, &variables).await.map_err(failure)?;
+        changed += if step.effect == Effect::Writes { count } else { 0 };
+        is_counted &= step.effect != Effect::MayWrite;
+        let row = first.pop().unwrap_or_else(|| vec![Value::Nil; step.into.len()]);
+        let count = step.rows.iter().map(|name| (name, Value::Int(count as i64)));
+        for (name, value) in step.into.iter().zip(row).chain(count) {
+            results.push(Value::pair(name.as_str().into(), value.clone()));
+            variables.insert(name, value);
+        }
+    }
+    Ok(Some(invariants::committed((is_counted || changed > 0).then_some(changed), results)))
+}
+
+fn variables(parameters: &Value) -> Variables<'_> {
+    let Value::List(pairs) = parameters else { return Variables::new() };
+    let variables = pairs.iter().filter_map(|pair| match pair.as_pair()? {
+        (Value::Text(name), value) => Some((&**name, value.clone())),
+        _ => None,
+    });
+    variables.collect()
+}
+
+async fn query(
+    session: &mut dyn Session,
+    step: &Step,
+    variables: &Variables<'_>,
+) -> Result<Rows, Error> {
+    let value = |(name, _): (&str, usize)| variables.get(name).cloned().unwrap_or_default();
+    let values: Vec<Value> = step.statement.parameters().map(value).collect();
+    let rows = session.query(&step.statement.sql, &values, step.into.len().min(1)).await?;
+    rows.first.first().map_or(Ok(()), |row| fits_into(step, row.len()))?;
+    Ok(rows)
+}
+
+/// Checks that the step has as many result columns as `into` has names.
+pub(super) fn fits_into(step: &Step, columns: usize) -> Result<(), Error> {
+    let names = step.into.len();
+    if names == 0 || names == columns {
+        return Ok(());
+    }
+    let columns = crate::support::text::count(columns, "column", "columns");
+    let message = format!("the statement returns {columns}, but `into` names {names}");
+    Err(Error { kind: ErrorKind::Invalid, ..Error::unsent(message) })
+}

@@ -1,0 +1,74 @@
+//! Generates the operations of a program: which transaction or invariant, with which parameters.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use rand::seq::IndexedRandom;
+use rand::{Rng, RngCore};
+use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::invariants::{FINAL, INVARIANT, TRANSACTION};
+use splitbrain_targets::driver::Request;
+
+use super::program::{Program, Transaction};
+use super::script::{Generator, Parameter};
+
+/// The first `unique` value, above the identifiers that `setup` is likely to insert.
+const FIRST_UNIQUE: i64 = 1_000_000;
+
+pub struct Requests {
+    program: Arc<Program>,
+    next_unique: AtomicI64,
+    is_read_only: bool,
+}
+
+impl Requests {
+    pub fn new(program: Arc<Program>) -> Requests {
+        Requests { program, next_unique: FIRST_UNIQUE.into(), is_read_only: false }
+    }
+
+    /// Only invariants. The warm-up shares the tables and is not recorded, so it must not change them.
+    pub fn read_only(self) -> Requests {
+        Requests { is_read_only: true, ..self }
+    }
+
+    /// A transaction or an invariant, as `f` says.
+    pub fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request {
+        const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
+        let Program { transactions, invariants, .. } = &*self.program;
+        if f.as_str() == INVARIANT || self.is_read_only {
+            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, Value::Nil);
+        }
+        let weight = |transaction: &Transaction| u64::from(transaction.weight);
+        let transaction = transactions.choose_weighted(random, weight).expect(CHECKED);
+        request(TRANSACTION, &transaction.name, self.parameters(transaction, random))
+    }
+
+    /// The final check of each invariant.
+    pub fn final_checks(&self) -> Vec<Request> {
+        let invariants = self.program.invariants.iter();
+        invariants.map(|(name, _)| request(INVARIANT, name, FINAL.into())).collect()
+    }
+
+    /// `[[name value] ...]`.
+    pub(super) fn parameters(&self, transaction: &Transaction, random: &mut dyn RngCore) -> Value {
+        Value::list(transaction.parameters.iter().map(|Parameter { name, generator }| {
+            let value = match generator {
+                Generator::Range(least, most) => Value::Int(random.random_range(*least..=*most)),
+                Generator::OneOf(values) => values.choose(random).cloned().unwrap_or_default(),
+                Generator::Unique => Value::Int(self.next_unique.fetch_add(1, Ordering::Relaxed)),
+                Generator::Uuid => uuid(random.random()).as_str().into(),
+            };
+            Value::pair(name.as_str().into(), value)
+        }))
+    }
+}
+
+fn request(f: &str, name: &str, value: Value) -> Request {
+    Request { f: Function::from_name(f), key: name.into(), value }
+}
+
+/// A version 4 UUID.
+fn uuid(bits: u128) -> String {
+    let hex = format!("{bits:032x}");
+    format!("{}-{}-4{}-8{}-{}", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..])
+}

@@ -1,0 +1,108 @@
+//! The SQL of a workload as it was written, with its line numbers. It is stored in `plan.yaml`.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Value;
+use splitbrain_checkers::invariants;
+
+use crate::support::duration;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Script {
+    /// The workload file, as the user named it.
+    pub file: String,
+    pub setup: Vec<Text>,
+    pub transactions: Vec<Transaction>,
+    pub invariants: Vec<Invariant>,
+}
+
+/// A string of the workload file.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Text {
+    pub text: String,
+    /// The line of the file on which it starts, from 1.
+    pub line: usize,
+    /// For each following line of the file, the byte of `text` at which it starts. YAML may have folded
+    /// the line breaks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub breaks: Vec<usize>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Transaction {
+    pub name: String,
+    pub weight: u32,
+    pub parameters: Vec<Parameter>,
+    pub steps: Vec<Step>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Parameter {
+    pub name: String,
+    pub generator: Generator,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Generator {
+    /// Uniform, including both ends.
+    Range(i64, i64),
+    OneOf(Vec<Value>),
+    /// An integer that occurs once in the run.
+    Unique,
+    Uuid,
+}
+
+/// An item of `statements`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Step {
+    pub sql: Text,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub condition: Option<Text>,
+    /// The variables for the columns of the first row.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub into: Vec<String>,
+    /// The variable for the row count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rows: Option<String>,
+    /// How long the client waits before it sends the statement.
+    #[serde(with = "duration", default, skip_serializing_if = "Duration::is_zero")]
+    pub delay: Duration,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Invariant {
+    pub name: String,
+    pub query: Text,
+}
+
+impl Script {
+    /// Whether there is a transaction to run and an invariant to check.
+    pub fn is_complete(&self) -> bool {
+        self.transactions.iter().any(|it| it.weight > 0) && !self.invariants.is_empty()
+    }
+
+    /// The checker's initial value: the transactions and invariants that a run has to execute.
+    pub fn declared(&self) -> Value {
+        let transactions = self.transactions.iter().filter(|it| it.weight > 0);
+        let invariants = self.invariants.iter().map(|it| &*it.name);
+        invariants::declared(transactions.map(|it| &*it.name), invariants)
+    }
+}
+
+impl Text {
+    /// The number of the file's line that has this byte, and the part of the text on that line.
+    pub fn line_at(&self, byte: usize) -> (usize, &str) {
+        let passed = self.breaks.partition_point(|&start| start <= byte);
+        let start = passed.checked_sub(1).map_or(0, |line| self.breaks[line]);
+        let end = self.breaks.get(passed).copied().unwrap_or(self.text.len());
+        (self.line + passed, self.text.get(start..end).unwrap_or_default().trim())
+    }
+}
