@@ -1,5 +1,7 @@
 //! Everything that a layer can do to a link, and what it counted.
 
+use serde::{Deserialize, Serialize};
+
 use super::quality::{Counted, Quality};
 
 /// The most packets that `hold` keeps per link. Later ones are dropped and counted as [`Counted::full`].
@@ -8,7 +10,7 @@ pub const HOLD_LIMIT: usize = 10_000;
 /// A [`Quality`], plus the faults that hold packets or act on TCP connections.
 ///
 /// A TCP *message* is a segment with the PSH flag, which Linux sets on the last segment of a write.
-#[derive(Debug, Clone, Default, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Impairment {
     pub quality: Quality,
@@ -28,7 +30,7 @@ impl From<Quality> for Impairment {
 }
 
 /// What one layer counted on one link.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Tally {
     /// The packets that reached this layer, probes included.

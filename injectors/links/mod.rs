@@ -20,7 +20,7 @@
 //! A link can have several layers of faults, and a packet passes through them in order. [`Links::impair`]
 //! can also hold packets, reset TCP connections and lose responses. If the process exits, the packets in
 //! the queues are dropped and later ones pass. The iptables rules stay, so use network namespaces that are
-//! destroyed with the process.
+//! destroyed with the process, or install and remove the [rules](queue_rules) yourself.
 
 mod blackholes;
 mod impairment;
@@ -39,7 +39,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use nix::sched::{CloneFlags, setns};
 
@@ -47,7 +47,7 @@ pub use impairment::{HOLD_LIMIT, Healed, Impairment, Tally};
 use line::Line;
 pub use quality::{BACKLOG, Counted, Flaky, OVERTAKEN, Quality};
 use rules::Source;
-pub use rules::{CHAIN, RulesError};
+pub use rules::{CHAIN, RulesError, queue_rules};
 use worker::{Engine, Gate, Shared};
 
 /// A node whose incoming links can be degraded.
@@ -64,7 +64,7 @@ pub struct Receiver {
 pub struct Link {
     /// The receiver's index.
     pub to: usize,
-    /// The sender's addresses.
+    /// The sender's addresses. Empty if the caller installs the link's [rules](queue_rules).
     pub sources: Vec<IpAddr>,
 }
 
@@ -206,6 +206,17 @@ impl Links {
             links.extend(tally.map(|tally| (link, tally)));
         }
         Ok(Healed { links, missed: engine.missed() - layer.missed })
+    }
+
+    /// Removes all layers and delivers every held or delayed packet at once. Healing such a layer returns
+    /// no counts.
+    ///
+    /// # Errors
+    /// If the kernel rejects a verdict.
+    pub fn flush(&self) -> Result<(), LinksError> {
+        let (mut engine, now) = self.shared.lock();
+        engine.remove_all(now).map_err(ended)?;
+        engine.release(Duration::MAX).map(drop).map_err(ended)
     }
 
     /// Removes all layers and the iptables rules, and waits for the packets in flight.

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 /// The faults of one direction of a link. The default has none.
-#[derive(Debug, Clone, Default, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Quality {
     /// One-way delay.
     pub delay: Duration,
@@ -33,7 +35,7 @@ impl Quality {
 }
 
 /// A flapping link. It starts down.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flaky {
     pub up: Duration,
     pub down: Duration,
@@ -68,7 +70,7 @@ pub(super) fn time_for(bytes: u64, bits_per_second: u64) -> Duration {
 }
 
 /// The packet counts of one link.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counted {
     pub packets: u64,
     /// Dropped by `loss`.

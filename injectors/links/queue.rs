@@ -27,9 +27,11 @@ const LENGTH: u32 = 100_000;
 const IDLE_FLAGS: u32 = (libc::NFQA_CFG_F_FAIL_OPEN | libc::NFQA_CFG_F_GSO) as u32;
 /// Bytes that may wait in the socket, if we may have so many.
 const BUFFER: usize = 64 << 20;
-/// Messages that are read at once, and the longest.
+/// Messages that are read at once.
 const BATCH: usize = 32;
-const MESSAGE: usize = 1 << 16;
+/// The largest IP packet, which the loopback device carries unsegmented, and its message.
+const PACKET: u32 = 0xffff;
+const MESSAGE: usize = PACKET as usize + 4096;
 /// Verdicts are sent when they take so many bytes, or when there is nothing else to do.
 const VERDICTS: usize = 16 << 10;
 
@@ -100,12 +102,13 @@ impl Queues {
         let next = links.iter().map(|link| (*link, 1)).collect();
         let queues = Queues { socket, verdicts: Vec::new(), next, missed: 0 };
         let bind = [libc::NFQNL_CFG_CMD_BIND as u8, 0, 0, 0];
-        let mut whole_packets = (MESSAGE as u32 - 1).to_be_bytes().to_vec();
+        let mut whole_packets = PACKET.to_be_bytes().to_vec();
         whole_packets.push(libc::NFQNL_COPY_PACKET as u8);
         for &link in links {
             queues.configure(link, &[(libc::NFQA_CFG_CMD, &bind)])?;
-            queues.configure(link, &[(libc::NFQA_CFG_PARAMS, &whole_packets)])?;
+            // Rules may lead here already. A queue takes no packet before it has its parameters.
             queues.bypass(link)?;
+            queues.configure(link, &[(libc::NFQA_CFG_PARAMS, &whole_packets)])?;
             queues.check()?;
         }
         Ok(queues)

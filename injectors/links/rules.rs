@@ -53,14 +53,26 @@ const FAMILIES: [Family; 2] =
     [("iptables-restore", IpAddr::is_ipv4), ("ip6tables-restore", IpAddr::is_ipv6)];
 
 fn install_text(sources: &[Source]) -> String {
+    let selectors = sources.iter().map(|(source, link)| (format!("-s {source}"), *link));
     let mut text = format!("*mangle\n:{CHAIN} - [0:0]\n-I INPUT 1 -j {CHAIN}\n");
-    let _ = writeln!(text, "-A {CHAIN} -m mark --mark {MARK} -j RETURN");
-    for (source, link) in sources {
-        let queue = number(*link);
-        let _ =
-            writeln!(text, "-A {CHAIN} -s {source} -j NFQUEUE --queue-num {queue} --queue-bypass");
+    for rule in queue_rules(selectors) {
+        let _ = writeln!(text, "-A {CHAIN} {rule}");
     }
     text + "COMMIT\n"
+}
+
+/// The rules of a chain in `mangle INPUT` that send packets to the queues, without the leading `-A CHAIN`.
+/// Each selector is an iptables match with the index of its link. Packets pass while no process serves
+/// their queue.
+///
+/// # Panics
+/// If an index is above 65,458.
+pub fn queue_rules(selectors: impl IntoIterator<Item = (String, usize)>) -> Vec<String> {
+    let mut rules = vec![format!("-m mark --mark {MARK} -j RETURN")];
+    rules.extend(selectors.into_iter().map(|(selector, link)| {
+        format!("{selector} -j NFQUEUE --queue-num {} --queue-bypass", number(link))
+    }));
+    rules
 }
 
 fn restore(program: &'static str, text: &str) -> Result<(), RulesError> {

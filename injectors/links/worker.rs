@@ -117,7 +117,7 @@ impl Engine {
     }
 
     /// Delivers the packets that are due. Returns when the next one is.
-    fn release(&mut self, now: Duration) -> io::Result<Option<Duration>> {
+    pub fn release(&mut self, now: Duration) -> io::Result<Option<Duration>> {
         let mut next = None;
         for &link in &self.diverted {
             let (gate, lane) = &mut self.lanes[link];
