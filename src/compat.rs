@@ -89,7 +89,7 @@ pub mod faults {
                 seed,
                 nodes,
                 cluster,
-                links,
+                links: links.map(|links| links as _),
                 partition: None,
                 admin: None,
             })

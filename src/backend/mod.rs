@@ -14,9 +14,8 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::ClientClock;
 
 use crate::faults::partition::Partitioner;
-use crate::faults::{Capabilities, Servers};
+use crate::faults::{Capabilities, Impairer, Servers};
 use crate::plan::NodePlan;
-use crate::sandbox::SandboxLinks;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use cluster::RunningNode;
@@ -47,8 +46,8 @@ pub(crate) struct Handles {
     pub capabilities: Capabilities,
     pub nemesis: Arc<dyn Partitioner>,
     pub servers: Servers,
-    /// `None` for an attached cluster.
-    pub links: Option<Arc<SandboxLinks>>,
+    /// `None` for an attached cluster whose plan has no link fault.
+    pub links: Option<Arc<dyn Impairer>>,
     /// Empty for an attached cluster.
     pub nodes: Vec<Arc<RunningNode>>,
 }

@@ -14,6 +14,7 @@ impl CommandLine {
             AnyCommand::Up(arguments) => commands::up::up(&arguments, self.verbose),
             AnyCommand::Inject(arguments) => commands::control::inject(&arguments),
             AnyCommand::Status(arguments) => commands::control::status(&arguments),
+            AnyCommand::LinkAgent { check } => commands::link_agent::link_agent(check),
             AnyCommand::Revert(arguments) => commands::control::revert(&arguments),
         }
     }

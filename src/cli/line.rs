@@ -39,6 +39,13 @@ pub enum AnyCommand {
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
     #[command(display_order = 3)]
     Audit(Box<AuditArguments>),
+    /// Serve the link faults of a run on an existing cluster
+    #[command(hide = true)]
+    LinkAgent {
+        /// Only test whether this host supports them
+        #[arg(long)]
+        check: bool,
+    },
     /// Start a cluster and keep it up, to inject faults by hand
     ///
     /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and

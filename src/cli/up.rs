@@ -29,7 +29,7 @@ pub struct UpArguments {
     #[arg(long, value_name = "FAULT")]
     pub allow: Vec<String>,
     /// Do not simulate disks and clocks. Servers run faster, but power cuts, disk faults and clock
-    /// skew are not available
+    /// skew are not available. On an existing cluster, do not prepare for link faults
     #[arg(long)]
     pub native: bool,
     /// Seed for all random choices [default: random]

@@ -3,6 +3,7 @@
 use splitbrain_checkers::history::Name;
 
 use super::{FaultSpec, RecoveredBy};
+use crate::sandbox::hosts::CLIENTS;
 
 /// Something that only some backends can do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,6 +14,8 @@ pub(crate) enum Capability {
     Recipe,
     /// Clients have addresses of their own, so a fault can select their packets.
     ClientHosts,
+    /// The nodes use this host's kernel, whose packet queues splitbrain can serve.
+    Queues,
 }
 
 /// The capabilities that a backend declares. The planner and the session both check them.
@@ -20,12 +23,26 @@ pub(crate) enum Capability {
 pub(crate) struct Capabilities(&'static [Capability]);
 
 impl Capabilities {
-    pub const SANDBOX: Capabilities =
-        Capabilities(&[Capability::Recipe, Capability::Teardown, Capability::ClientHosts]);
-    pub const ATTACHED: Capabilities = Capabilities(&[]);
+    pub const SANDBOX: Capabilities = Capabilities(&[
+        Capability::Recipe,
+        Capability::Teardown,
+        Capability::ClientHosts,
+        Capability::Queues,
+    ]);
+
+    /// Those of an attached cluster. `is_remote`: it is reached by ssh.
+    pub fn attached(is_remote: bool) -> Capabilities {
+        Capabilities(if is_remote { &[] } else { &[Capability::Queues] })
+    }
 
     /// Why the backend cannot inject this fault, if it cannot.
     pub fn rejection(self, spec: &FaultSpec, cluster: &[Name]) -> Option<String> {
+        if spec.is_link() && cluster.iter().any(|node| node.as_str() == CLIENTS) {
+            return Some(format!(
+                "`{}` is not supported with a node named `{CLIENTS}`",
+                spec.fault
+            ));
+        }
         let missing =
             required(spec, cluster).into_iter().find(|required| !self.0.contains(required))?;
         Some(match missing {
@@ -41,6 +58,11 @@ impl Capabilities {
             Capability::ClientHosts => "`clients` is not supported on an existing cluster: the \
                                         clients share their address with other programs"
                 .into(),
+            Capability::Queues => format!(
+                "`{}` is not supported over ssh: it requires nodes on this host (`access: local`, \
+                 `namespace` or `docker`)",
+                spec.fault
+            ),
         })
     }
 }
@@ -61,5 +83,6 @@ fn required(spec: &FaultSpec, cluster: &[Name]) -> Vec<Capability> {
     // A one-off command leaves nothing to revert.
     let is_one_off = spec.is_brief() && spec.kind().is_some_and(|kind| kind.is_command());
     let teardown = (is_unrecovered && !is_one_off).then_some(Capability::Teardown);
-    teardown.into_iter().chain(client_hosts).chain(recipe).collect()
+    let queues = spec.is_link().then_some(Capability::Queues);
+    teardown.into_iter().chain(queues).chain(client_hosts).chain(recipe).collect()
 }

@@ -3,7 +3,6 @@
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
-use super::link::LINK;
 use super::{Choice, FaultSpec, FaultTarget};
 use crate::sandbox::hosts::{CLIENTS, is_clients};
 
@@ -12,7 +11,7 @@ impl FaultSpec {
     pub(crate) fn names_clients(&self, cluster: &[Name]) -> bool {
         let is_named = match &self.target {
             FaultTarget::Links(shape) => shape.names().iter().any(|name| name.as_str() == CLIENTS),
-            FaultTarget::Nodes(_) if self.fault != LINK.name => return false,
+            FaultTarget::Nodes(_) if !self.is_link() => return false,
             FaultTarget::Nodes(Choice::Nodes(nodes)) => {
                 nodes.iter().any(|name| name.as_str() == CLIENTS)
             }

@@ -9,8 +9,7 @@ use tokio::time::Instant;
 
 use super::admin::AdminContext;
 use super::partition::{ActivePartitions, Cut};
-use super::{Options, Server, Servers};
-use crate::sandbox::SandboxLinks;
+use super::{Impairer, Options, Server, Servers};
 
 /// The context in which a fault is injected.
 #[derive(Clone)]
@@ -22,8 +21,8 @@ pub(crate) struct FaultContext {
     pub nodes: Vec<Name>,
     /// All nodes, in cluster order.
     pub cluster: Servers,
-    /// The links between the nodes. `None` for an attached cluster.
-    pub links: Option<Arc<SandboxLinks>>,
+    /// The links between the nodes. `None` for an attached cluster whose plan has no link fault.
+    pub links: Option<Arc<dyn Impairer>>,
     /// For a partition: the links to block, and the partitions that are in effect.
     pub partition: Option<(Cut, Arc<ActivePartitions>)>,
     /// The operations of the recipe. `None` outside a session.

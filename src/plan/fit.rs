@@ -104,6 +104,8 @@ pub struct Cluster {
     pub names: bool,
     /// It runs already: its processes are somebody else's.
     pub attached: bool,
+    /// Its nodes are reached by ssh.
+    pub remote: bool,
 }
 
 /// A broken rule.

@@ -329,6 +329,11 @@ impl Target {
         self.nodes.iter().any(|node| !matches!(node.site, Site::Sandbox(_)))
     }
 
+    /// Whether the nodes are reached by ssh.
+    pub(crate) fn is_remote(&self) -> bool {
+        self.nodes.iter().any(|node| node.site.is_remote())
+    }
+
     /// Whether the nodes are processes of this host that share its addresses.
     pub fn is_local(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.site, Site::Local { .. }))

@@ -40,6 +40,11 @@ impl Site {
         !matches!(self, Site::Sandbox(Server { ready: None, .. }))
     }
 
+    /// Whether the node is reached by ssh.
+    pub(crate) fn is_remote(&self) -> bool {
+        matches!(self, Site::Ssh(_))
+    }
+
     /// The process whose network namespace the node has, if it is on this host with one of its own.
     pub fn namespace_process(&self) -> Option<u32> {
         match self {

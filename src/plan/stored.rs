@@ -57,6 +57,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         admin: super::admin::declared_in(target),
         names: true,
         attached: target.is_attached(),
+        remote: target.is_remote(),
     };
     let mistake = |steps: &[String], message: String, accepted: String| Mistake {
         place: Place::new(&source, tree.find(steps)),

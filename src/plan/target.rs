@@ -210,6 +210,7 @@ impl Recipe {
                 .collect(),
             names: layer.names == Some(true),
             attached: self.attached.is_some(),
+            remote: self.attached.iter().flat_map(|it| &it.nodes).any(|it| it.site.is_remote()),
         }
     }
 

@@ -32,7 +32,7 @@ pub use clock::{NodeClock, Reading};
 pub use disk::{NodeDisk, serve_disk};
 pub use enter::{Inside, Side, enter, throwaway};
 pub use links::{LinkSeen, QualityError, SandboxLinks, Worse, try_links};
-pub(crate) use links::{Observed, ObservedLink};
+pub(crate) use links::{Observed, ObservedLink, ProbedLinks, all_links, try_queue};
 pub use memory::{LIMIT as MEMORY, MemoryGroup, MemoryGroups, Neighbour, heal_memory_groups};
 pub use network::{Network, NetworkError};
 pub use node::NodeEntry;

@@ -200,8 +200,9 @@ fn pauses_kills_and_stops_of_a_service_may_overlap() {
     });
 }
 
-#[test]
-fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
+/// Runs `work` on a scene with these phases, in which n2 is a container that gets a new network
+/// namespace with each restart.
+fn with_container(phases: &[&str], work: impl FnOnce(&Scene<'_>, &Receiver<Duration>)) {
     let _groups = Groups::new();
     let network = Network::of(3);
     let mut cluster = etcd_in_namespaces(&network);
@@ -217,10 +218,8 @@ fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
         server
     };
     let tell = |id: u32| fs::write(&file, id.to_string()).unwrap();
-    let scene = Scene::new(network.controller(), &target, &light(&PHASES));
-    let server = watched(server, &cluster.addresses[1], again, tell, |down| {
-        check(&scene, down, "container etcd-2 (n2)")
-    });
+    let scene = Scene::new(network.controller(), &target, &light(phases));
+    let server = watched(server, &cluster.addresses[1], again, tell, |down| work(&scene, down));
     let later = later.into_inner().unwrap();
     let is_free = || {
         let all = network.nodes().iter().chain(&later);
@@ -228,6 +227,31 @@ fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
     };
     assert!(holds_within(Duration::from_secs(2), is_free), "something is left");
     drop(server);
+}
+
+#[test]
+fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
+    with_container(&PHASES, |scene, down| check(scene, down, "container etcd-2 (n2)"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn link_faults_follow_a_restarted_container_unless_they_overlap_the_restart() {
+    let phases = [
+        "healthy: 1s",
+        "{ faults: [{ link: { delay: 20ms } }, { kill: n2, from: 1s, for: 1s }], for: 6s }",
+        "healthy: 2s",
+        "{ faults: [{ link: { delay: 50ms } }, { partition: { isolate: n2 }, from: 1s }], for: 4s }",
+        "healthy: 1s",
+    ];
+    with_container(&phases, |scene, _| {
+        let run = scene.run(&[]);
+        assert_eq!(run.exit, 2, "{}", run.story());
+        run.assert_cuts(1);
+        let links = run.faults().into_iter().filter(|fault| fault["fault"] == "link");
+        let doubts: Vec<String> = links.map(|it| it["effect"]["unverified"].to_string()).collect();
+        assert!(doubts[0].contains("n2 restarted") && doubts[1] == "null", "{doubts:?}");
+    });
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::fmt::Debug;
 use std::fs;
-use std::process::Stdio;
 use std::slice;
 use std::time::Duration;
 
@@ -153,8 +152,15 @@ impl Foreign {
     /// Whether a program beside a node can connect to another one, both counted from 0. Where nodes share
     /// a machine, it is in the group of its node, if that has one.
     pub fn connects(&self, from: usize, to: usize) -> bool {
+        self.connect_time(from, to).is_some()
+    }
+
+    /// How long the handshake of [`Foreign::connects`] takes. `None` after a second.
+    pub fn connect_time(&self, from: usize, to: usize) -> Option<Duration> {
         const TRY: &str = "[ -z \"$2\" ] || echo $$ >$2/cgroup.procs || exit; \
-                           exec timeout 1 bash -c 'exec 3<>/dev/tcp/${0%:*}/${0#*:}' $1";
+                           exec timeout 1 bash -c 'began=${EPOCHREALTIME/[.,]/}; \
+                           exec 3<>/dev/tcp/${0%:*}/${0#*:} && \
+                           echo $((${EPOCHREALTIME/[.,]/} - began))' $1";
         let machines = self.ground.machines();
         let machine = machines.get(from).unwrap_or(&machines[0]);
         let end = format!("-n{}", from + 1);
@@ -162,7 +168,8 @@ impl Foreign {
         let group = groups.find(|group| group.to_string_lossy().ends_with(&end));
         let mut command = machine.command("sh");
         command.args(["-c", TRY, "connect"]).arg(&self.cluster.addresses[to]);
-        command.arg(group.unwrap_or_default()).stderr(Stdio::null()).status().unwrap().success()
+        let output = command.arg(group.unwrap_or_default()).output().unwrap();
+        String::from_utf8_lossy(&output.stdout).trim().parse().ok().map(Duration::from_micros)
     }
 
     /// Waits until the rules are in effect, which takes a while after the cut was recorded.

@@ -11,6 +11,7 @@ mod groups;
 mod holder;
 mod hosts;
 mod leaves;
+mod links;
 mod namespace;
 mod partitions;
 mod pauses;

@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 
 use crate::hosts::Hosts;
 use crate::namespace::{Namespace, Network};
-use crate::support::{ask, holds_within, need, succeed};
+use crate::support::{ask, holds_within, need, post, succeed};
 
 /// How long a server may take until it answers as it should.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -162,6 +162,31 @@ fn etcd(members: &[EtcdMember]) -> Cluster {
         });
     }
     Cluster { servers, addresses: members.iter().map(|member| member.client.clone()).collect() }
+}
+
+/// Three nodes of rqlite that differ only in their ports, with the table that its driver uses.
+pub fn rqlite_on_loopback(namespace: &Namespace) -> Cluster {
+    let address = |port: u16| format!("127.0.0.1:{port}");
+    let addresses: Vec<String> = (4001..=4003).map(address).collect();
+    let peers: Vec<String> = (4101..=4103).map(address).collect();
+    let start = |index: usize| {
+        let name = format!("n{}", index + 1);
+        let mut command = namespace.command("rqlited");
+        command
+            .env("PATH", splitbrain_targets::tools::search_path())
+            .args(["-node-id", &name, "-http-addr", &addresses[index], "-raft-addr", &peers[index]])
+            .args(["-bootstrap-expect", "3", "-join", &peers.join(","), "data"]);
+        Server::start(&name, &home(namespace, &name), &mut command)
+    };
+    let mut servers: Vec<Server> = (0..3).map(start).collect();
+    for (server, address) in servers.iter_mut().zip(&addresses) {
+        let status = || ask(namespace, address, "GET /readyz HTTP/1.0\r\n\r\n");
+        server.wait_until(|| status().is_some_and(|status| status.contains("leader ok")));
+    }
+    let table = r#"["CREATE TABLE registers (name TEXT PRIMARY KEY, value)"]"#;
+    let created = post(namespace, &addresses[0], "/db/execute", table).expect("a response");
+    assert!(created.contains("200 OK") && !created.contains("error"), "{created}");
+    Cluster { servers, addresses }
 }
 
 /// A Redis Cluster of three primaries with a replica each, which differ only in their ports.

@@ -96,7 +96,7 @@ struct Slow {
 /// Why no such run can be made with these nodes, if so.
 pub fn obstacle(target: &Target) -> Option<String> {
     if target.is_attached() {
-        return Some("link delays are not supported on an existing cluster".into());
+        return Some("`cost` is not supported on an existing cluster".into());
     }
     let is_alone = target.nodes.len() < 2;
     is_alone.then(|| format!("{} has only one node, so there are no links to delay", target.name))

@@ -21,6 +21,7 @@ use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
 use crate::plan::Site;
+pub(crate) use rights::as_root;
 
 /// What a program on a machine said.
 #[derive(Debug, Clone, PartialEq, Eq)]

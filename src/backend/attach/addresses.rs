@@ -10,7 +10,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
 use super::detours;
-use super::filter::{Filter, Restart, chain, way_to_chain};
+use super::filter::{Filter, Restart, chain, queues, way_to_chain, way_to_queues};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::sockets::NOT_IN_FILE;
 use crate::faults::partition::ruleset::{Ruleset, Selector};
@@ -147,6 +147,21 @@ impl Filter for AddressFilter {
         self.nodes.iter().map(rules).collect()
     }
 
+    fn way_to_queues(&self) -> Vec<Rules> {
+        self.nodes.iter().map(|node| Rules::of(&node.families, way_to_queues)).collect()
+    }
+
+    fn rules_with_queues(&self, blocked: &Ruleset) -> Vec<Rules> {
+        let names: Vec<Name> = self.nodes.iter().map(|node| node.plan.name.clone()).collect();
+        let rules = |node: &Addressed| {
+            Rules::of(&node.families, |family| {
+                chain(&self.rules_at(node, blocked, family))
+                    + &queues(&names, &self.selectors(node, family))
+            })
+        };
+        self.nodes.iter().map(rules).collect()
+    }
+
     fn attempts(&self) -> Vec<Vec<Attempt>> {
         let of = |from: &Addressed| {
             let others = self.nodes.iter().filter(|to| to.plan.name != from.plan.name);
@@ -178,19 +193,27 @@ impl Filter for AddressFilter {
 
 impl AddressFilter {
     fn rules_at(&self, to: &Addressed, blocked: &Ruleset, family: Family) -> Vec<String> {
-        let is_of = |ip: &&IpAddr| ip.is_ipv4() == (family == Family::Ipv4);
-        let login = to.login.iter().filter(|(ip, _)| is_of(&ip));
+        let login = to.login.iter().filter(|(ip, _)| is_of(ip, family));
         let mut rules: Vec<String> =
             login.map(|(ip, port)| format!("-s {ip} -p tcp --dport {port} -j RETURN")).collect();
+        rules.extend(blocked.rules(&self.selectors(to, family), family));
+        rules
+    }
+
+    /// The packets that a node receives from each node.
+    fn selectors(&self, to: &Addressed, family: Family) -> Vec<(Link, Selector)> {
         let mut selectors = Vec::new();
         for from in &self.nodes {
             let link = link(&from.plan.name, &to.plan.name);
-            let sources = from.addresses.iter().filter(is_of);
+            let sources = from.addresses.iter().filter(|ip| is_of(ip, family));
             selectors.extend(sources.map(|ip| (link.clone(), Selector::source(ip))));
         }
-        rules.extend(blocked.rules(&selectors, family));
-        rules
+        selectors
     }
+}
+
+fn is_of(ip: &IpAddr, family: Family) -> bool {
+    ip.is_ipv4() == (family == Family::Ipv4)
 }
 
 fn link(from: &Name, to: &Name) -> Link {
@@ -235,6 +258,26 @@ mod tests {
         ];
         assert_eq!(rules[1].ipv4, chain(&expected));
         assert_eq!(rules[1].ipv6, chain(&[format!("-s fd00::1 {drop}")]));
+    }
+
+    #[test]
+    fn the_receiver_queues_only_what_other_nodes_send() {
+        let nodes = vec![node(1, &["fd00::1"]), node(2, &[])];
+        let filter = AddressFilter { nodes, strangers: Vec::new() };
+        let rules = filter.rules_with_queues(&Ruleset::default());
+        let queued = |text: &str| -> Vec<String> {
+            let rules = text.lines().filter(|line| line.contains("NFQUEUE"));
+            rules.map(|rule| rule.replace("-A SPLITBRAIN_QUEUES ", "")).collect()
+        };
+        assert_eq!(
+            queued(&rules[0].ipv4),
+            ["-s 10.0.0.2 -j NFQUEUE --queue-num 78 --queue-bypass"]
+        );
+        assert_eq!(
+            queued(&rules[1].ipv4),
+            ["-s 10.0.0.1 -j NFQUEUE --queue-num 77 --queue-bypass"]
+        );
+        assert_eq!(queued(&rules[1].ipv6), ["-s fd00::1 -j NFQUEUE --queue-num 77 --queue-bypass"]);
     }
 
     #[test]

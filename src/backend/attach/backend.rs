@@ -44,12 +44,12 @@ impl Backend for Attached<'_> {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
         self.folder.become_latest().map_err(HarnessFault::unwritten)?;
         Ok(Handles {
-            capabilities: Capabilities::ATTACHED,
+            capabilities: Capabilities::attached(self.plan.target.is_remote()),
             servers: self.cluster.servers(self.plan).await.map_err(failed)?,
             nemesis: Arc::new(
                 self.cluster.partitioner(self.plan, clock, &self.folder.links()).await?,
             ),
-            links: None,
+            links: self.cluster.links.get().map(|links| Arc::clone(links) as _),
             nodes: Vec::new(),
         })
     }

@@ -3,15 +3,22 @@
 //! - `local`: processes that share addresses, by their control groups
 //! - `addresses`: nodes with a network namespace or a host of their own, by their addresses
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Link;
+use splitbrain_injectors::links::queue_rules;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use crate::faults::partition::rules::{CHAIN, table};
-use crate::faults::partition::ruleset::Ruleset;
-use crate::sandbox::Family;
+use crate::faults::partition::ruleset::{Ruleset, Selector};
+use crate::plan::{NodePlan, Site};
+use crate::sandbox::{Family, all_links};
+
+/// The chain in `mangle` that sends the packets between nodes to the queues of link faults.
+const QUEUES: &str = "SPLITBRAIN_QUEUES";
 
 /// For so many seconds after the last word from here a cut holds without anybody's help. The
 /// guards of the machines are a little quicker.
@@ -30,6 +37,12 @@ pub trait Filter: Send + Sync {
 
     /// The whole content of our chain that blocks `blocked` and nothing else, for each keeper.
     fn rules(&self, blocked: &Ruleset) -> Vec<Rules>;
+
+    /// The jumps that link faults require besides [`Filter::way_in`], for each keeper.
+    fn way_to_queues(&self) -> Vec<Rules>;
+
+    /// As [`Filter::rules`], with the chain of link faults.
+    fn rules_with_queues(&self, blocked: &Ruleset) -> Vec<Rules>;
 
     /// A connection to try for every link, for each keeper.
     fn attempts(&self) -> Vec<Vec<Attempt>>;
@@ -62,14 +75,50 @@ pub fn chain(rules: &[String]) -> String {
     table(rules.iter().map(|rule| format!("-A {CHAIN} {rule}")))
 }
 
-/// A text that makes our chain, empty, and leads to it from the top of a built-in one, for some
-/// seconds after each word to the [keeper](Keeper). The table of the match `recent` has one entry,
-/// for any address.
+/// A text that makes our chain, empty, and leads to it from the top of a built-in one.
 pub fn way_to_chain(from: &str, family: Family) -> String {
+    table([jump_to_chain(from, family)])
+}
+
+/// The rule that leads to our chain from the top of a built-in one.
+pub fn jump_to_chain(from: &str, family: Family) -> String {
+    format!("-I {from} 1 {} -j {CHAIN}", while_heard(family))
+}
+
+/// A text that makes the chain of link faults, empty, and leads to it. A packet that leaves a queue skips
+/// the rest of its table, so the jump comes after the host's own rules.
+pub fn way_to_queues(family: Family) -> String {
+    mangle([format!("-A INPUT {} -j {QUEUES}", while_heard(family))])
+}
+
+/// A text that replaces the chain of link faults. The selectors match packets in `INPUT`.
+pub fn queues(nodes: &[Name], selectors: &[(Link, Selector)]) -> String {
+    let links = all_links(nodes);
+    let indexed = selectors.iter().filter_map(|(link, selector)| {
+        Some((selector.text.clone(), links.iter().position(|other| other == link)?))
+    });
+    mangle(queue_rules(indexed).into_iter().map(|rule| format!("-A {QUEUES} {rule}")))
+}
+
+/// The address of the link agent's probes for the node with this index. Local nodes may share their own.
+pub fn probe_address(index: usize, node: &NodePlan) -> Ipv4Addr {
+    match node.site {
+        Site::Local { .. } => Ipv4Addr::new(127, 77, 0, index as u8 + 1),
+        _ => node.ip,
+    }
+}
+
+fn mangle(lines: impl IntoIterator<Item = String>) -> String {
+    let lines: String = lines.into_iter().map(|line| line + "\n").collect();
+    format!("*mangle\n:{QUEUES} - [0:0]\n{lines}COMMIT\n")
+}
+
+/// Matches for some seconds after each call of the [keeper](Keeper). The table of the match `recent` has
+/// one entry, for any address.
+fn while_heard(family: Family) -> String {
     let (name, any) = match family {
         Family::Ipv4 => ("splitbrain4", "0.0.0.0"),
         Family::Ipv6 => ("splitbrain6", "::"),
     };
-    let recent = format!("-m recent --rcheck --seconds {HOLDS} --name {name} --mask {any}");
-    table([format!("-I {from} 1 {recent} -j {CHAIN}")])
+    format!("-m recent --rcheck --seconds {HOLDS} --name {name} --mask {any}")
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use futures::future::try_join_all;
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
 use tokio::sync::Mutex;
 
@@ -26,12 +26,18 @@ struct State {
     blocked: Ruleset,
     /// Since the last switch. A restart replaces the rules, which resets their counters.
     findings: Findings,
+    /// Whether the rules of link faults are installed.
+    has_queues: bool,
+    applied: Vec<Rules>,
+    /// The node of each restart that escaped the rules for a while.
+    restarts: Vec<Name>,
 }
 
 impl Firewall {
     pub fn new(keepers: Arc<Vec<Keeper>>, filter: Box<dyn Filter>) -> Firewall {
-        let (blocked, findings) = Default::default();
-        Firewall { keepers, state: Mutex::new(State { filter, blocked, findings }) }
+        let (blocked, findings, applied, restarts) = Default::default();
+        let state = State { filter, blocked, findings, has_queues: false, applied, restarts };
+        Firewall { keepers, state: Mutex::new(state) }
     }
 
     /// Makes our chain on every machine, with nothing cut.
@@ -39,10 +45,26 @@ impl Firewall {
     /// # Errors
     /// If a rule is refused, or if a kernel would not end a cut by itself.
     pub async fn set_up(&self) -> Result<(), KeeperError> {
-        let state = self.state.lock().await;
+        let mut state = self.state.lock().await;
         self.put(&state.filter.way_in()).await?;
-        self.put(&state.filter.rules(&state.blocked)).await?;
+        self.apply(&mut state).await?;
         try_join_all(self.keepers.iter().map(Keeper::beat)).await.map(drop)
+    }
+
+    /// Sends the packets between nodes to the queues of link faults from now on.
+    ///
+    /// # Errors
+    /// If a rule is rejected.
+    pub async fn add_queues(&self) -> Result<(), KeeperError> {
+        let mut state = self.state.lock().await;
+        self.put(&state.filter.way_to_queues()).await?;
+        state.has_queues = true;
+        self.apply(&mut state).await
+    }
+
+    /// The node of each restart that escaped the rules for a while, in order.
+    pub async fn restarts(&self) -> Vec<Name> {
+        self.state.lock().await.restarts.clone()
     }
 
     /// Goes on at the machine of that number, whose node has been started again, maybe with another network.
@@ -52,11 +74,21 @@ impl Firewall {
     pub async fn follow_node(
         &self,
         number: usize,
+        node: &Name,
         machine: Arc<dyn Machine>,
     ) -> Result<(), KeeperError> {
-        let state = self.state.lock().await;
-        let (way_in, rules) = (state.filter.way_in(), state.filter.rules(&state.blocked));
-        self.keepers[number].follow_node(machine, &[&way_in[number], &rules[number]]).await
+        let mut state = self.state.lock().await;
+        let mut steps = vec![state.filter.way_in()];
+        steps.extend(state.has_queues.then(|| state.filter.way_to_queues()));
+        steps.push(state.rules());
+        let steps: Vec<&Rules> = steps.iter().map(|rules| &rules[number]).collect();
+        let keeper = &self.keepers[number];
+        let before = keeper.machine();
+        let followed = keeper.follow_node(machine, &steps).await;
+        if !Arc::ptr_eq(&before, &keeper.machine()) {
+            state.restarts.push(node.clone());
+        }
+        followed
     }
 
     /// Servers that are in no target file but that nodes talk to.
@@ -86,7 +118,7 @@ impl Firewall {
         state.blocked.clone_from(next);
         state.findings = Findings::default();
         let began = clock.now();
-        self.apply(&state).await?;
+        self.apply(&mut state).await?;
         Ok((began, clock.now()))
     }
 
@@ -97,13 +129,15 @@ impl Firewall {
     pub async fn follow(&self, clock: Clock) -> Result<Vec<String>, KeeperError> {
         let mut state = self.state.lock().await;
         let restarts = state.filter.follow(&self.keepers).await?;
-        if restarts.is_empty() {
+        // The queue rules are always in use, so they must follow the nodes' ports.
+        if restarts.is_empty() && (!state.has_queues || state.applied == state.rules()) {
             return Ok(Vec::new());
         }
+        state.restarts.extend(restarts.iter().map(|restart| restart.node.clone()));
         if !state.blocked.is_empty() {
             state.count(&self.keepers).await?;
         }
-        self.apply(&state).await?;
+        self.apply(&mut state).await?;
         let now = clock.now();
         let told = |Restart { node, was, is }: &Restart| {
             format!("{node} was restarted at {now} or shortly before (process {was} -> {is})")
@@ -135,12 +169,20 @@ impl Firewall {
         try_join_all(keepers.map(|(keeper, rules)| keeper.apply(rules))).await.map(drop)
     }
 
-    async fn apply(&self, state: &State) -> Result<(), KeeperError> {
-        self.put(&state.filter.rules(&state.blocked)).await
+    async fn apply(&self, state: &mut State) -> Result<(), KeeperError> {
+        state.applied = state.rules();
+        self.put(&state.applied).await
     }
 }
 
 impl State {
+    fn rules(&self) -> Vec<Rules> {
+        match self.has_queues {
+            true => self.filter.rules_with_queues(&self.blocked),
+            false => self.filter.rules(&self.blocked),
+        }
+    }
+
     /// Adds the counters of the installed rules.
     async fn count(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
         for counters in try_join_all(keepers.iter().map(Keeper::counters)).await? {

@@ -117,11 +117,16 @@ impl Keeper {
     /// # Errors
     /// If there is no guard.
     pub async fn outlive_node(&self) -> Result<(), KeeperError> {
-        let said = self.call("guarded", &[], b"").await?;
-        let guard = said.parse().map_err(|_| self.unreadable("guarded", &said))?;
+        let guard = self.watchdog().await?;
         let name = self.machine().name().to_string();
         self.stay(Arc::new(NamespaceMachine::new(name, guard)));
         Ok(())
+    }
+
+    /// The watchdog's PID.
+    pub(super) async fn watchdog(&self) -> Result<u32, KeeperError> {
+        let said = self.call("guarded", &[], b"").await?;
+        said.parse().map_err(|_| self.unreadable("guarded", &said))
     }
 
     /// Goes where the node is that has been started again. If that is another network these rules are put

@@ -71,10 +71,10 @@ families() {
 }
 # The rules of a family without counters and dates.
 rules_of() { "$1-save" -t filter 2>/dev/null | sed -e '/^#/d' -e 's/\[[0-9]*:[0-9]*\]//'; }
-# Whether our chain exists. Names no table, because that could create it.
+# Whether one of our chains exists. Names no table, because that could create it.
 ours_left() {
     for family in iptables ip6tables; do
-        "$family-save" 2>/dev/null | grep -q '^:SPLITBRAIN ' && return 0
+        "$family-save" 2>/dev/null | grep -qE '^:SPLITBRAIN(_QUEUES)? ' && return 0
     done
     return 1
 }
@@ -102,21 +102,29 @@ undo() {
 write_journal() {
     cat >"$here/journal" <<'JOURNAL'
 # Reverts splitbrain's changes.
-for family in iptables ip6tables; do
+# FAMILY TABLE CHAIN: removes the chain and the jumps to it.
+remove() {
     # Retry if the firewall changed concurrently.
     for attempt in 1 2 3; do
-        there=$("$family-save" 2>/dev/null | grep SPLITBRAIN) || break
-        ways=$(printf '%s\n' "$there" | sed -n 's/^-A \(.* -j SPLITBRAIN\)$/-D \1/p')
-        printf '*filter\n%s\n-F SPLITBRAIN\n-X SPLITBRAIN\nCOMMIT\n' "$ways" |
-            "$family-restore" --noflush -w || continue
-        echo "$ways" | sed "s/^/$family /"
-        echo "$family -F SPLITBRAIN; $family -X SPLITBRAIN"
+        there=$("$1-save" 2>/dev/null | grep -w "$3") || break
+        used="$used $1/$2"
+        ways=$(printf '%s\n' "$there" | sed -n "s/^-A \\(.* -j $3\\)\$/-D \\1/p")
+        printf '*%s\n%s\n-F %s\n-X %s\nCOMMIT\n' "$2" "$ways" "$3" "$3" |
+            "$1-restore" --noflush -w || continue
+        echo "$ways" | sed "s/^/$1 -t $2 /; s/ -t filter//"
+        echo "$1 -t $2 -F $3; $1 -t $2 -X $3" | sed 's/ -t filter//g'
     done
+}
+used=
+for family in iptables ip6tables; do
+    remove $family filter SPLITBRAIN
+    remove $family mangle SPLITBRAIN_QUEUES
 done
-# Deletes a table that we created, if it is still empty.
+# FAMILY TABLE: deletes a table that we created, if it is still empty. Only link faults use mangle.
 without_table() {
-    "$1-save" -t filter 2>&1 | grep -v '^#' | grep -qv '^\*filter$\|^:[A-Z]* ACCEPT \|^COMMIT$' ||
-        printf '*filter\nCOMMIT\n' | "$1-restore" -w
+    case "$2$used" in filter* | *" $1/$2"*) ;; *) return 0 ;; esac
+    "$1-save" -t "$2" 2>&1 | grep -v '^#' | grep -qv "^\\*$2\$\\|^:[A-Z]* ACCEPT \\|^COMMIT\$" ||
+        printf '*%s\nCOMMIT\n' "$2" | "$1-restore" -w
 }
 # Moves the processes of a cgroup back to their original cgroups and removes it.
 give_back() {
@@ -141,8 +149,13 @@ let_go() {
 JOURNAL
     for family in iptables ip6tables; do
         # A missing table would also be printed if it were named.
-        "$family-save" 2>&1 | grep -q '^\*filter\|incompatible' ||
-            echo "without_table $family" >>"$here/journal"
+        tables=$("$family-save" 2>&1 | grep '^\*\|incompatible')
+        for table in filter mangle; do
+            case $tables in
+            *"*$table"* | *incompatible*) ;;
+            *) echo "without_table $family $table" >>"$here/journal" ;;
+            esac
+        done
     done
     [ -s "$here/journal" ]
 }
@@ -174,7 +187,7 @@ claim)
     lock
     # Must come first: querying a rule may create a table.
     for family in iptables ip6tables; do rules_of "$family" >"$here/before.$family"; done
-    if grep -q SPLITBRAIN "$here"/before.*; then
+    if ours_left; then
         rm -rf "$here"
         fail 5 "found a SPLITBRAIN chain that belongs to no run. Remove it with splitbrain heal"
     fi

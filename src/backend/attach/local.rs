@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use async_trait::async_trait;
 use splitbrain_checkers::partition::Link;
 
-use super::filter::{Filter, Restart, way_to_chain};
+use super::filter::{Filter, Restart, jump_to_chain, way_to_chain, way_to_queues};
 use super::keeper::{Attempt, Group, Keeper, KeeperError, Rules};
 use super::marks;
 use super::processes::{self, Server};
@@ -190,6 +190,18 @@ impl Filter for LocalFilter {
         vec![Rules::of(&self.families, |family| self.chain(blocked, family))]
     }
 
+    /// A partition must also drop the packets that leave a queue, so `INPUT` leads to its chain too.
+    fn way_to_queues(&self) -> Vec<Rules> {
+        vec![Rules::of(&self.families, |family| {
+            let jump = jump_to_chain("INPUT", family);
+            format!("*filter\n{jump}\nCOMMIT\n{}", way_to_queues(family))
+        })]
+    }
+
+    fn rules_with_queues(&self, blocked: &Ruleset) -> Vec<Rules> {
+        vec![Rules::of(&self.families, |family| self.chains_with_queues(blocked, family))]
+    }
+
     fn attempts(&self) -> Vec<Vec<Attempt>> {
         let attempt = |(from, to): (usize, usize)| {
             let goal = &self.members[to].plan;
@@ -306,6 +318,26 @@ mod tests {
         ];
         assert_eq!(drops, expected.map(|rule| format!("-A SPLITBRAIN {rule}")));
         assert_eq!(rules[0].ipv6, "", "no family that the machine does not have");
+    }
+
+    #[test]
+    fn a_link_is_queued_on_receipt_and_a_partition_drops_it_afterwards() {
+        let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
+        let text = filter().rules_with_queues(&Ruleset::dropping(&links)).remove(0).ipv4;
+        let received = [
+            "-i lo -p tcp -m connmark --mark 0x2000000/0xff000000 -m multiport --dports 7002",
+            "-i lo -p tcp -m connmark --mark 0x3000000/0xff000000 -m multiport --sports 7001,17001",
+            "-i lo -p tcp -s 127.0.0.1 -d 127.0.0.1 --sport 40000 --dport 7002",
+            "-i lo -p udp -s 127.77.0.1 -d 127.77.0.2 --dport 61777",
+        ];
+        let queued: Vec<&str> = text.lines().filter(|line| line.contains("num 77 ")).collect();
+        let queue = "-j NFQUEUE --queue-num 77 --queue-bypass";
+        assert_eq!(queued, received.map(|it| format!("-A SPLITBRAIN_QUEUES {it} {queue}")));
+        for selector in received {
+            let rule =
+                format!("-A SPLITBRAIN {selector} -m comment --comment \"n1 -> n2\" -j DROP");
+            assert!(text.contains(&rule), "{text}");
+        }
     }
 
     #[test]

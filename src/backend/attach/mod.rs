@@ -8,6 +8,7 @@
 //! - `firewall`: the current partition, reapplied to restarted servers
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
 //! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
+//! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
 //! - `preflight`: rejects a cluster that the driver cannot use.
 
@@ -19,6 +20,7 @@ mod filter;
 mod firewall;
 pub mod keeper;
 mod leftovers;
+pub(crate) mod links;
 mod liveness;
 mod local;
 mod marks;
@@ -61,14 +63,16 @@ use filter::Filter;
 use firewall::Firewall;
 use keeper::{Keeper, KeeperError};
 pub use leftovers::{held_here, mend_host};
+use links::AttachedLinks;
 use local::LocalFilter;
 pub use marks::clear as clear_marks;
 use nemesis::AttachedNemesis;
 pub(crate) use preflight::preflight;
+use probers::Probes;
 use rounds::Rounds;
 use server::AttachedServer;
-pub(crate) use show::planned_rules;
 pub use show::{commands, example_rules};
+pub(crate) use show::{link_commands, planned_rules};
 use supervisor::Supervisor;
 
 /// How often every machine hears of us. Its guard waits for some 25 s, its kernel for 29 s.
@@ -85,6 +89,8 @@ pub struct AttachedCluster {
     beats: JoinHandle<()>,
     /// Looks for servers that are started again.
     looks: OnceLock<JoinHandle<()>>,
+    /// Set with the nemesis, if the plan has link faults.
+    links: OnceLock<Arc<AttachedLinks>>,
 }
 
 /// The machines of a target: one for all nodes that share this host, else one for each node, or
@@ -131,6 +137,7 @@ impl AttachedCluster {
                 firewall: Arc::new(firewall),
                 faults: faults.clone(),
                 looks: OnceLock::new(),
+                links: OnceLock::new(),
             }),
             Err(error) => {
                 // What cannot be released now is released by the guards.
@@ -160,21 +167,47 @@ impl AttachedCluster {
         links: &Path,
     ) -> Result<AttachedNemesis, HarnessFault> {
         let failed = |error: io::Error| HarnessFault::History(error.to_string());
-        let links = LinkLog::create(links).map_err(failed)?;
+        let log = LinkLog::create(links).map_err(failed)?;
+        let has_link_faults = plan.workload.needs().links;
         // Probers would stay in a restarted node's old network namespace.
-        let prober = match self.nodes.iter().all(|node| signals(plan, node).is_empty()) {
-            true => probers::start(&self.nodes, clock, links.share().map_err(failed)?).await,
-            false => None,
+        let stays = |node: &NodePlan| {
+            node.site.namespace_process().is_none() || signals(plan, node).is_empty()
         };
-        let links = prober.is_none().then_some(links);
+        let can_probe = self.nodes.iter().all(stays);
+        let mut probes = match can_probe && !has_link_faults {
+            true => probers::start(&self.nodes, clock, log.share().map_err(failed)?).await,
+            false => None,
+        }
+        .map(Probes::Own);
+        let (agent_log, rounds_log) = match probes {
+            Some(_) => (None, None),
+            None if can_probe && has_link_faults => (Some(log), None),
+            None => (None, Some(log)),
+        };
         let attempts = self.firewall.attempts().await;
-        let rounds = Arc::new(Rounds::new(clock, Arc::clone(&self.keepers), attempts, links));
+        let rounds = Arc::new(Rounds::new(clock, Arc::clone(&self.keepers), attempts, rounds_log));
         rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        if has_link_faults {
+            let (keepers, firewall) = (Arc::clone(&self.keepers), Arc::clone(&self.firewall));
+            let links = AttachedLinks::start(
+                plan,
+                clock,
+                keepers,
+                firewall,
+                Arc::clone(&rounds),
+                agent_log,
+            );
+            let links = Arc::new(links.await.map_err(|error| {
+                HarnessFault::Sandbox(format!("cannot inject link faults: {error}"))
+            })?);
+            probes = can_probe.then(|| Probes::Agent(Arc::clone(&links)));
+            self.links.get_or_init(|| links);
+        }
         let firewall = Arc::clone(&self.firewall);
         let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
         self.looks.get_or_init(|| tokio::spawn(looks));
         let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
-        Ok(AttachedNemesis::new(clock, nodes, firewall, rounds, prober))
+        Ok(AttachedNemesis::new(clock, nodes, firewall, rounds, probes))
     }
 
     /// The nodes, in their order, for whoever does something to them.
@@ -204,6 +237,9 @@ impl AttachedCluster {
     pub async fn release(self) -> Result<(), HarnessFault> {
         self.beats.abort();
         self.looks.get().into_iter().for_each(JoinHandle::abort);
+        if let Some(links) = self.links.get() {
+            links.stop().await;
+        }
         let mut result = Ok(());
         for (keeper, released) in
             self.keepers.iter().zip(join_all(self.keepers.iter().map(Keeper::release)).await)

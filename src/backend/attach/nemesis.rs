@@ -1,6 +1,7 @@
 //! Injects, heals and verifies partitions of an attached cluster.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,12 +14,13 @@ use tokio::task::JoinHandle;
 use super::firewall::Firewall;
 use super::follow;
 use super::keeper::KeeperError;
+use super::probers::Probes;
 use super::rounds::Rounds;
-use super::verify::{Observation, doubts, healed};
+use super::verify::{Observation, doubts, healed, unimpaired};
 use crate::faults::partition::partitioner::{Findings, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::faults::partition::{Active, Cut, Partitioner, verify};
-use crate::sandbox::{Prober, TICK};
+use crate::sandbox::TICK;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -38,7 +40,7 @@ pub struct AttachedNemesis {
     firewall: Arc<Firewall>,
     rounds: Arc<Rounds>,
     /// Where they can run.
-    prober: Option<Prober>,
+    probes: Option<Probes>,
     installed: Mutex<Option<Installed>>,
 }
 
@@ -59,12 +61,12 @@ impl AttachedNemesis {
         nodes: Vec<Name>,
         firewall: Arc<Firewall>,
         rounds: Arc<Rounds>,
-        prober: Option<Prober>,
+        probes: Option<Probes>,
     ) -> AttachedNemesis {
-        AttachedNemesis { clock, nodes, firewall, rounds, prober, installed: Mutex::default() }
+        AttachedNemesis { clock, nodes, firewall, rounds, probes, installed: Mutex::default() }
     }
 
-    async fn try_to_switch(&self, next: Ruleset) -> Result<Switch, KeeperError> {
+    async fn try_to_switch(&self, next: Ruleset) -> anyhow::Result<Switch> {
         let mut installed = self.installed.lock().await;
         let mut old = installed.take();
         let findings = match &mut old {
@@ -75,8 +77,11 @@ impl AttachedNemesis {
         self.rounds.expect(&next);
         let mut switch = Switch { commanded, applied, healed: Some(applied), findings };
         if next.is_empty() {
-            self.prober.iter().for_each(Prober::hurry);
+            self.probes.iter().for_each(Probes::hurry);
             self.rounds.make_until_whole(applied + HEAL_LIMIT).await?;
+            if let Some(old) = &old {
+                self.wait_for_probes(&old.active.cut, commanded, applied + HEAL_LIMIT).await?;
+            }
         } else {
             let rounds = Arc::clone(&self.rounds);
             *installed = Some(Installed {
@@ -87,7 +92,7 @@ impl AttachedNemesis {
             });
         }
         if let Some(old) = old {
-            let (doubts, healed) = self.verify(&old, commanded, &switch.findings);
+            let (doubts, healed) = self.verify(&old, commanded, &switch.findings).await?;
             switch.findings.doubts.extend(doubts);
             if installed.is_none() {
                 switch.healed = healed;
@@ -107,11 +112,11 @@ impl AttachedNemesis {
         &self,
         old: &mut Installed,
         is_replaced: bool,
-    ) -> Result<Findings, KeeperError> {
+    ) -> anyhow::Result<Findings> {
         // Two changes may be due within moments. The ruleset between them still has to be tested.
         if is_replaced || old.closed_before.is_some() {
             let deadline = self.clock.now() + TEST_LIMIT;
-            while !self.is_tested(old.active.applied)
+            while !self.is_tested(old.active.applied).await?
                 && !old.testing.is_finished()
                 && self.clock.now() < deadline
             {
@@ -120,27 +125,48 @@ impl AttachedNemesis {
         }
         old.testing.abort();
         if let Ok(error) = (&mut old.testing).await {
-            return Err(error);
+            return Err(error.into());
         }
         // A server may have been restarted since the last look.
         follow(&self.firewall, &self.rounds, self.clock).await?;
-        self.firewall.findings().await
+        Ok(self.firewall.findings().await?)
     }
 
-    fn is_tested(&self, applied: Time) -> bool {
-        !self.rounds.since(applied).is_empty()
-            && self.prober.iter().all(|prober| verify::is_probed(prober, applied))
+    async fn is_tested(&self, applied: Time) -> io::Result<bool> {
+        let has_round = !self.rounds.since(applied).is_empty();
+        match &self.probes {
+            Some(probes) if has_round => probes.is_probed(applied).await,
+            _ => Ok(has_round),
+        }
+    }
+
+    /// Waits until the links of a healed partition deliver probes. A round may be faster than they are.
+    async fn wait_for_probes(&self, cut: &Cut, healed: Time, deadline: Time) -> io::Result<()> {
+        let Some(probes) = &self.probes else { return Ok(()) };
+        while self.clock.now() < deadline {
+            let cut = unimpaired(cut, &self.rounds.impaired_since(healed));
+            if cut.links.is_empty()
+                || verify::healed(&cut, healed, &probes.log(healed).await?).is_some()
+            {
+                break;
+            }
+            tokio::time::sleep(TICK).await;
+        }
+        Ok(())
     }
 
     /// The doubts about a ruleset that has ended, and when all links were up again.
-    fn verify(
+    async fn verify(
         &self,
         old: &Installed,
         ended: Time,
         found: &Findings,
-    ) -> (Vec<String>, Option<Time>) {
+    ) -> io::Result<(Vec<String>, Option<Time>)> {
         let since = old.active.commanded;
-        let probes = self.prober.as_ref().map(|prober| prober.log(since - verify::BEFORE));
+        let probes = match &self.probes {
+            Some(probes) => Some(probes.log(since - verify::BEFORE).await?),
+            None => None,
+        };
         let seen = Observation {
             course: old.active.course(&self.nodes, ended),
             rules: &old.rules,
@@ -149,8 +175,9 @@ impl AttachedNemesis {
             rounds: &self.rounds.since(since - BEFORE),
             ports: &self.rounds.ports(),
             probes: probes.as_ref(),
+            impaired: &self.rounds.impaired_since(since - verify::BEFORE),
         };
-        (doubts(&seen), healed(&seen))
+        Ok((doubts(&seen), healed(&seen)))
     }
 }
 

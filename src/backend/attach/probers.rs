@@ -2,18 +2,55 @@
 //! as in the sandbox.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use splitbrain_checkers::history::Time;
+
+use super::links::AttachedLinks;
 use crate::backend::access;
+use crate::faults::partition::verify;
 use crate::plan::NodePlan;
 use crate::sandbox::link_log::LinkLog;
-use crate::sandbox::{Family, ProbeError, Prober, Station};
+use crate::sandbox::{Family, ProbeError, ProbeLog, Prober, Station};
 use crate::support::clock::Clock;
 
 /// How long it may take until probes get through on every link, as connections do.
 const LINKS_UP: Duration = Duration::from_secs(2);
+
+/// Where the probes that verify partitions come from.
+pub enum Probes {
+    Own(Prober),
+    /// A run with link faults uses those of its link agent.
+    Agent(Arc<AttachedLinks>),
+}
+
+impl Probes {
+    /// Every probe that was sent at `since` or later.
+    pub async fn log(&self, since: Time) -> io::Result<ProbeLog> {
+        match self {
+            Probes::Own(prober) => Ok(prober.log(since)),
+            Probes::Agent(links) => links.probes(since).await,
+        }
+    }
+
+    /// Whether enough probes have been sent since then to verify a partition.
+    pub async fn is_probed(&self, since: Time) -> io::Result<bool> {
+        match self {
+            Probes::Own(prober) => Ok(verify::is_probed(prober, since)),
+            Probes::Agent(links) => links.is_probed(since).await,
+        }
+    }
+
+    /// Probes faster for a moment, if the prober is in this process.
+    pub fn hurry(&self) {
+        if let Probes::Own(prober) = self {
+            prober.hurry();
+        }
+    }
+}
 
 /// Starts a prober on every node. `None` where they cannot run: outside namespaces of this host,
 /// without root's rights in this very process, or where nodes do not let datagrams of others

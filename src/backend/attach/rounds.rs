@@ -13,7 +13,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Response};
-use crate::faults::partition::ruleset::Ruleset;
+use crate::faults::partition::ruleset::{Ruleset, reversed};
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{LinkEvent, LinkState};
 use crate::support::clock::Clock;
@@ -26,7 +26,8 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub struct Round {
     pub began: Time,
     pub ended: Time,
-    /// Whether each attempt reached the other node. A closed port counts: its server may be down.
+    /// Whether each attempt reached the other node. A closed port counts: its server may be down. So does a
+    /// pair that a link fault impairs and no partition blocks, because that fault verifies it.
     pub reached: BTreeMap<Link, bool>,
     /// The attempts that a reject rule refused.
     pub rejected: BTreeSet<Link>,
@@ -53,6 +54,8 @@ struct Kept {
     rounds: Vec<Round>,
     /// Where changes of links go, unless probers see them sooner.
     links: Option<LinkLog>,
+    /// The links of each link fault, and its end.
+    impairments: Vec<(BTreeSet<Link>, Option<Time>)>,
 }
 
 impl Rounds {
@@ -63,8 +66,8 @@ impl Rounds {
         attempts: Vec<Vec<Attempt>>,
         links: Option<LinkLog>,
     ) -> Rounds {
-        let kept =
-            Mutex::new(Kept { attempts, blocked: Ruleset::default(), rounds: Vec::new(), links });
+        let (blocked, rounds, impairments) = Default::default();
+        let kept = Mutex::new(Kept { attempts, blocked, rounds, links, impairments });
         Rounds { clock, keepers, kept }
     }
 
@@ -76,6 +79,34 @@ impl Rounds {
     /// Sets the ruleset under which the following rounds are made.
     pub fn expect(&self, blocked: &Ruleset) {
         self.kept().blocked.clone_from(blocked);
+    }
+
+    /// Notes that a link fault is about to affect these links. Returns a ticket for its end.
+    pub fn begin_impairment(&self, links: BTreeSet<Link>) -> usize {
+        let impairments = &mut self.kept().impairments;
+        impairments.push((links, None));
+        impairments.len() - 1
+    }
+
+    pub fn end_impairment(&self, ticket: usize) {
+        self.kept().impairments[ticket].1 = Some(self.clock.now());
+    }
+
+    /// The links that a link fault has affected at some time since then.
+    pub fn impaired_since(&self, since: Time) -> BTreeSet<Link> {
+        let kept = self.kept();
+        let recent = kept.impairments.iter().filter(|(_, end)| end.is_none_or(|end| end >= since));
+        recent.flat_map(|(links, _)| links.iter().cloned()).collect()
+    }
+
+    /// The attempts that may time out only because of a link fault.
+    fn excused(&self, blocked: &Ruleset, since: Time) -> BTreeSet<Link> {
+        let impaired = self.impaired_since(since);
+        let is_excused = |(link, port): &(Link, u16)| {
+            (impaired.contains(link) || impaired.contains(&reversed(link)))
+                && !blocked.blocks_connection(link, Some(*port))
+        };
+        self.ports().into_iter().filter(is_excused).map(|(link, _)| link).collect()
     }
 
     /// The port that is tried on each link.
@@ -93,8 +124,10 @@ impl Rounds {
     /// If a machine cannot try.
     pub async fn make(&self) -> Result<Round, KeeperError> {
         let began = self.clock.now();
-        let attempts = self.kept().attempts.clone();
+        let mut attempts = self.kept().attempts.clone();
         let blocked = self.kept().blocked.clone();
+        let excused = self.excused(&blocked, began);
+        attempts.iter_mut().for_each(|all| all.retain(|it| !excused.contains(&it.link)));
         let ports = self.ports();
         let tries = self.keepers.iter().zip(&attempts);
         let tried =
@@ -107,6 +140,8 @@ impl Rounds {
             round.reached.insert(link.clone(), response != Response::Timeout && !is_rejected);
             round.rejected.extend(is_rejected.then_some(link));
         }
+        // A link fault may have begun meanwhile.
+        round.reached.extend(self.excused(&blocked, began).into_iter().map(|link| (link, true)));
         self.keep(round.clone());
         Ok(round)
     }
@@ -212,5 +247,19 @@ mod tests {
         let hurried = rounds().await;
         hurried.make_until_whole(Time(0)).await.unwrap();
         assert_eq!(whole(&hurried), [false]);
+    }
+
+    #[tokio::test]
+    async fn an_impaired_pair_is_tested_only_while_a_partition_blocks_it() {
+        let rounds = rounds().await;
+        let back = BTreeSet::from([Link { from: "n2".into(), to: "n1".into() }]);
+        let ticket = rounds.begin_impairment(back.clone());
+        rounds.expect(&Ruleset::dropping(&back));
+        assert!(!rounds.make().await.unwrap().is_whole());
+        rounds.expect(&Ruleset::default());
+        assert!(rounds.make().await.unwrap().is_whole());
+        rounds.end_impairment(ticket);
+        assert_eq!(rounds.impaired_since(Time(0)), back);
+        assert!(rounds.impaired_since(Time::MAX).is_empty());
     }
 }

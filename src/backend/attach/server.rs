@@ -115,7 +115,7 @@ impl Place {
         if self.has_network() {
             let name = self.keeper().machine().name().to_string();
             let machine = Arc::new(NamespaceMachine::new(name, process));
-            let followed = self.firewall.follow_node(self.keeper, machine).await;
+            let followed = self.firewall.follow_node(self.keeper, &self.node.name, machine).await;
             followed.map_err(|error| error.to_string())?;
         }
         let sockets = self.keeper().sockets().await.map_err(|error| error.to_string())?;

@@ -7,11 +7,13 @@ use splitbrain_checkers::partition::Link;
 
 use super::addresses::AddressFilter;
 use super::filter::Filter;
-use super::keeper::{HOLD, PROGRAM};
+use super::keeper::{HOLD, PROGRAM, Rules};
+use super::links;
 use super::local::LocalFilter;
 use crate::backend::access;
 use crate::faults::partition::ruleset::Ruleset;
 use crate::plan::Target;
+use crate::sandbox::PROBE_PORT;
 
 const WORDS: [&str; 6] = ["sh", "-c", "KEEPER", "keeper", "VERB", "..."];
 
@@ -23,8 +25,25 @@ pub fn example_rules(target: &Target, links: &BTreeSet<Link>) -> String {
 /// The rules for a ruleset, for each machine.
 pub(crate) fn planned_rules(target: &Target, blocked: &Ruleset) -> String {
     let (filter, local) = sketch(target);
+    listed(target, local, &filter.rules(blocked))
+}
+
+/// What link faults add to [`commands`].
+pub(crate) fn link_commands(target: &Target) -> String {
+    let (filter, local) = sketch(target);
+    format!(
+        "\nLink faults add these rules for the whole run. Packets pass them unchanged while no \
+         fault is\nactive.\n{}{}The link agent serves the queues and probes the links on UDP port \
+         {PROBE_PORT}. It runs as root:\n  {}\n",
+        listed(target, local, &filter.way_to_queues()),
+        listed(target, local, &filter.rules_with_queues(&Ruleset::default())),
+        access::as_root(&links::command()).join(" ")
+    )
+}
+
+fn listed(target: &Target, local: bool, rules: &[Rules]) -> String {
     let mut text = String::new();
-    for (rules, node) in filter.rules(blocked).iter().zip(&target.nodes) {
+    for (rules, node) in rules.iter().zip(&target.nodes) {
         let at = if local { "this host" } else { &node.name };
         text += &format!("{at} iptables-restore --noflush\n");
         for line in rules.ipv4.lines() {

@@ -7,6 +7,9 @@
 //! 3. in at least one whole round, no blocked pair could connect, and rejected attempts were refused;
 //! 4. every other pair could connect;
 //! 5. where there are probers, their probes agree, as in the sandbox.
+//!
+//! A link fault may keep every packet from a rule, and make a connection time out. On its links the rule
+//! must exist, and no connection or probe may leak.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +17,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
 
 use super::rounds::Round;
+use crate::faults::partition::Cut;
 use crate::faults::partition::ruleset::{Ruleset, reversed};
 use crate::faults::partition::verify::{self, Circumstances, Course};
 use crate::sandbox::ProbeLog;
@@ -34,6 +38,8 @@ pub struct Observation<'a> {
     pub ports: &'a BTreeMap<Link, u16>,
     /// Every probe of the same time, where probers can run.
     pub probes: Option<&'a ProbeLog>,
+    /// The links that a link fault affected in that time.
+    pub impaired: &'a BTreeSet<Link>,
 }
 
 /// The reasons why a ruleset is not verified.
@@ -44,8 +50,8 @@ pub fn doubts(seen: &Observation) -> Vec<String> {
     let rule = |link: Link| {
         let dropped = seen.dropped.get(&link);
         // The traffic of a port may use only some of the links.
-        verify::rule_doubt(&link, dropped)
-            .filter(|_| dropped.is_none() || cut.links.contains(&link))
+        let must_count = cut.links.contains(&link) && !is_masked(seen, &link);
+        verify::rule_doubt(&link, dropped).filter(|_| dropped.is_none() || must_count)
     };
     let mut doubts: Vec<String> = seen.rules.links().into_iter().filter_map(rule).collect();
     if seen.closed_before.is_none() {
@@ -59,10 +65,17 @@ pub fn doubts(seen: &Observation) -> Vec<String> {
     }
     if let Some(probes) = seen.probes {
         let closed_before = seen.closed_before.cloned().unwrap_or_default();
-        let circumstances = Circumstances { closed_before, ..Circumstances::default() };
+        let circumstances = Circumstances { closed_before, impaired: seen.impaired.clone() };
         doubts.extend(verify::stream_doubts(&seen.course, probes, &circumstances));
     }
     doubts
+}
+
+/// Whether the probes show that a link fault kept the link's packets from its rule.
+fn is_masked(seen: &Observation, link: &Link) -> bool {
+    let Some(probes) = seen.probes.filter(|_| seen.impaired.contains(link)) else { return false };
+    let mut streams = probes.iter().filter(|(stream, _)| stream.link == *link);
+    streams.all(|(_, probes)| verify::is_silent(&seen.course, probes))
 }
 
 /// Who could not connect before the partition either.
@@ -81,11 +94,12 @@ fn doubts_of_before(seen: &Observation) -> Vec<String> {
 fn link_doubt(seen: &Observation, link: &Link, during: &[&Round]) -> Option<String> {
     let reached = |round: &&Round| round.reached.get(link).copied().unwrap_or(false);
     let (from, to, port) = (&link.from, &link.to, seen.ports.get(link).copied());
-    // A connection needs both directions.
-    if seen.rules.verdict(link, port).or(seen.rules.verdict(&reversed(link), port)).is_some() {
+    if seen.rules.blocks_connection(link, port) {
         let Some(leak) = during.iter().find(|round| reached(round)) else {
             let was_rejected = during.iter().any(|round| round.rejected.contains(link));
-            return (seen.rules.refuses(link, port) && !was_rejected).then(|| {
+            let is_impaired =
+                seen.impaired.contains(link) || seen.impaired.contains(&reversed(link));
+            return (seen.rules.refuses(link, port) && !was_rejected && !is_impaired).then(|| {
                 format!("connections from {from} to {to} timed out and were not rejected")
             });
         };
@@ -111,10 +125,17 @@ pub fn healed(seen: &Observation) -> Option<Time> {
     let Course { cut, heal_commanded, .. } = seen.course;
     let after = seen.rounds.iter().filter(|round| round.began >= heal_commanded);
     let whole = after.filter(|round| round.is_whole()).map(|round| round.ended).min()?;
-    match seen.probes.filter(|_| !cut.links.is_empty()) {
-        Some(probes) => verify::healed(cut, heal_commanded, probes),
+    let probed = unimpaired(cut, seen.impaired);
+    match seen.probes.filter(|_| !probed.links.is_empty()) {
+        Some(probes) if probed.links == cut.links => verify::healed(cut, heal_commanded, probes),
+        Some(probes) => verify::healed(&probed, heal_commanded, probes).map(|time| time.max(whole)),
         None => Some(whole),
     }
+}
+
+/// The links of a partition that must deliver probes right after the heal.
+pub fn unimpaired(cut: &Cut, impaired: &BTreeSet<Link>) -> Cut {
+    Cut { name: cut.name.clone(), links: cut.links.difference(impaired).cloned().collect() }
 }
 
 #[cfg(test)]
@@ -123,7 +144,6 @@ mod tests {
     use splitbrain_checkers::partition::{Partition, Proof};
 
     use super::*;
-    use crate::faults::partition::Cut;
     use crate::faults::partition::ruleset::{Block, Mode};
     use crate::sandbox::{Family, Probe, Stream};
 
@@ -141,6 +161,7 @@ mod tests {
         probes: Option<ProbeLog>,
         mode: Mode,
         ports: BTreeSet<u16>,
+        impaired: BTreeSet<Link>,
     }
 
     impl Scene {
@@ -168,6 +189,7 @@ mod tests {
                 probes: None,
                 mode: Mode::Drop,
                 ports: BTreeSet::new(),
+                impaired: BTreeSet::new(),
             }
         }
 
@@ -188,6 +210,7 @@ mod tests {
                 rounds: &self.rounds,
                 ports: &self.rounds[0].reached.keys().map(|link| (link.clone(), 80)).collect(),
                 probes: self.probes.as_ref(),
+                impaired: &self.impaired,
             };
             let dropped = self.dropped.iter().map(|(link, packets)| (link, *packets));
             seen.course.partition(healed(&seen), dropped, doubts(&seen))
@@ -302,6 +325,20 @@ mod tests {
             (key, (500..9_500).step_by(100).map(probe).collect())
         };
         scene.rounds[0].reached.keys().map(stream).collect()
+    }
+
+    #[test]
+    fn a_rule_behind_a_link_fault_may_drop_nothing_if_no_probe_arrives() {
+        let mut scene = Scene { impaired: [link("n1", "n3")].into(), ..Scene::new() };
+        scene.dropped.insert(link("n1", "n3"), 0);
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 dropped no packets");
+        scene.probes = Some(probes(&scene, 1_010..9_010));
+        assert_eq!(scene.judge().proof, Proof::Confirmed);
+        scene.probes = Some(probes(&scene, 1_010..8_000));
+        assert!(scene.reason().starts_with("the firewall rule for n1 -> n3 dropped no"));
+        scene.probes = Some(probes(&scene, 1_010..9_010));
+        scene.dropped.remove(&link("n1", "n3"));
+        assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 is missing");
     }
 
     #[test]

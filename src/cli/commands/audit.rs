@@ -268,11 +268,12 @@ mod tests {
 
     #[cfg(feature = "postgres")]
     #[test]
-    fn an_existing_cluster_gets_partitions_but_no_slow_links_or_power_cuts() {
+    fn an_existing_cluster_gets_partitions_and_slow_links_but_no_power_cuts() {
         let all = unsupported("-t cockroachdb");
         let is_left_out = |name| all.iter().any(|it| it.0 == name);
         assert!(!is_left_out("clean-partitions") && !is_left_out("one-way-partitions"), "{all:?}");
-        assert!(is_left_out("slow-election") && is_left_out("power-cut"), "{all:?}");
+        assert!(!is_left_out("slow-election") && !is_left_out("late-packets"), "{all:?}");
+        assert!(is_left_out("power-cut"), "{all:?}");
     }
 
     #[test]

@@ -65,7 +65,9 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         let cut = outlook::likely_cut(target, fault).ok().filter(|_| is_known);
         Some(cut.map_or_else(|| fault.to_string(), |cut| cut.name))
     });
-    let processes = per_phase(plan, |fault| fault.shape().is_none().then(|| fault.to_string()));
+    let links = per_phase(plan, |fault| fault.is_link().then(|| fault.to_string()));
+    let on_nodes = |fault: &FaultSpec| fault.shape().is_none() && !fault.is_link();
+    let processes = per_phase(plan, |fault| on_nodes(fault).then(|| fault.to_string()));
     let signalled =
         (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
     let rate = match workload.rate {
@@ -96,6 +98,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         ("nodes", Some(nodes.join(", "))),
         ("not nodes", ignored),
         ("partitions", partitions.or(Some("none".to_string()))),
+        ("links", links),
         ("processes", processes),
         ("signals to", signalled),
         ("operations", Some(rate)),

@@ -44,5 +44,8 @@ fn of_this_host() -> Result<Vec<Check>, Exit> {
 
 fn of_a_cluster(file: &str) -> Result<Vec<Check>, Exit> {
     let target = attached_target(file)?;
-    runtime()?.block_on(attach::examine(&target)).map_err(fault)
+    let runtime = runtime()?;
+    let mut checks = runtime.block_on(attach::examine(&target)).map_err(fault)?;
+    checks.extend(runtime.block_on(attach::links::support::examine(&target)));
+    Ok(checks)
 }

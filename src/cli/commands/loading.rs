@@ -186,9 +186,12 @@ pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
     })
 }
 
-/// Why this host cannot inject the plan's clock or disk faults, if it cannot.
+/// Why this host cannot inject the plan's link, clock or disk faults, if it cannot.
 pub fn host_rejection(plan: &Plan) -> Option<String> {
     let needs = plan.workload.needs();
+    if needs.links && plan.target.is_attached() {
+        return no_attached_links();
+    }
     if needs.clock
         && let Some(reason) = clock::refusal()
     {
@@ -200,6 +203,11 @@ pub fn host_rejection(plan: &Plan) -> Option<String> {
          `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the container with `--device \
          /dev/fuse`"
     ))
+}
+
+/// Why this host cannot inject link faults into an attached cluster, if it cannot.
+pub fn no_attached_links() -> Option<String> {
+    super::runtime().ok()?.block_on(crate::backend::attach::links::support::rejection())
 }
 
 /// What the target needs and this machine does not have.

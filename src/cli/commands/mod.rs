@@ -14,6 +14,7 @@ pub mod doctor;
 pub mod driver_test;
 pub mod heal;
 pub mod hunt;
+pub(super) mod link_agent;
 pub mod list;
 mod loading;
 pub mod matrix;

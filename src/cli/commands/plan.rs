@@ -31,6 +31,9 @@ pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
             print!("{}", printed(&plan, columns, &|phase| exact_rules(&plan, phase)));
             if plan.target.is_attached() {
                 print!("\n{}", attach::commands(&plan.target));
+                if plan.workload.needs().links {
+                    print!("{}", attach::link_commands(&plan.target));
+                }
             }
             Exit::Valid
         }

@@ -71,6 +71,11 @@ fn prepared(request: &Request, arguments: &UpArguments) -> Result<Plan, Exit> {
         examples.extend(clock::refusal().is_none().then(|| "clock: { jump: 1s }".into()));
         examples.extend(disk::is_allowed().is_ok().then(|| "disk: { slow: 1ms }".into()));
     }
+    if plan.target.is_attached()
+        && (arguments.native || super::loading::no_attached_links().is_some())
+    {
+        examples.retain(|example| !example.starts_with("link:"));
+    }
     for example in examples {
         request.fault.push(example);
         // A membership change may need programs that are not installed.

@@ -57,6 +57,9 @@ pub fn evidence(asked: &Impairment, links: &[ObservedLink]) -> Evidence {
 
 /// `probes took 50.1 ms to 50.3 ms one way; 12,345 packets: 123 lost`.
 fn describe(asked: &Impairment, links: &[ObservedLink]) -> String {
+    if links.is_empty() {
+        return "no link was measured".into();
+    }
     let times = || links.iter().filter_map(|link| link.seen.one_way);
     let probes = match (times().min(), times().max()) {
         (Some(least), Some(most)) => format!("probes took {} one way", span(least, most)),

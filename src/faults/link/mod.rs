@@ -2,27 +2,26 @@
 
 mod asked;
 mod evidence;
+mod impairer;
 mod regions;
 mod selection;
 mod values;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::{io, iter};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
-use tokio::task::spawn_blocking;
 
 use super::choice::ALL_NODES;
 use super::resolve::is_role;
 use super::{
     Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
-    NodeState, Ongoing, Options, Roles,
+    NodeState, Ongoing, Options, RecoveredBy, Roles,
 };
-use crate::sandbox::{SandboxLinks, Worse};
 use asked::Asked;
+pub(crate) use impairer::{Heal, Impairer};
 pub use regions::Regions;
 use selection::{ALL, is_clients};
 
@@ -54,6 +53,13 @@ pub const LINK: Fault = Fault {
     leaves: NodeState::Up,
     injector: &BadLinks,
 };
+
+impl FaultSpec {
+    /// Whether it is a `link` fault.
+    pub(crate) fn is_link(&self) -> bool {
+        self.fault == LINK.name
+    }
+}
 
 struct BadLinks;
 
@@ -132,6 +138,10 @@ impl Injector for BadLinks {
         Vec::new()
     }
 
+    fn recovered_by(&self) -> RecoveredBy {
+        RecoveredBy::Kernel
+    }
+
     fn needs(&self, _: &Options) -> Needs {
         Needs { links: true, ..Needs::default() }
     }
@@ -152,13 +162,13 @@ impl Injector for BadLinks {
         let asked = asked.map_err(|invalid| io::Error::other(invalid[0].message.clone()))?;
         let cluster: Vec<Name> = context.cluster.iter().map(|(name, _)| name.clone()).collect();
         let impairments = asked.impairments(&context.nodes, &cluster);
-        let links = context.links.ok_or_else(|| {
-            io::Error::other("link faults are not supported on an attached cluster")
-        })?;
-        let fault = links.inject(&impairments).map_err(io::Error::other)?;
-        let mut ends = impairments.iter().flat_map(|(link, _)| [&link.from, &link.to]);
-        let has_clients = ends.any(is_clients);
-        Ok(Box::new(Impaired { links, fault, asked, has_clients }))
+        let links = context
+            .links
+            .ok_or_else(|| io::Error::other("the cluster was not prepared for link faults"))?;
+        let has_clients =
+            impairments.iter().any(|(link, _)| is_clients(&link.from) || is_clients(&link.to));
+        let heal = links.impair(impairments).await?;
+        Ok(Box::new(Impaired { heal, asked, has_clients }))
     }
 }
 
@@ -186,8 +196,7 @@ fn possible_links(nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Ve
 }
 
 struct Impaired {
-    links: Arc<SandboxLinks>,
-    fault: Worse,
+    heal: Heal,
     asked: Asked,
     has_clients: bool,
 }
@@ -199,8 +208,8 @@ impl Ongoing for Impaired {
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let Impaired { links, fault, asked, has_clients } = *self;
-        let seen = spawn_blocking(move || links.heal(fault)).await?.map_err(io::Error::other)?;
+        let Impaired { heal, asked, has_clients } = *self;
+        let seen = heal.await?;
         let unverified = evidence::unverified(&asked.impairment, has_clients, &seen);
         Ok((evidence::evidence(&asked.impairment, &seen.links), Effect::unverified(unverified)))
     }

@@ -69,7 +69,7 @@ impl Selection {
     }
 }
 
-/// Link faults run only in the sandbox, where no node has this name.
+/// Link faults are rejected on a cluster with a node of this name.
 pub fn is_clients(name: &Name) -> bool {
     name.as_str() == CLIENTS
 }

@@ -133,6 +133,11 @@ impl Ruleset {
         self.on(link).filter(applies).map(|block| block.mode).min()
     }
 
+    /// Whether a TCP connection to this port is blocked. It needs both directions.
+    pub fn blocks_connection(&self, link: &Link, port: Option<u16>) -> bool {
+        self.verdict(link, port).or(self.verdict(&reversed(link), port)).is_some()
+    }
+
     /// Whether a TCP connection to this port is refused: the SYN is rejected and the reset gets back.
     pub fn refuses(&self, link: &Link, port: Option<u16>) -> bool {
         self.verdict(link, port) == Some(Mode::Reject)

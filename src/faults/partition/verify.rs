@@ -73,12 +73,10 @@ pub fn judge(seen: &Observation) -> Partition {
 
 /// The reasons why the counters and the probes do not verify a partition.
 pub(crate) fn doubts(seen: &Observation, circumstances: &Circumstances) -> Vec<String> {
-    let Course { cut, applied, heal_commanded, .. } = seen.course;
+    let cut = seen.course.cut;
     let rule = |(stream, probes): (&Stream, &Vec<Probe>)| {
-        // A delayed probe counts as arrived when the prober reads it, which may be a little late.
-        let mut arrivals = probes.iter().filter_map(|probe| probe.arrived);
-        let is_masked = circumstances.impaired.contains(&stream.link)
-            && !arrivals.any(|time| applied + SILENCE < time && time < heal_commanded);
+        let is_masked =
+            circumstances.impaired.contains(&stream.link) && is_silent(&seen.course, probes);
         let dropped = seen.dropped.get(stream);
         rule_doubt(stream, dropped).filter(|_| !is_masked || dropped.is_none())
     };
@@ -87,6 +85,13 @@ pub(crate) fn doubts(seen: &Observation, circumstances: &Circumstances) -> Vec<S
         .filter_map(rule)
         .chain(stream_doubts(&seen.course, seen.probes, circumstances))
         .collect()
+}
+
+/// Whether none of these probes arrived during the partition.
+pub(crate) fn is_silent(course: &Course, probes: &[Probe]) -> bool {
+    // A delayed probe counts as arrived when the prober reads it, which may be a little late.
+    let mut arrivals = probes.iter().filter_map(|probe| probe.arrived);
+    !arrivals.any(|time| course.applied + SILENCE < time && time < course.heal_commanded)
 }
 
 /// Whether enough probes have been sent since then to verify a partition. The prober reads the arrivals of

@@ -12,7 +12,10 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         let names = faults::KINDS.iter().map(|fault| fault.name);
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
-    let backend = if cluster.attached { Capabilities::ATTACHED } else { Capabilities::SANDBOX };
+    let backend = match cluster.attached {
+        true => Capabilities::attached(cluster.remote),
+        false => Capabilities::SANDBOX,
+    };
     if let Some(message) = backend.rejection(fault, cluster.nodes.as_deref().unwrap_or_default()) {
         let accepted =
             "use `partition`, `pause` or `kill` on nodes, or a target that splitbrain starts";

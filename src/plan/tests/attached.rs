@@ -254,6 +254,29 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
     });
     assert_eq!(
         accepted.map(|fault| fault.name).collect::<Vec<_>>(),
-        ["kill", "pause", "restart", "stop", "partition"]
+        ["kill", "link", "pause", "restart", "stop", "partition"]
     );
+}
+
+#[test]
+fn link_faults_require_nodes_on_this_host_and_exclude_the_clients() {
+    let rejection = |access: &str, first: &str, fault: &str| {
+        let target = format!(
+            "driver: http\naccess: {access}\noperations: [read, write]\n\
+             nodes: {{ {first}: 10.0.0.1:7001, n2: 10.0.0.2:7001 }}\n\
+             failover-allowance: 2s\nhttp: {{ read: {{ method: GET }} }}\n"
+        );
+        let workload = with(&with(WORKLOAD, ", cas: 2", ""), ", available", "");
+        let workload = with(&workload, "partition: { isolate: one }", fault);
+        let mistakes = load_texts(&workload, &target, &[], None).expect_err(fault);
+        mistakes.iter().map(|mistake| mistake.message.clone()).collect::<String>()
+    };
+    for (access, first, fault, reason) in [
+        ("ssh", "n1", "link: { delay: 5ms }", "`link` is not supported over ssh"),
+        ("local", "n1", "link: { delay: 5ms, to: clients }", "`clients` is not supported"),
+        ("local", "clients", "link: { delay: 5ms }", "with a node named `clients`"),
+    ] {
+        let message = rejection(access, first, fault);
+        assert!(message.contains(reason), "{message}");
+    }
 }

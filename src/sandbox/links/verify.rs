@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{Counted, Impairment, Quality, Tally};
@@ -26,7 +27,7 @@ const STRAGGLERS: usize = 2;
 const BLOCKED: f64 = 0.8;
 
 /// The measurements of one link during a fault.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LinkSeen {
     pub link: Link,
     /// The median delay of the probes. `None` if none arrived.
@@ -41,7 +42,7 @@ pub struct LinkSeen {
 }
 
 /// A [`LinkSeen`] with all counts.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ObservedLink {
     pub seen: LinkSeen,
     pub tally: Tally,

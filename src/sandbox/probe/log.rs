@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Link;
 
 /// A version of the internet protocol. Each is probed and cut on its own.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Family {
     Ipv4,
     Ipv6,
@@ -23,7 +24,7 @@ impl Family {
 }
 
 /// What probes flow along: one directed link in one family.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Stream {
     pub link: Link,
     pub family: Family,
@@ -37,7 +38,7 @@ impl std::fmt::Display for Stream {
 }
 
 /// One datagram.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probe {
     pub sent: Time,
     /// When the receiving node's kernel took it in, ahead of its filter. Only what the filter let

@@ -1,18 +1,30 @@
-//! The rules by which connections between processes of one host are marked and cut.
+//! The rules by which connections between processes of one host are marked, blocked and queued.
 
 use std::net::IpAddr;
 
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Link;
+
 use super::LocalFilter;
-use crate::backend::attach::filter::chain;
+use crate::backend::attach::filter::{chain, probe_address, queues};
 use crate::backend::attach::sockets::{End, Protocol};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
-use crate::sandbox::Family;
+use crate::sandbox::{Family, PROBE_PORT};
 
 /// The bits of a connection's mark that are ours; the others are left as they are.
 pub const MASK: u32 = 0xff00_0000;
 const SHIFT: u32 = 24;
 /// So many ports fit into one rule.
 const PORTS: usize = 15;
+
+/// Where a rule sees a packet of the loopback device.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Hook {
+    /// The sender's socket, and so its cgroup, is known.
+    Output,
+    /// Link faults queue packets here. In `OUTPUT` they would count against the sender's socket buffer.
+    Input,
+}
 
 impl LocalFilter {
     /// The mark of a connection that `opener` opened to `acceptor`, and our bits.
@@ -33,23 +45,23 @@ impl LocalFilter {
             .collect()
     }
 
-    /// `-o lo -p tcp ... --dports PORTS`: what goes to a port of `to` from the group of `from`.
-    fn opened(&self, from: usize, to: usize) -> Vec<Selector> {
-        let group = quoted(&self.members[from].group.path);
+    /// What goes to a port of `to` on a connection that `from` opened.
+    fn opened(&self, from: usize, to: usize, hook: Hook) -> Vec<Selector> {
+        let opener = match hook {
+            Hook::Output => format!("-m cgroup --path {}", quoted(&self.members[from].group.path)),
+            Hook::Input => format!("-m connmark --mark {}", self.mark(from, to)),
+        };
         let rule = |(protocol, ports): (Protocol, String)| {
-            on_loopback(
-                protocol,
-                &format!("-m cgroup --path {group} -m multiport --dports {ports}"),
-            )
+            hook.selector(protocol, &format!("{opener} -m multiport --dports {ports}"))
         };
         self.ports(to).into_iter().map(rule).collect()
     }
 
     /// What comes from a port of `from` on a connection that `to` opened to it.
-    fn answered(&self, from: usize, to: usize) -> Vec<Selector> {
+    fn answered(&self, from: usize, to: usize, hook: Hook) -> Vec<Selector> {
         let mark = self.mark(to, from);
         let rule = |(protocol, ports): (Protocol, String)| {
-            on_loopback(
+            hook.selector(
                 protocol,
                 &format!("-m connmark --mark {mark} -m multiport --sports {ports}"),
             )
@@ -59,60 +71,86 @@ impl LocalFilter {
 
     /// Datagrams from a port at which `from` takes them to such a port of `to`, as members of a cluster
     /// send them: a socket that is older than the groups has none.
-    fn between_ports(&self, from: usize, to: usize) -> Vec<Selector> {
+    fn between_ports(&self, from: usize, to: usize, hook: Hook) -> Vec<Selector> {
         let ports = |member: usize| {
             let ports = self.ports(member).into_iter();
             ports.filter(|(protocol, _)| *protocol == Protocol::Udp).map(|(_, ports)| ports)
         };
         let rule = |own: &str, theirs: &str| {
             let ports = format!("-m multiport --sports {own} -m multiport --dports {theirs}");
-            on_loopback(Protocol::Udp, &ports)
+            hook.selector(Protocol::Udp, &ports)
         };
         ports(from).flat_map(|own| ports(to).map(move |theirs| rule(&own, &theirs))).collect()
+    }
+
+    /// The link agent's probes. They are matched only on receipt, so that they reach their queue even
+    /// during a partition.
+    fn probes(&self, from: usize, to: usize, family: Family, hook: Hook) -> Option<Selector> {
+        let [from, to] = [from, to].map(|index| probe_address(index, &self.members[index].plan));
+        let ends = format!("-s {from} -d {to} --dport {PROBE_PORT}");
+        (hook == Hook::Input && family == Family::Ipv4).then(|| hook.selector(Protocol::Udp, &ends))
     }
 
     /// The rules that mark connections, of which there are some all the time.
     fn marks(&self) -> Vec<String> {
         let of_pair = |(from, to)| {
             let mark = self.mark(from, to);
-            let rules = self.opened(from, to).into_iter();
+            let rules = self.opened(from, to, Hook::Output).into_iter();
             rules.map(move |rule| format!("{} -j CONNMARK --set-xmark {mark}", rule.text))
         };
         self.pairs().flat_map(of_pair).collect()
     }
 
     /// Every packet from one node to another.
-    fn selectors(&self, from: usize, to: usize, family: Family) -> Vec<Selector> {
+    fn of_link(&self, from: usize, to: usize, family: Family, hook: Hook) -> Vec<Selector> {
         let old = self.left.iter().filter_map(|old| {
             let (source, goal) = match (old.from, old.to) {
                 ends if ends == (from, to) => (old.opener, old.acceptor),
                 ends if ends == (to, from) => (old.acceptor, old.opener),
                 _ => return None,
             };
-            four_numbers(source, goal, family)
+            four_numbers(source, goal, family, hook)
         });
-        let matches = self.opened(from, to).into_iter().chain(self.answered(from, to));
-        matches.chain(self.between_ports(from, to)).chain(old).collect()
+        let mut selectors = self.opened(from, to, hook);
+        selectors.extend(self.answered(from, to, hook));
+        selectors.extend(self.between_ports(from, to, hook));
+        selectors.extend(old.chain(self.probes(from, to, family, hook)));
+        selectors
+    }
+
+    fn selectors(&self, family: Family, hook: Hook) -> Vec<(Link, Selector)> {
+        let of_pair = |(from, to): (usize, usize)| {
+            let selectors = self.of_link(from, to, family, hook).into_iter();
+            selectors.map(move |selector| (self.link(from, to), selector))
+        };
+        self.pairs().flat_map(of_pair).collect()
     }
 
     /// The whole content of our chain.
     pub fn chain(&self, blocked: &Ruleset, family: Family) -> String {
-        let of_pair = |(from, to): (usize, usize)| {
-            let selectors = self.selectors(from, to, family).into_iter();
-            selectors.map(move |selector| (self.link(from, to), selector))
-        };
-        let selectors: Vec<_> = self.pairs().flat_map(of_pair).collect();
+        let selectors = self.selectors(family, Hook::Output);
         chain(&[self.marks(), blocked.rules(&selectors, family)].concat())
+    }
+
+    /// Our chain, which then also blocks packets on receipt, and the chain of link faults.
+    pub fn chains_with_queues(&self, blocked: &Ruleset, family: Family) -> String {
+        let received = self.selectors(family, Hook::Input);
+        let all = [self.selectors(family, Hook::Output), received.clone()].concat();
+        let nodes: Vec<Name> = self.members.iter().map(|it| it.server.name.clone()).collect();
+        chain(&[self.marks(), blocked.rules(&all, family)].concat()) + &queues(&nodes, &received)
     }
 }
 
-fn on_loopback(protocol: Protocol, matches: &str) -> Selector {
-    let protocol = protocol.name();
-    Selector { text: format!("-o lo -p {protocol} {matches}"), protocol: Some(protocol) }
+impl Hook {
+    fn selector(self, protocol: Protocol, matches: &str) -> Selector {
+        let device = if self == Hook::Output { "-o lo" } else { "-i lo" };
+        let protocol = protocol.name();
+        Selector { text: format!("{device} -p {protocol} {matches}"), protocol: Some(protocol) }
+    }
 }
 
 /// A match of one connection in one direction; `None` if it is of the other family.
-fn four_numbers(source: End, goal: End, family: Family) -> Option<Selector> {
+fn four_numbers(source: End, goal: End, family: Family, hook: Hook) -> Option<Selector> {
     let (source_ip, goal_ip) = (source.ip?, goal.ip?);
     let fits = match family {
         Family::Ipv4 => matches!(source_ip, IpAddr::V4(_)),
@@ -120,7 +158,7 @@ fn four_numbers(source: End, goal: End, family: Family) -> Option<Selector> {
     };
     let (source_port, goal_port) = (source.port?, goal.port?);
     let ends = format!("-s {source_ip} -d {goal_ip} --sport {source_port} --dport {goal_port}");
-    fits.then(|| on_loopback(Protocol::Tcp, &ends))
+    fits.then(|| hook.selector(Protocol::Tcp, &ends))
 }
 
 /// A word as `iptables-restore` reads it back.

@@ -1,0 +1,214 @@
+//! Link faults on an attached cluster of this host.
+//!
+//! The node agent installs rules that send the packets between nodes to netfilter queues. The link agent
+//! serves the queues with the sandbox's injector, and verifies each fault with its probes. Packets bypass a
+//! queue that no process serves.
+
+pub mod agent;
+mod client;
+mod protocol;
+pub mod support;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use futures::future::try_join_all;
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::Link;
+use splitbrain_injectors::links::Impairment;
+use tokio::sync::Mutex;
+
+use super::filter::probe_address;
+use super::firewall::Firewall;
+use super::follow;
+use super::keeper::Keeper;
+use super::rounds::Rounds;
+use crate::faults::{Heal, Impairer};
+use crate::plan::{NodePlan, Plan};
+use crate::sandbox::link_log::LinkLog;
+use crate::sandbox::{Observed, ObservedLink, Probe, ProbeLog, QualityError, Stream};
+use crate::support::clock::Clock;
+use client::LinkAgent;
+pub use client::command;
+use protocol::{Host, Measured, Request};
+
+pub struct AttachedLinks {
+    cluster: Cluster,
+    firewall: Arc<Firewall>,
+    rounds: Arc<Rounds>,
+    current: Mutex<Current>,
+}
+
+/// What an agent is started with.
+struct Cluster {
+    nodes: Vec<NodePlan>,
+    keepers: Arc<Vec<Keeper>>,
+    clock: Clock,
+    seed: u64,
+}
+
+struct Current {
+    agent: Arc<LinkAgent>,
+    /// How many restarts had happened when it was started.
+    restarts: usize,
+}
+
+impl Cluster {
+    async fn start_agent(&self, log: Option<LinkLog>) -> io::Result<Arc<LinkAgent>> {
+        // A watchdog is in its node's current network namespace, even while the node is down.
+        let watchdogs = try_join_all(self.keepers.iter().map(Keeper::watchdog)).await;
+        let watchdogs = watchdogs.map_err(io::Error::other)?;
+        let host = |(index, node): (usize, &NodePlan)| Host {
+            node: node.name.clone(),
+            process: watchdogs[index.min(watchdogs.len() - 1)],
+            ip: probe_address(index, node),
+        };
+        let hosts = self.nodes.iter().enumerate().map(host).collect();
+        let agent = LinkAgent::spawn(log)?;
+        let open = Request::Open { hosts, clock_origin: self.clock.origin(), seed: self.seed };
+        agent.ask::<()>(open).await?;
+        Ok(Arc::new(agent))
+    }
+}
+
+impl AttachedLinks {
+    /// Starts the link agent and installs the queue rules. Links that go down or come up are written to
+    /// `log`. Must be [stopped](AttachedLinks::stop).
+    pub async fn start(
+        plan: &Plan,
+        clock: Clock,
+        keepers: Arc<Vec<Keeper>>,
+        firewall: Arc<Firewall>,
+        rounds: Arc<Rounds>,
+        log: Option<LinkLog>,
+    ) -> io::Result<AttachedLinks> {
+        let cluster = Cluster { nodes: plan.target.nodes.clone(), keepers, clock, seed: plan.seed };
+        // The agent comes first, so that no rule leads to another program's queue.
+        let agent = cluster.start_agent(log).await?;
+        firewall.add_queues().await.map_err(io::Error::other)?;
+        let current = Mutex::new(Current { agent, restarts: firewall.restarts().await.len() });
+        Ok(AttachedLinks { cluster, firewall, rounds, current })
+    }
+
+    /// Ends all faults and delivers their packets.
+    pub async fn stop(&self) {
+        self.agent().await.stop().await;
+    }
+
+    /// Every probe that was sent at `since` or later.
+    pub async fn probes(&self, since: Time) -> io::Result<ProbeLog> {
+        let agent = self.agent().await;
+        let streams: Vec<(Stream, Vec<Probe>)> = agent.ask(Request::Probes(since)).await?;
+        Ok(streams.into_iter().collect())
+    }
+
+    /// Whether enough probes have been sent since then to verify a partition.
+    pub async fn is_probed(&self, since: Time) -> io::Result<bool> {
+        self.agent().await.ask(Request::IsProbed(since)).await
+    }
+
+    async fn agent(&self) -> Arc<LinkAgent> {
+        Arc::clone(&self.current.lock().await.agent)
+    }
+
+    /// The nodes that have restarted outside the reach of the rules so far, in order.
+    async fn restarts(&self) -> io::Result<Vec<Name>> {
+        follow(&self.firewall, &self.rounds, self.cluster.clock).await.map_err(io::Error::other)?;
+        Ok(self.firewall.restarts().await)
+    }
+
+    /// Replaces the agent if a node has a new network namespace, because its sockets are in the old one.
+    async fn agent_after(&self, restarts: usize) -> io::Result<Arc<LinkAgent>> {
+        let mut current = self.current.lock().await;
+        let has_namespace = |node: &NodePlan| node.site.namespace_process().is_some();
+        if current.restarts < restarts && self.cluster.nodes.iter().any(has_namespace) {
+            current.agent.stop().await;
+            *current = Current { agent: self.cluster.start_agent(None).await?, restarts };
+        }
+        Ok(Arc::clone(&current.agent))
+    }
+}
+
+#[async_trait]
+impl Impairer for AttachedLinks {
+    async fn impair(self: Arc<Self>, impairments: Vec<(Link, Impairment)>) -> io::Result<Heal> {
+        let earlier = self.restarts().await?.len();
+        let agent = self.agent_after(earlier).await?;
+        let links: BTreeSet<Link> = impairments.iter().map(|(link, _)| link.clone()).collect();
+        let in_flight = impairments.iter().map(|(_, it)| it.quality.longest()).max();
+        let ticket = self.rounds.begin_impairment(links.clone());
+        let id = agent.ask(Request::Inject(impairments)).await?;
+        Ok(Box::pin(async move {
+            let healed = agent.ask_waiting(Request::Heal(id), in_flight.unwrap_or_default()).await;
+            self.rounds.end_impairment(ticket);
+            let restarted = self.restarts().await?.split_off(earlier);
+            let measured = match healed {
+                Err(_) if agent.is_stopped() => Measured {
+                    links: Vec::new(),
+                    doubt: Some(format!(
+                        "it ended early, because {} restarted",
+                        restarted.join(", ")
+                    )),
+                },
+                healed => healed?,
+            };
+            Ok(observed(measured, &links, &restarted))
+        }))
+    }
+}
+
+/// Adds what the probes cannot show: whether the nodes' own traffic met the fault.
+fn observed(measured: Measured, links: &BTreeSet<Link>, restarted: &[Name]) -> Observed {
+    let is_affected =
+        |node: &&Name| links.iter().any(|link| link.from == **node || link.to == **node);
+    let restart = restarted.iter().find(is_affected).map(|node| {
+        format!("{node} restarted during the fault, which did not apply to it throughout")
+    });
+    let is_idle = |link: &ObservedLink| link.tally.traffic == 0;
+    let has_no_traffic =
+        measured.links.iter().all(is_idle) && !measured.links.iter().all(|link| link.is_masked);
+    let idle = has_no_traffic.then(|| "no traffic of the nodes crossed the selected links".into());
+    let doubt = restart.or(measured.doubt).or(idle);
+    Observed { links: measured.links, doubt: doubt.map(|it| QualityError::Unlike(vec![it])) }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_injectors::links::Tally;
+
+    use super::*;
+    use crate::sandbox::LinkSeen;
+
+    fn doubt(traffic: u64, is_masked: bool, restarted: &[&str]) -> Option<String> {
+        let link = Link { from: "n1".into(), to: "n2".into() };
+        let mut tally = Tally::default();
+        (tally.counted.packets, tally.traffic) = (100, traffic);
+        let seen = LinkSeen {
+            link: link.clone(),
+            one_way: None,
+            fastest: None,
+            slowest: None,
+            probes_lost: 0,
+            counted: tally.counted,
+        };
+        let measured =
+            Measured { links: vec![ObservedLink { seen, tally, is_masked }], doubt: None };
+        let restarted: Vec<Name> = restarted.iter().map(|node| Name::from(*node)).collect();
+        observed(measured, &[link].into(), &restarted).doubt.map(|doubt| doubt.to_string())
+    }
+
+    #[test]
+    fn a_fault_that_only_probes_met_is_unverified() {
+        assert_eq!(doubt(1, false, &[]), None);
+        assert!(doubt(0, false, &[]).unwrap().starts_with("no traffic of the nodes"));
+        assert_eq!(doubt(0, true, &[]), None, "a partition blocked it");
+    }
+
+    #[test]
+    fn a_restart_of_an_affected_node_makes_a_fault_unverified() {
+        assert_eq!(doubt(1, false, &["n3"]), None);
+        assert!(doubt(1, false, &["n3", "n2"]).unwrap().starts_with("n2 restarted"));
+    }
+}
