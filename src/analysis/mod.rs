@@ -50,7 +50,7 @@ use splitbrain_checkers::registry;
 use splitbrain_checkers::verdict::{self, Inputs, Verdict};
 
 use crate::faults::{FaultRecord, TriggerRecord};
-use crate::plan::{Check, Plan};
+use crate::plan::{Check, Plan, fail_fast};
 use crate::sandbox::LinkEvent;
 use crate::store::node_logs::Logs;
 use crate::store::{Ending, RunFolder, RunRecord};
@@ -284,8 +284,12 @@ fn judge(recorded: &Recorded) -> Judged {
 
 /// Why the recording is not the whole run, if it is not.
 fn incomplete(recorded: &Recorded) -> Option<String> {
+    let mut marks = recorded.reading.history.nemesis.iter();
     match &recorded.record.ending {
         Some(Ending::Complete) => None,
+        Some(Ending::Interrupted) if marks.any(|mark| mark.f.as_str() == fail_fast::MARK) => {
+            Some("--fail-fast stopped the run".into())
+        }
         Some(Ending::Interrupted) => Some("the run was interrupted".into()),
         Some(Ending::Fault { message, .. }) => {
             Some(format!("the run ended early: {}", message.lines().next().unwrap_or_default()))

@@ -11,7 +11,8 @@ use super::{Command, ExistingCluster, TargetSource};
 pub struct RunOptions {
     #[command(flatten)]
     pub source: TargetSource,
-    /// End the run at the first violation
+    /// Stop at the first violation of `linearizable`, heal, and check the history so far. Requires a
+    /// register workload
     #[arg(long)]
     pub fail_fast: bool,
     /// Run this command while the faults are injected. Its exit status is a check

@@ -24,6 +24,14 @@ pub struct UpArguments {
     /// Forward this and the following loopback ports to the nodes [default: free ports]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub port: Option<u16>,
+    /// Serve a live page on loopback: inject faults by clicking, read and write keys, and see stale
+    /// reads as they happen
+    #[arg(long)]
+    pub web: bool,
+    /// Port of the live page [default: a free port]
+    #[arg(long, requires = "web", value_name = "PORT")]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..))]
+    pub web_port: Option<u16>,
     /// Also prepare for this fault (repeatable): memory pressure, a restart with other settings, or
     /// a kill on an existing cluster
     #[arg(long, value_name = "FAULT")]

@@ -19,6 +19,8 @@ const KEY: &str = "$splitbrain";
 pub(crate) struct Extras {
     #[serde(skip_serializing_if = "Commands::is_empty")]
     pub admin: Commands,
+    #[serde(skip_serializing_if = "super::site::is_false")]
+    pub fail_fast: bool,
     #[serde(skip_serializing_if = "Data::is_default")]
     pub data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -208,6 +208,17 @@ pub fn load_target(target: &str, set: &[String], registry: &Registry) -> Result<
     })
 }
 
+/// The names of the admin operations that the recipe has with the request's settings.
+pub(crate) fn load_admin_operations(
+    request: &Request,
+    registry: &Registry,
+) -> Result<Vec<String>, Mistakes> {
+    from_recipe(request, registry, |line, arguments, _, (name, recipe)| {
+        let settings = recipe.choose([(line, &arguments.named.set[..])]);
+        Some(recipe.cluster(&name, &settings).admin.into_keys().collect())
+    })
+}
+
 /// What is to be measured of a target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Measured {

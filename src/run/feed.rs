@@ -1,10 +1,13 @@
 //! The event feed of a run: operations, leader samples and log lines, as they happen.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use splitbrain_checkers::history::{self, Name, Time};
 use tokio::sync::mpsc;
+
+use crate::store::LeaderSample;
 
 #[derive(Debug, Clone)]
 pub(crate) enum Event {
@@ -24,7 +27,13 @@ pub(crate) struct Feed {
     subscribers: Mutex<Vec<mpsc::UnboundedSender<Event>>>,
     /// Spares the clients a lock and a copy of each event while there is no subscriber.
     is_observed: AtomicBool,
-    leader: Mutex<Option<Name>>,
+    leaders: Mutex<Leaders>,
+}
+
+#[derive(Debug, Default)]
+struct Leaders {
+    last: Option<Name>,
+    current: BTreeSet<Name>,
 }
 
 impl Feed {
@@ -45,14 +54,24 @@ impl Feed {
         }
     }
 
-    pub fn publish_leader(&self, node: &Name, asked: Time) {
-        *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(node.clone());
-        self.publish(|| Event::Leader { node: node.clone(), asked });
+    pub fn publish_leader(&self, sample: &LeaderSample) {
+        let mut leaders = self.leaders.lock().unwrap_or_else(PoisonError::into_inner);
+        leaders.current.retain(|leader| sample.node.as_ref().is_some_and(|node| node != leader));
+        if let Some(node) = &sample.leader {
+            leaders.current.insert(node.clone());
+            leaders.last = Some(node.clone());
+            self.publish(|| Event::Leader { node: node.clone(), asked: sample.asked });
+        }
     }
 
     /// The node that claimed to lead most recently.
     pub fn last_leader(&self) -> Option<Name> {
-        self.leader.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.leaders.lock().unwrap_or_else(PoisonError::into_inner).last.clone()
+    }
+
+    /// The nodes whose latest sample is a claim to lead.
+    pub fn leaders(&self) -> BTreeSet<Name> {
+        self.leaders.lock().unwrap_or_else(PoisonError::into_inner).current.clone()
     }
 
     fn subscribers(&self) -> MutexGuard<'_, Vec<mpsc::UnboundedSender<Event>>> {

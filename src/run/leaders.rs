@@ -1,4 +1,4 @@
-//! Samples who leads, for the leader lane of the report and for `new-leader` triggers.
+//! Samples who leads, for the leader lane of the report, `new-leader` triggers and `up --web`.
 //!
 //! The sampler has its own thread, runtime and driver, so faults and clients never wait for it. It
 //! asks from the controller, whose packets no partition drops, with one request per node at a time.
@@ -89,9 +89,7 @@ impl LeaderSampler {
                 Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
             };
             let keep = |sample: LeaderSample| {
-                if let Some(node) = &sample.leader {
-                    feed.publish_leader(node, sample.asked);
-                }
+                feed.publish_leader(&sample);
                 if let Err(error) = folder.append_leader(&sample) {
                     tracing::warn!("cannot record the leader: {error}");
                 }

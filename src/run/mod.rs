@@ -1,7 +1,7 @@
 //! A run: a backend provides the cluster, clients drive the workload, and a session injects the faults
 //! that the timeline asks for.
 //!
-//! Everything is recorded as it happens. Nothing is judged here.
+//! Everything is recorded as it happens. The outcome is decided later, from the recording.
 
 pub mod clients;
 pub(crate) mod console;
@@ -11,6 +11,7 @@ mod feed;
 mod final_reads;
 pub mod generator;
 mod leaders;
+mod live;
 mod log_follower;
 mod pace;
 pub mod record;
@@ -52,6 +53,7 @@ use crate::support::screen::say;
 use console::Console;
 use feed::Feed;
 use leaders::LeaderSampler;
+use live::fail_fast::FailFast;
 use log_follower::LogFollower;
 use record::{Entry, Recorder};
 use session::Session;
@@ -96,7 +98,7 @@ pub(crate) async fn run_with(
     };
     let sweeper = sweeper.transpose().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
     let monitor = Arc::new(Monitor::new(folder.clone()));
-    let stop = or_crash(stop, Arc::clone(&monitor));
+    let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
     let run = Run {
         plan,
         folder,
@@ -104,6 +106,7 @@ pub(crate) async fn run_with(
         sweeper: sweeper.map(Arc::new),
         progress,
         stop,
+        fail_fast,
         monitor,
         console,
     };
@@ -135,6 +138,7 @@ struct Run<'a> {
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
     stop: watch::Receiver<bool>,
+    fail_fast: FailFast,
     monitor: Arc<Monitor>,
     console: Option<&'a Console>,
 }
@@ -221,6 +225,7 @@ impl Run<'_> {
             let _sampler = LeaderSampler::start(self.plan, self.folder, Arc::clone(feed), clock)
                 .map_err(no_thread)?;
             let _follower = self.follow_logs(feed, clock)?;
+            self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
             let mut timeline = Timeline::new(self.plan, &session);
             let played = match self.console {
                 Some(console) => console.play(self, &session).await,

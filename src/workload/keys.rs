@@ -150,6 +150,21 @@ impl Keys {
         name
     }
 
+    /// What precedes the names of keys that are chosen by hand. No numbered key starts with it.
+    pub(super) fn manual_prefix(&self) -> String {
+        format!("{}-", self.prefix)
+    }
+
+    /// The key for a name that was chosen by hand. It has no slot, but it is one of [`Keys::all`].
+    pub(super) fn manual(&mut self, name: &str) -> Name {
+        let name: Name = format!("{}{name}", self.manual_prefix()).into();
+        if !self.names.contains(&name) {
+            self.tell_of(&name);
+            self.names.push(name.clone());
+        }
+        name
+    }
+
     /// As [`Keys::update`], of a key that is still in use.
     pub fn update_of(&mut self, name: &Name) -> Option<u32> {
         let slot = self.active.iter().position(|key| key.name == *name)?;

@@ -79,6 +79,16 @@ impl Objects {
         self.lock().unused()
     }
 
+    /// What precedes the name in a [`manual_key`](Objects::manual_key).
+    pub(crate) fn manual_prefix(&self) -> String {
+        self.lock().manual_prefix()
+    }
+
+    /// A key that the workload never writes. The final reads and the cleanup include it.
+    pub(crate) fn manual_key(&self, name: &str) -> Name {
+        self.lock().manual(name)
+    }
+
     /// An operation of this kind on the object in this slot.
     pub fn request(&self, f: &Function, slot: usize, random: &mut dyn RngCore) -> Request {
         if let Some(sql) = &self.sql {

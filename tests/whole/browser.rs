@@ -85,15 +85,28 @@ struct Seen {
     console: Vec<String>,
 }
 
+/// Chromium without a window or any traffic of its own.
+pub const HEADLESS: [&str; 12] = [
+    "--headless",
+    "--no-sandbox",
+    "--disable-gpu",
+    "--disable-quic",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+    "--disable-extensions",
+    "--disable-default-apps",
+    "--window-size=1280,720",
+    // Chromium would still check for updates.
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+];
+
 /// Opens a page, and closes it again when its scripts have nothing more to do.
 fn open(page: &Path) -> Seen {
     let folder = tempfile::tempdir().unwrap();
     let output = Command::new("chromium")
-        .args(["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run"])
-        .args(["--disable-background-networking", "--disable-component-update", "--disable-sync"])
-        .args(["--disable-extensions", "--disable-default-apps", "--window-size=1280,720"])
-        // The browser would ask its maker's servers whether it is up to date.
-        .arg("--host-resolver-rules=MAP * ~NOTFOUND")
+        .args(HEADLESS)
         .args(["--enable-logging=stderr", "--v=0", "--virtual-time-budget=5000", "--dump-dom"])
         .arg(format!("--user-data-dir={}", folder.path().join("profile").display()))
         .arg(format!("file://{}", page.display()))

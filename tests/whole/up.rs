@@ -79,3 +79,17 @@ fn bad_requests_change_nothing_and_a_kill_leaves_nothing() {
     assert!(TcpStream::connect(status["nodes"][0]["address"].as_str().unwrap()).is_err());
     assert_eq!(json(&user, &["status"]).0, 254);
 }
+
+#[test]
+fn every_admin_operation_of_the_recipe_can_be_injected() {
+    let scene = Scene::new();
+    let done = scene.path().join("done");
+    let admin = format!("rotate-logs: touch {}\n      snapshot:", done.display());
+    let target = scene.target(&[("snapshot:", &admin)]);
+    let mut up = scene.start(&["up", "--native", "--target", &target]);
+    wait_until_up(&mut up);
+    let mut inject = splitbrain();
+    let inject = inject.args(["inject", "admin: rotate-logs", "--run"]).arg(scene.results());
+    let output = inject.output().unwrap();
+    assert!(output.status.success() && done.exists(), "{output:?}");
+}

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::reigns::ReignId;
 
 /// A chain that may still grow.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Chain {
     /// When the first of its operations ended.
     pub begin: Option<u64>,

@@ -107,13 +107,13 @@ pub enum Progress {
 }
 
 /// An operation in flight.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct InFlight {
     start: u64,
     what: What,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum What {
     /// Nothing that a register has to answer for.
     Other,
@@ -125,7 +125,7 @@ enum What {
 }
 
 /// The check of one register, event by event.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Incremental {
     clock: Clock,
     progress: Progress,

@@ -10,7 +10,7 @@ use crate::history::Value;
 pub(super) type ReignId = u32;
 
 /// A write or cas that may have taken effect, and if it did, its place.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Reign {
     start: u64,
     value: Value,
@@ -23,7 +23,7 @@ struct Reign {
 }
 
 /// Who may have written a value that may still be there.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Writers {
     One(ReignId),
     Several(Vec<ReignId>),
@@ -47,7 +47,7 @@ pub(super) enum Stop {
 }
 
 /// All that is known of the values that may still be found.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Reigns {
     reigns: Slab<Reign>,
     values: FxHashMap<Value, Writers>,

@@ -1,7 +1,7 @@
 //! Things with a number, whose numbers are used again.
 
 /// A table whose entries keep their number until they are removed.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Slab<T> {
     entries: Vec<Option<T>>,
     unused: Vec<u32>,

@@ -18,7 +18,7 @@ pub(super) struct Interleaved {
 }
 
 /// The chains that still matter.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Zones {
     pub chains: Slab<Chain>,
     /// Chains of which an operation has ended, by their begin.

@@ -112,6 +112,7 @@ pub(super) fn table(status: &Status) -> String {
     };
     let mut lines = vec![format!("{} is up", status.target)];
     lines.extend(status.nodes.iter().map(row));
+    lines.extend(status.web.iter().map(|url| format!("Live page: {url}")));
     if let Some(note) = &status.note {
         lines.extend(screen::wrap(note, Screen::stdout().columns));
     }

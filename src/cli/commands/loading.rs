@@ -63,6 +63,16 @@ pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<P
     Ok(Planned { plan, cut_before: Vec::new() })
 }
 
+impl Planned {
+    /// Applies `--fail-fast`. An error has been printed to standard error.
+    pub(super) fn with_fail_fast(mut self, options: &RunOptions) -> Result<Planned, Exit> {
+        if options.fail_fast {
+            crate::plan::fail_fast::enable(&mut self.plan).map_err(refuse)?;
+        }
+        Ok(self)
+    }
+}
+
 /// A target with these settings; what does not fit has been said on standard error.
 pub fn target(target: &str, set: &[String]) -> Result<Target, Exit> {
     with_registry(|registry| load_target(target, set, registry))

@@ -2,7 +2,7 @@
 
 use crate::faults::partition::{Cut, CutError, are_apart, union};
 use crate::faults::{FaultSpec, Roles};
-use crate::plan::{Check, Phase, Plan, Target, cap_phases, enough, login};
+use crate::plan::{Check, Phase, Plan, Target, cap_phases, enough, fail_fast, login};
 use crate::support::duration;
 
 /// Why a partition that leaves a path between all nodes gives no CAP verdict.
@@ -13,6 +13,7 @@ pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
 pub fn outlook(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<String> =
         plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
+    lines.extend(fail_fast::note(plan).map(|note| format!("note: {note}")));
     let phases = &plan.workload.phases;
     let partitions: Vec<&Phase> = phases.iter().filter(|it| it.has_partition()).collect();
     if plan.target.is_attached()

@@ -22,7 +22,7 @@ pub fn plan(arguments: &PlanArguments) -> Exit {
 
 /// [`plan`] with all options of the command line.
 pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
-    match planned_with(arguments, options) {
+    match planned_with(arguments, options).and_then(|it| it.with_fail_fast(options)) {
         Ok(Planned { plan, .. }) => {
             for told in outlook::outlook(&plan) {
                 say(format!("splitbrain: {told}"));

@@ -26,7 +26,7 @@ pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
 
 /// [`run`] with all options of the command line.
 pub fn run_with(arguments: &RunArguments, options: &RunOptions, verbose: u8) -> Exit {
-    let planned = planned_with(&arguments.plan, options);
+    let planned = planned_with(&arguments.plan, options).and_then(|it| it.with_fail_fast(options));
     match planned.and_then(|planned| play(planned, arguments, Purpose::Test, None, verbose)) {
         Ok(conclusion) => say(arguments, &conclusion),
         Err(exit) => exit,

@@ -9,17 +9,16 @@ use super::run::{play, say};
 use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{PlanArguments, RunArguments, UpArguments};
-use crate::plan::{Mistakes, Plan, Request, load, quoted};
+use crate::plan::{Mistakes, Plan, Request, load, load_admin_operations, quoted};
 use crate::run::console::protocol::Status;
-use crate::run::console::{Console, Planner, WORKLOAD_FILE};
+use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use crate::support::exit::Exit;
-use crate::support::screen::{self, Screen};
+use crate::support::screen;
 
 const WORKLOAD: &str = "up";
 const TARGET: &str = "reference";
 /// Needs no preparation, and every cluster supports it.
 const ANY_FAULT: &str = "pause: one";
-const ADMIN: [&str; 4] = ["transfer-leader", "snapshot", "compact", "defragment"];
 
 pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
     session(arguments, verbose).unwrap_or_else(|exit| exit)
@@ -39,11 +38,13 @@ fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
     let run = run_arguments(&request, arguments);
     let planner: Planner = Arc::new(move |faults, seed| {
         let request = Request { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
-        try_load(&request).map_err(|mistakes| mistakes.render(Screen::PLAIN))
+        try_load(&request).map_err(Rejection::from)
     });
     let is_json = arguments.json;
     let announce = Box::new(move |status: &Status| announce(status, is_json));
-    let console = Console::open(&plan, arguments.port, planner, announce).map_err(refuse)?;
+    let web = arguments.web.then(|| Web::bind(&plan, arguments.web_port));
+    let web = web.transpose().map_err(refuse)?;
+    let console = Console::open(&plan, arguments.port, web, planner, announce).map_err(refuse)?;
     let planned = Planned { plan, cut_before: Vec::new() };
     let conclusion = play(planned, &run, Purpose::Test, Some(console), verbose)?;
     let exit = say(&run, &conclusion);
@@ -66,7 +67,10 @@ fn prepared(request: &Request, arguments: &UpArguments) -> Result<Plan, Exit> {
     if plan.target.driver != "external" {
         examples.push("link: { delay: 1ms, to: clients }".into());
     }
-    examples.extend(ADMIN.map(|operation| format!("admin: {operation}")));
+    if !plan.target.is_attached() {
+        let operations = with_registry(|registry| load_admin_operations(&plan.request, registry))?;
+        examples.extend(operations.iter().map(|operation| format!("admin: '{operation}'")));
+    }
     if !arguments.native {
         examples.extend(clock::refusal().is_none().then(|| "clock: { jump: 1s }".into()));
         examples.extend(disk::is_allowed().is_ok().then(|| "disk: { slow: 1ms }".into()));

@@ -1,10 +1,11 @@
-//! `splitbrain up`: a session that takes its faults from a control socket instead of a timeline.
+//! `splitbrain up`: a session that takes its faults from a control socket or a web page instead of a timeline.
 
 pub mod ports;
 mod prepared;
 pub mod protocol;
 mod replay;
 mod service;
+mod web;
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,11 +14,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::stream::FuturesUnordered;
-use futures::{StreamExt, TryStreamExt};
+use futures::{FutureExt, StreamExt, TryStreamExt};
 use splitbrain_checkers::history::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
 use super::clients::NodeClients;
@@ -31,15 +32,17 @@ use crate::support::error::HarnessFault;
 use ports::Forward;
 use protocol::{CONTROL, Response, Status};
 use service::Service;
-pub use service::WORKLOAD_FILE;
+pub use service::{Rejection, WORKLOAD_FILE};
+pub use web::Web;
+use web::{Call, Page};
 
 /// How long clients keep running after the last heal, so that the report shows the recovery.
 const RECOVERY: Duration = Duration::from_secs(2);
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 const LONGEST_REQUEST: u64 = 1 << 20;
 
-/// Plans the run's workload with these faults at once and this seed. The error is text for people.
-pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<Plan, String> + Send + Sync>;
+/// Plans the run's workload with these faults at once and this seed.
+pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<Plan, Rejection> + Send + Sync>;
 
 /// The sockets of `splitbrain up`, bound on the host.
 pub struct Console {
@@ -49,6 +52,7 @@ pub struct Console {
     forwards: Vec<Forward>,
     /// Where a client on the host connects, in cluster order.
     addresses: Vec<Option<SocketAddr>>,
+    web: Option<Web>,
     planner: Planner,
     /// Called once, when the cluster is ready.
     announce: Box<dyn Fn(&Status)>,
@@ -63,6 +67,7 @@ impl Console {
     pub fn open(
         plan: &Plan,
         first_port: Option<u16>,
+        web: Option<Web>,
         planner: Planner,
         announce: Box<dyn Fn(&Status)>,
     ) -> Result<Console, String> {
@@ -83,7 +88,7 @@ impl Console {
         }
         let (listener, socket_name) = protocol::listen()
             .map_err(|error| format!("cannot create the control socket: {error}"))?;
-        Ok(Console { listener, socket_name, forwards, addresses, planner, announce })
+        Ok(Console { listener, socket_name, forwards, addresses, web, planner, announce })
     }
 
     pub(super) fn forward(&self, plan: &Plan, backend: &dyn Backend) -> Result<(), HarnessFault> {
@@ -101,6 +106,9 @@ impl Console {
         run: &Run<'_>,
         session: &Session,
     ) -> Result<Ending, HarnessFault> {
+        let (sender, calls) = mpsc::channel(1);
+        let page = self.web.as_ref().map(|web| web.start(run.plan, session, sender)).transpose();
+        let page = page.map_err(|error| HarnessFault::Sandbox(format!("live page: {error}")))?;
         session.mark("healthy", Value::Nil)?;
         session.clients.iter().for_each(NodeClients::resume);
         let service = Service::new(self, run.plan, session, &run.stop);
@@ -108,7 +116,7 @@ impl Console {
         run.folder.write(CONTROL, self.socket_name.as_bytes()).map_err(HarnessFault::unwritten)?;
         run.progress.finish();
         (self.announce)(&service.status().await);
-        let served = self.serve(&service, &run.stop).await;
+        let served = self.serve(&service, page.as_ref(), calls, &run.stop).await;
         // A file that stays names a socket that is gone.
         let _ = std::fs::remove_file(run.folder.path().join(CONTROL));
         served?;
@@ -126,6 +134,8 @@ impl Console {
     async fn serve(
         &self,
         service: &Service<'_>,
+        page: Option<&Page<'_>>,
+        mut calls: mpsc::Receiver<Call>,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
         let failed = |error: io::Error| HarnessFault::Sandbox(format!("control socket: {error}"));
@@ -137,10 +147,14 @@ impl Console {
                 () = stopped(stop) => break,
                 Some(done) = requests.next() => done?,
                 accepted = listener.accept() => {
-                    requests.push(respond(service, accepted.map_err(failed)?.0));
+                    requests.push(respond(service, accepted.map_err(failed)?.0).boxed_local());
+                }
+                Some(call) = calls.recv() => {
+                    requests.extend(page.map(|page| page.respond(service, call).boxed_local()));
                 }
             }
         }
+        drop(calls);
         // A request in progress may be waiting for another fault to end.
         let finished = requests.try_collect::<()>();
         futures::future::try_join(finished, service.revert_all()).await.map(drop)

@@ -56,6 +56,9 @@ pub struct Status {
     pub blocked: Vec<[Name; 2]>,
     /// Why the addresses may not be enough for a client on the host.
     pub note: Option<String>,
+    /// The address of the live page, with its token.
+    #[serde(default)]
+    pub web: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,6 +86,9 @@ pub struct FaultStatus {
     /// With the nodes that it affects: `isolate n1 (primary)`.
     pub label: String,
     pub nodes: Vec<Name>,
+    /// The links that a partition blocks, each as `[from, to]`.
+    #[serde(default)]
+    pub links: Vec<[Name; 2]>,
     /// When it took effect, in seconds on the run's clock.
     pub since: f64,
     /// False for a fault without a duration, such as `restart`.

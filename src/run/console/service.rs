@@ -1,4 +1,4 @@
-//! Carries out the requests of the control socket on a session.
+//! Carries out the requests of the control socket and the page on a session.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -12,9 +12,9 @@ use tokio::time::sleep_until;
 
 use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response, Status};
 use super::replay::{self, Injected};
-use super::{Console, RECOVERY, ports, prepared};
-use crate::faults::{self, FaultId, FaultSpec, NodeState, Roles};
-use crate::plan::{self, Check, Phase, Plan, stored};
+use super::{Console, RECOVERY, Web, ports, prepared};
+use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
+use crate::plan::{self, Check, Mistakes, Phase, Plan, stored};
 use crate::run::session::Session;
 use crate::run::stopped;
 use crate::store::PLAN;
@@ -25,6 +25,27 @@ pub const WORKLOAD_FILE: &str = "workload.yaml";
 
 /// A shorter fault could not be verified.
 const SHORTEST: Duration = Duration::from_millis(200);
+
+/// Why a fault is not injected.
+pub struct Rejection {
+    /// Plain sentences, for the page.
+    pub summary: String,
+    /// For a terminal. It may quote the fault and point into it.
+    detail: String,
+}
+
+impl From<String> for Rejection {
+    fn from(reason: String) -> Rejection {
+        Rejection { summary: reason.clone(), detail: reason }
+    }
+}
+
+impl From<Mistakes> for Rejection {
+    fn from(mistakes: Mistakes) -> Rejection {
+        let messages: Vec<&str> = mistakes.iter().map(|mistake| &*mistake.message).collect();
+        Rejection { summary: messages.join(". "), detail: mistakes.to_string() }
+    }
+}
 
 pub struct Service<'a> {
     console: &'a Console,
@@ -65,7 +86,10 @@ impl<'a> Service<'a> {
     pub async fn handle(&self, request: Request) -> Result<Response, HarnessFault> {
         Ok(match request {
             Request::Status => Response::Status(self.status().await),
-            Request::Inject { fault } => self.inject(fault).await?,
+            Request::Inject { fault } => match self.inject(fault).await? {
+                Ok(fault) => Response::Injected(fault),
+                Err(rejection) => Response::Rejected(rejection.detail),
+            },
             Request::Revert { id: None } => Response::Reverted(self.revert_all().await?),
             Request::Revert { id: Some(id) } => match self.revert(id).await? {
                 Some(fault) => Response::Reverted(vec![fault]),
@@ -81,11 +105,15 @@ impl<'a> Service<'a> {
             true => self.session.look_up_leader().await.unwrap_or_default(),
             false => None,
         };
+        self.status_with(leader)
+    }
+
+    pub fn status_with(&self, leader: Option<Name>) -> Status {
         let (target, faults) = (&self.plan.target, self.active());
-        let node = |(name, address): (&Name, &Option<_>)| {
-            let affecting = faults.iter().filter(|fault| fault.nodes.contains(name));
-            let state = affecting.map(condition).max().unwrap_or(NodeCondition::Up);
-            NodeStatus { name: name.clone(), address: *address, state }
+        let node = |(name, address): (&Name, &Option<_>)| NodeStatus {
+            name: name.clone(),
+            address: *address,
+            state: self.condition(name),
         };
         let addresses = &self.console.addresses;
         let has_ports = addresses.iter().all(Option::is_some);
@@ -98,7 +126,13 @@ impl<'a> Service<'a> {
             faults,
             blocked: blocked.map(|link| [link.from, link.to]).collect(),
             note: ports::limit(&target.driver, has_ports).filter(|_| !target.is_attached()),
+            web: self.console.web.as_ref().map(Web::url),
         }
+    }
+
+    pub fn condition(&self, node: &Name) -> NodeCondition {
+        let affecting = self.active().into_iter().filter(|fault| fault.nodes.contains(node));
+        affecting.map(|fault| condition(&fault)).max().unwrap_or(NodeCondition::Up)
     }
 
     /// Heals a fault that has a `for` when its time is up.
@@ -155,23 +189,28 @@ impl<'a> Service<'a> {
         folder.write(WORKLOAD_FILE, text.as_bytes()).map_err(HarnessFault::unwritten)
     }
 
-    async fn inject(&self, text: String) -> Result<Response, HarnessFault> {
+    pub async fn inject(
+        &self,
+        text: String,
+    ) -> Result<Result<FaultStatus, Rejection>, HarnessFault> {
         let _injecting = self.injecting.lock().await;
         if *self.stop.borrow() {
-            return Ok(Response::Rejected("the cluster is shutting down".into()));
+            return Ok(Err("the cluster is shutting down".to_string().into()));
         }
-        let (spec, roles) = match self.prepare(&text).await {
+        let (spec, roles, resolved) = match self.prepare(&text).await {
             Ok(prepared) => prepared,
-            Err(reason) => return Ok(Response::Rejected(reason)),
+            Err(rejection) => return Ok(Err(rejection)),
         };
         let from = self.session.shared.clock.now();
         let FaultId(id) = self.session.inject(&spec, &roles, 0).await?;
         let (nodes, began) = self.session.affected(FaultId(id)).unwrap_or_default();
+        let links = resolved.cut.into_iter().flat_map(|cut| cut.links);
         let mut status = FaultStatus {
             id,
             fault: spec.fault.clone(),
             label: self.session.label(FaultId(id)).unwrap_or_default(),
             nodes,
+            links: links.map(|link| [link.from, link.to]).collect(),
             since: began.as_secs_f64(),
             active: true,
         };
@@ -183,16 +222,16 @@ impl<'a> Service<'a> {
             status.active = false;
         }
         self.save()?;
-        Ok(Response::Injected(status))
+        Ok(Ok(status))
     }
 
     /// Validates a fault as the planner would, and looks up the roles that it needs.
-    async fn prepare(&self, text: &str) -> Result<(FaultSpec, Roles), String> {
+    async fn prepare(&self, text: &str) -> Result<(FaultSpec, Roles, Resolved), Rejection> {
         let wanted = self.planned(vec![text.into()]).await?;
         let first = wanted.workload.phases.iter().flat_map(Phase::faults).next();
-        let spec = first.ok_or("the text names no fault")?;
+        let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
         if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
-            return Err(reason);
+            return Err(reason.into());
         }
         let in_effect = |entry: &Entry| entry.to.is_none().then(|| entry.text.clone());
         let mut together: Vec<String> =
@@ -205,11 +244,11 @@ impl<'a> Service<'a> {
         if spec.needs_primary(&self.session.nodes) {
             roles.primary = Some(self.session.primary().await.map_err(|error| error.to_string())?);
         }
-        spec.resolve(&self.session.nodes, &roles, 0).map_err(|error| error.to_string())?;
-        Ok((spec, roles))
+        let resolved = spec.resolve(&self.session.nodes, &roles, 0);
+        Ok((spec, roles, resolved.map_err(|error| error.to_string())?))
     }
 
-    async fn planned(&self, faults: Vec<String>) -> Result<Plan, String> {
+    async fn planned(&self, faults: Vec<String>) -> Result<Plan, Rejection> {
         self.requests.set(self.requests.get() + 1);
         let seed = self.plan.seed.wrapping_add(self.requests.get());
         let planner = Arc::clone(&self.console.planner);
@@ -218,7 +257,7 @@ impl<'a> Service<'a> {
     }
 
     /// `None` if the fault is not in effect.
-    async fn revert(&self, id: u64) -> Result<Option<FaultStatus>, HarnessFault> {
+    pub async fn revert(&self, id: u64) -> Result<Option<FaultStatus>, HarnessFault> {
         let clock = self.session.shared.clock;
         let held = self.faults.borrow().get(&id).filter(|it| !it.spec.is_brief()).map(|it| it.from);
         if let Some(from) = held {
@@ -236,7 +275,7 @@ impl<'a> Service<'a> {
         Ok(Some(status))
     }
 
-    fn active(&self) -> Vec<FaultStatus> {
+    pub fn active(&self) -> Vec<FaultStatus> {
         let faults = self.faults.borrow();
         faults.values().filter(|entry| entry.to.is_none()).map(|it| it.status.clone()).collect()
     }

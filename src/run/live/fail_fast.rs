@@ -1,0 +1,65 @@
+//! `--fail-fast`: stops the run at the first violation of linearizability.
+//!
+//! The run then ends as interrupted, so it cannot pass, and the final check decides whether it fails.
+
+use std::io;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+use tokio::sync::watch;
+
+use super::{LiveCheck, follow};
+use crate::plan::Plan;
+use crate::plan::fail_fast::{self, MARK};
+use crate::run::record::Entry;
+use crate::run::session::Session;
+use crate::run::stopped;
+use crate::support::screen::say;
+use crate::support::text;
+
+/// Lets a fault that has only just begun last long enough to be verified.
+const GRACE: Duration = Duration::from_millis(200);
+
+pub struct FailFast(watch::Sender<bool>);
+
+impl FailFast {
+    /// The receiver turns true with `stop`, or after a violation.
+    pub fn new(stop: watch::Receiver<bool>) -> (FailFast, watch::Receiver<bool>) {
+        let (sender, receiver) = watch::channel(*stop.borrow());
+        let relay = sender.clone();
+        tokio::spawn(async move {
+            tokio::select! {
+                () = stopped(&stop) => drop(relay.send_replace(true)),
+                () = relay.closed() => {}
+            }
+        });
+        (FailFast(sender), receiver)
+    }
+
+    /// Starts the live check if the plan asks for it. Call before the first operation.
+    pub fn start(&self, plan: &Plan, session: &Session) -> io::Result<()> {
+        if !fail_fast::is_armed(plan) {
+            return Ok(());
+        }
+        // A strong reference would keep the feed open, and with it the thread.
+        let (shared, stop) = (Arc::downgrade(&session.shared), self.0.clone());
+        let mut check = LiveCheck::new(plan.workload.keys);
+        follow(session.events(), move |event| {
+            let Some(violation) = check.push(event).and_then(|checked| checked.violation) else {
+                return ControlFlow::Continue(());
+            };
+            let key = event.key.clone().unwrap_or_default();
+            let message = format!("{key} at {}: {}", event.time, violation.explanation);
+            let mark = Entry::nemesis(MARK, Value::Text(message.as_str().into()));
+            // The timeline reports a history that cannot be written.
+            let _ = shared.upgrade().map(|shared| shared.recorder.record(mark));
+            say(format!("splitbrain: --fail-fast stops the run. {}", text::plain(&message)));
+            thread::sleep(GRACE);
+            stop.send_replace(true);
+            ControlFlow::Break(())
+        })
+    }
+}
