@@ -113,6 +113,16 @@ impl Seen {
         used.all(|class| nodes.iter().all(|node| settled(node, class)))
     }
 
+    /// Frees the counts of operations that were due before `time`.
+    pub fn discard_before(&self, time: Time) {
+        let mut counts = self.counts();
+        let slices = counts.slice(time);
+        counts.from = counts.from + SLICE * slices as u32;
+        for cell in &mut counts.cells {
+            cell.slices.drain(..slices.min(cell.slices.len()));
+        }
+    }
+
     /// Whether more than a tenth of a node's answers since the last call were slow.
     pub fn take_slowness(&self) -> bool {
         let mut counts = self.counts();

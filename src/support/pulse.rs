@@ -56,6 +56,11 @@ impl Heart {
         heart
     }
 
+    /// Frees the beats before `time`, which then count as missed.
+    pub(crate) fn discard_before(&self, time: Time) {
+        self.beats.lock().unwrap_or_else(PoisonError::into_inner).retain(|beat| beat.at >= time);
+    }
+
     /// How it beat between two instants.
     pub fn between(&self, from: Time, to: Time) -> Pulse {
         let beats = self.beats.lock().unwrap_or_else(PoisonError::into_inner);

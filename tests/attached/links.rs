@@ -23,6 +23,10 @@ const AT_ONCE: Duration = Duration::from_secs(3);
 /// The link agent's lease.
 const LEASE: Duration = Duration::from_secs(3);
 
+fn with_fault(phase: &str) -> String {
+    light(&["healthy: 1s", phase, "healthy: 1s"])
+}
+
 /// Starts a run and waits until its fault keeps n1 from connecting to n2.
 fn until_held(world: &Foreign, scene: &Scene<'_>) -> Started {
     let run = scene.start();
@@ -44,7 +48,7 @@ fn unverified(run: &Run) -> String {
 fn check_one_way_delay(access: Access) {
     let world = Foreign::new(access);
     let fault = "{ link: { delay: 400ms, between: [[n1], [n2]], one-way: true }, for: 90s }";
-    let scene = world.scene_of(&light(&["healthy: 1s", fault]));
+    let scene = world.scene_of(&with_fault(fault));
     let mut run = scene.start();
     let is_slow = || world.connect_time(0, 1).is_some_and(|time| time >= DELAY);
     assert!(holds_within(PATIENCE, is_slow), "{}", run.stderr());
@@ -113,7 +117,7 @@ fn a_partition_that_leaks_under_a_long_delay_is_unverified() {
     let world = Foreign::new(Access::Loopback);
     let phase = "{ for: 8s, faults: [{ link: { delay: 1500ms } }, \
                  { partition: { isolate: n1 }, from: 200ms }] }";
-    let scene = world.scene_of(&light(&["healthy: 1s", phase, "healthy: 1s"]));
+    let scene = world.scene_of(&with_fault(phase));
     let mut run = scene.start();
     run.until_cut();
     succeed(world.controller().command("iptables").args(["-I", "INPUT", "-j", "ACCEPT"]));
@@ -126,7 +130,7 @@ fn a_partition_that_leaks_under_a_long_delay_is_unverified() {
 #[ignore = "long: make test-all"]
 fn a_fault_that_packets_bypass_is_unverified() {
     let world = Foreign::new(Access::Loopback);
-    let scene = world.scene_of(&light(&["healthy: 1s", "{ link: { delay: 50ms }, for: 2s }"]));
+    let scene = world.scene_of(&with_fault("{ link: { delay: 50ms }, for: 2s }"));
     for (protocol, reason) in [("tcp", "no traffic of the nodes"), ("udp", "")] {
         let accept = ["-t", "mangle", "-I", "INPUT", "-p", protocol, "-j", "ACCEPT"];
         succeed(world.controller().command("iptables").args(accept));
@@ -138,7 +142,7 @@ fn a_fault_that_packets_bypass_is_unverified() {
 #[test]
 fn traffic_flows_at_once_after_a_kill_and_heal_removes_the_rules() {
     let world = Foreign::new(Access::Loopback);
-    let scene = world.scene_of(&light(&["healthy: 1s", "{ link: { hold: true }, for: 90s }"]));
+    let scene = world.scene_of(&with_fault("{ link: { hold: true }, for: 90s }"));
     let mut run = until_held(&world, &scene);
     signal(&run, Signal::SIGKILL);
     run.end();
@@ -153,7 +157,7 @@ fn traffic_flows_at_once_after_a_kill_and_heal_removes_the_rules() {
 #[ignore = "long: make test-all"]
 fn the_watchdog_removes_the_queue_rules_after_a_kill_of_the_run_and_its_link_agent() {
     let world = Foreign::new(Access::Containers);
-    let scene = world.scene_of(&light(&["healthy: 1s", "{ link: { hold: true }, for: 90s }"]));
+    let scene = world.scene_of(&with_fault("{ link: { hold: true }, for: 90s }"));
     let mut run = until_held(&world, &scene);
     let is_agent = |process: &u32| {
         fs::read_to_string(format!("/proc/{process}/cmdline"))
@@ -188,7 +192,7 @@ fn a_suspended_run_loses_its_fault_and_cannot_pass() {
 fn a_host_without_nfqueue_is_rejected_before_the_run() {
     let namespace = Namespace::new();
     let target = "{ driver: etcd, access: local, nodes: { n1: '127.0.0.1:1', n2: '127.0.0.1:2' } }";
-    let workload = light(&["healthy: 1s", "{ link: { delay: 50ms }, for: 2s }"]);
+    let workload = with_fault("{ link: { delay: 50ms }, for: 2s }");
     let scene = Scene::new(&namespace, target, &workload);
     assert!(scene.say("doctor").contains("NFQUEUE is available"));
     let program = scene.programs().join("iptables-restore");

@@ -2,6 +2,7 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use nix::unistd::geteuid;
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use crate::manual::commands;
 use crate::ordinary::Ordinary;
-use crate::scene::{Scene, Started, cuts, faults};
+use crate::scene::{Scene, Started, cuts, faults, text};
 use crate::support::splitbrain;
 
 fn json(user: &Ordinary, arguments: &[&str]) -> (i32, Value) {
@@ -92,4 +93,23 @@ fn every_admin_operation_of_the_recipe_can_be_injected() {
     let inject = inject.args(["inject", "admin: rotate-logs", "--run"]).arg(scene.results());
     let output = inject.output().unwrap();
     assert!(output.status.success() && done.exists(), "{output:?}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn faults_are_verified_after_older_probes_were_discarded() {
+    let scene = Scene::new();
+    let mut up = scene.start(&["up", "--native", "--set", "mode=primary-sync"]);
+    wait_until_up(&mut up);
+    for fault in ["link: { delay: 5ms }", "partition: { isolate: n3 }"] {
+        // Longer than the samples are kept, plus the time between two cleanups.
+        std::thread::sleep(Duration::from_secs(21));
+        let mut inject = splitbrain();
+        let output = inject.args(["inject", fault, "--run"]).arg(scene.results()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    up.signal(Signal::SIGINT);
+    assert_eq!(up.end(), 0, "{}{}", up.stdout(), up.stderr());
+    let links = text(&up.run().join("links.jsonl"));
+    assert_eq!(links.matches("down").count(), 4, "{links}");
 }

@@ -187,6 +187,10 @@ impl Partitioner for AttachedNemesis {
         self.nodes.clone()
     }
 
+    fn discard_probes(&self, time: Time) {
+        self.probes.iter().for_each(|probes| probes.discard_before(time));
+    }
+
     async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
         self.try_to_switch(next).await.map_err(|error| HarnessFault::Sandbox(error.to_string()))
     }

@@ -44,6 +44,14 @@ impl Probes {
         }
     }
 
+    /// Frees the probes that were sent before `time`.
+    pub fn discard_before(&self, time: Time) {
+        match self {
+            Probes::Own(prober) => prober.discard_before(time),
+            Probes::Agent(links) => links.discard_probes(time),
+        }
+    }
+
     /// Probes faster for a moment, if the prober is in this process.
     pub fn hurry(&self) {
         if let Probes::Own(prober) = self {

@@ -21,6 +21,9 @@ pub(crate) trait Partitioner: Send + Sync {
     /// # Errors
     /// If rules could not be applied or read. Some may be in effect then, so the run has to end.
     async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault>;
+
+    /// Frees the probes from before `time`. No fault may be verified with them any more.
+    fn discard_probes(&self, _time: Time) {}
 }
 
 /// One change of the firewall's rules.

@@ -220,6 +220,10 @@ impl Partitioner for SandboxNemesis {
         self.network.names()
     }
 
+    fn discard_probes(&self, time: Time) {
+        self.prober.discard_before(time);
+    }
+
     async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
         let nemesis = self.clone();
         tokio::task::spawn_blocking(move || nemesis.switch_blocking(&next))

@@ -19,7 +19,7 @@ use splitbrain_checkers::history::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::{mpsc, watch};
-use tokio::time::timeout;
+use tokio::time::{interval, timeout};
 
 use super::clients::NodeClients;
 use super::session::Session;
@@ -31,8 +31,8 @@ use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use ports::Forward;
 use protocol::{CONTROL, Response, Status};
-use service::Service;
 pub use service::{Rejection, WORKLOAD_FILE};
+use service::{SAMPLES_KEPT, Service};
 pub use web::Web;
 use web::{Call, Page};
 
@@ -142,10 +142,12 @@ impl Console {
         let listener = self.listener.try_clone().and_then(tokio::net::UnixListener::from_std);
         let listener = listener.map_err(failed)?;
         let mut requests = FuturesUnordered::new();
+        let mut cleanups = interval(SAMPLES_KEPT);
         loop {
             tokio::select! {
                 () = stopped(stop) => break,
                 Some(done) = requests.next() => done?,
+                _ = cleanups.tick() => service.discard_samples(),
                 accepted = listener.accept() => {
                     requests.push(respond(service, accepted.map_err(failed)?.0).boxed_local());
                 }

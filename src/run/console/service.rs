@@ -26,6 +26,9 @@ pub const WORKLOAD_FILE: &str = "workload.yaml";
 /// A shorter fault could not be verified.
 const SHORTEST: Duration = Duration::from_millis(200);
 
+/// How long samples are kept before a fault or the present. Verification looks back far less.
+pub const SAMPLES_KEPT: Duration = Duration::from_secs(10);
+
 /// Why a fault is not injected.
 pub struct Rejection {
     /// Plain sentences, for the page.
@@ -67,6 +70,7 @@ struct Entry {
     from: Time,
     /// `None` until its heal starts.
     to: Option<Time>,
+    is_healed: bool,
 }
 
 impl<'a> Service<'a> {
@@ -155,6 +159,16 @@ impl<'a> Service<'a> {
         Ok(reverted.into_iter().flatten().rev().collect())
     }
 
+    /// Frees the samples that no fault needs for its verification, so that a session can last for days.
+    pub fn discard_samples(&self) {
+        // A fault has no entry until it is in effect.
+        let Ok(_injecting) = self.injecting.try_lock() else { return };
+        let faults = self.faults.borrow();
+        let oldest = faults.values().filter(|entry| !entry.is_healed).map(|entry| entry.from).min();
+        let needed = oldest.unwrap_or_else(|| self.session.shared.clock.now());
+        self.session.discard_samples(needed - SAMPLES_KEPT);
+    }
+
     /// Rewrites the run's plan with the faults so far, and writes the workload that replays them.
     pub fn save(&self) -> Result<(), HarnessFault> {
         let (folder, now) = (&self.session.folder, self.session.shared.clock.now());
@@ -215,7 +229,7 @@ impl<'a> Service<'a> {
             active: true,
         };
         let is_brief = spec.is_brief();
-        let entry = Entry { text, spec, status: status.clone(), from, to: None };
+        let entry = Entry { text, spec, status: status.clone(), from, to: None, is_healed: false };
         self.faults.borrow_mut().insert(id, entry);
         if is_brief {
             self.revert(id).await?;
@@ -271,6 +285,7 @@ impl<'a> Service<'a> {
             None => return Ok(None),
         };
         self.session.heal(FaultId(id)).await?;
+        self.faults.borrow_mut().entry(id).and_modify(|entry| entry.is_healed = true);
         self.save()?;
         Ok(Some(status))
     }

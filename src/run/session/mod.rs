@@ -217,6 +217,17 @@ impl Session {
         self.active.borrow().get(&id).map(|fault| (fault.record.nodes.clone(), fault.record.began))
     }
 
+    /// Frees the samples from before `time`. Every fault from before then must have healed.
+    pub fn discard_samples(&self, time: Time) {
+        self.handles.nemesis.discard_probes(time);
+        self.shared.tally.seen.discard_before(time);
+        // A node that has not responded since its restart is judged by the pulse since the last heal.
+        let is_awaited = |node| self.monitor.unconfirmed_restart(node).is_some();
+        if !self.nodes.iter().any(is_awaited) {
+            self.heart.discard_before(time);
+        }
+    }
+
     /// Subscribes to the run's event feed.
     pub fn events(&self) -> Events {
         self.shared.recorder.feed().subscribe()

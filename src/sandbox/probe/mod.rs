@@ -69,8 +69,10 @@ struct Shared {
     records: Mutex<Records>,
 }
 
-/// All probes of the run: 8 bytes each, so 10 kB a second for three nodes and 48 kB for six.
+/// The probes of the run: 8 bytes each, so 10 kB a second for three nodes and 48 kB for six.
 struct Records {
+    /// How many of each sender's first probes were discarded. Positions here count from the next.
+    discarded: u64,
     /// Per sender, when each of its probes was sent.
     sent: Vec<Vec<Time>>,
     /// Per (sender, receiver, family): when each of the sender's probes arrived.
@@ -207,6 +209,11 @@ impl Prober {
             .collect()
     }
 
+    /// Frees the probes that were sent before `time`.
+    pub(crate) fn discard_before(&self, time: Time) {
+        self.shared.lock().discard_before(time);
+    }
+
     /// Stops and waits for the thread. Stopping once more does nothing.
     ///
     /// # Errors
@@ -254,7 +261,17 @@ impl Records {
         }
         let sent = vec![Vec::new(); nodes];
         let (held_back, were_held_back) = Default::default();
-        Records { sent, arrived, watches, held_back, were_held_back }
+        Records { discarded: 0, sent, arrived, watches, held_back, were_held_back }
+    }
+
+    fn discard_before(&mut self, time: Time) {
+        let earlier = self.sent.iter().map(|sent| sent.partition_point(|&sent| sent < time));
+        let count = earlier.min().unwrap_or(0);
+        for times in self.sent.iter_mut().chain(self.arrived.values_mut()) {
+            times.drain(..count.min(times.len()));
+        }
+        self.watches.values_mut().for_each(|watch| watch.renumber(count as u64));
+        self.discarded += count as u64;
     }
 }
 
@@ -308,9 +325,9 @@ impl Worker {
         for (from, ends) in self.ends.iter().enumerate() {
             let number = {
                 // Recorded first: no probe can arrive that has not been recorded as sent.
-                let sent = &mut self.shared.lock().sent[from];
-                sent.push(self.shared.clock.now());
-                sent.len() as u64 - 1
+                let Records { discarded, sent, .. } = &mut *self.shared.lock();
+                sent[from].push(self.shared.clock.now());
+                *discarded + sent[from].len() as u64 - 1
             };
             for (family, end) in ends {
                 for (_, other) in self.ends.iter().enumerate().filter(|(to, _)| *to != from) {
@@ -356,7 +373,7 @@ impl Worker {
         arrival: &Arrival,
         offset: Duration,
     ) -> Option<(Time, LinkState)> {
-        let number = arrival.number as usize;
+        let number = arrival.number.checked_sub(records.discarded)? as usize;
         let sent = *records.sent[from].get(number)?;
         // A step of the wall clock since the stamp would show here: an arrival is after its
         // sending and before now.
@@ -371,7 +388,7 @@ impl Worker {
             arrived.resize(number + 1, NEVER);
         }
         arrived[number] = time;
-        records.watches.get_mut(&(from, to)).expect("a link").arrival(arrival.number, time)
+        records.watches.get_mut(&(from, to)).expect("a link").arrival(number as u64, time)
     }
 
     fn event(&self, from: usize, to: usize, (time, link): (Time, LinkState)) -> LinkEvent {

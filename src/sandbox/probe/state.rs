@@ -76,6 +76,11 @@ impl LinkWatch {
         Some((time, LinkState::Down))
     }
 
+    /// The first `discarded` probes are gone, and numbers count from the next.
+    pub fn renumber(&mut self, discarded: u64) {
+        self.last = self.last.map(|(number, time)| (number.saturating_sub(discarded), time));
+    }
+
     /// Whether the link is up now.
     pub fn is_up(&self) -> bool {
         self.up

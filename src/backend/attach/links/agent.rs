@@ -97,6 +97,10 @@ impl Agent {
             }
             Request::Probes(since) => respond(id, Ok(Vec::from_iter(self.prober.log(since)))),
             Request::IsProbed(since) => respond(id, Ok(is_probed(&self.prober, since))),
+            Request::Discard(before) => {
+                self.prober.discard_before(before);
+                respond(id, Ok(()));
+            }
         }
     }
 

@@ -84,6 +84,11 @@ impl LinkAgent {
         serde_json::from_value(response.map_err(failed)?).map_err(failed)
     }
 
+    /// Sends a request and ignores its response.
+    pub fn notify(&self, request: &Request) {
+        drop(self.send(request));
+    }
+
     /// Ends all faults and waits for the process to exit.
     pub async fn stop(&self) {
         lock(&self.0).input = None;

@@ -109,6 +109,13 @@ impl AttachedLinks {
         self.agent().await.ask(Request::IsProbed(since)).await
     }
 
+    /// Frees the probes that were sent before `time`, unless the agent is being replaced.
+    pub fn discard_probes(&self, time: Time) {
+        if let Ok(current) = self.current.try_lock() {
+            current.agent.notify(&Request::Discard(time));
+        }
+    }
+
     async fn agent(&self) -> Arc<LinkAgent> {
         Arc::clone(&self.current.lock().await.agent)
     }

@@ -32,6 +32,8 @@ pub enum Request {
     Probes(Time),
     /// Responds whether enough probes have been sent since then to verify a partition.
     IsProbed(Time),
+    /// Frees the probes that were sent before then.
+    Discard(Time),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
