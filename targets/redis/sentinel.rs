@@ -10,12 +10,14 @@
 //! Plain replication works the same way, except that a client asks its own server with `ROLE`.
 
 use std::collections::{BTreeMap, HashMap};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, Value as RedisValue};
 use splitbrain_checkers::history::{Function, Name, Value};
+use tokio::task::JoinSet;
 
 use super::outcome::{Trouble, classify};
 use super::topology::{self, ask};
@@ -250,7 +252,12 @@ impl SentinelClient {
     /// After an error the sentinel is asked again: there may be another primary by now.
     async fn send_to_primary(&mut self, command: &Cmd) -> Result<RedisValue, Trouble> {
         let mut primary = match self.primary.take() {
-            Some(primary) => primary,
+            Some(primary) => {
+                // A client outside the nodes keeps its connection through a partition.
+                refuse_across_a_cut(&self.cluster, &self.node.name, &primary.address)
+                    .map_err(Trouble::Refused)?;
+                primary
+            }
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
                 Server::open(&self.sentinel.login, self.ask_sentinel(time).await?, time).await?
@@ -263,8 +270,35 @@ impl SentinelClient {
 
     async fn ask_sentinel(&self, time: TimeToConnect) -> Result<String, Trouble> {
         let address = self.sentinel.names(time).await.map_err(Trouble::Refused)?;
+        let address = self.node_address(address).await;
         refuse_across_a_cut(&self.cluster, &self.node.name, &address).map_err(Trouble::Refused)?;
         Ok(address)
+    }
+
+    /// A replica reports its primary as configured, often by a name that only the nodes can resolve. That
+    /// is the node with this port that reports to be a primary.
+    async fn node_address(&self, named: String) -> String {
+        if !self.sentinel.is_server || named.parse::<SocketAddr>().is_ok() {
+            return named;
+        }
+        let addresses = self.cluster.nodes.iter().map(|node| node.address(PORT));
+        let mut roles: JoinSet<_> = addresses
+            .filter(|address| named.ends_with(&format!(":{}", address.port())))
+            .map(|address| {
+                let (login, address) = (self.sentinel.login.clone(), address.to_string());
+                async move {
+                    let role: Vec<RedisValue> =
+                        ask(&login, &address, &redis::cmd("ROLE")).await.ok()?;
+                    primary_by_role(&role, &address).filter(|primary| *primary == address)
+                }
+            })
+            .collect();
+        while let Some(role) = roles.join_next().await {
+            if let Ok(Some(primary)) = role {
+                return primary;
+            }
+        }
+        named
     }
 
     async fn send_here(&mut self, command: &Cmd) -> Result<RedisValue, Trouble> {

@@ -59,9 +59,9 @@ pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<()
     match standalone.map(|(node, _)| node).min_by_key(|node| node.index) {
         None => Ok(()),
         Some(node) => Err(format!(
-            "Redis on {} ({}) has cluster support disabled. `driver: redis` requires Redis Cluster \
-             (cluster-enabled yes). Use `driver: redis-sentinel` if sentinels manage these servers, \
-             or `driver: redis-replication` for plain replication.",
+            "Redis on {} ({}) has cluster support disabled. `redis` requires Redis Cluster \
+             (cluster-enabled yes). As `--target` or `driver:`, use `redis-sentinel` if sentinels \
+             manage these servers, or `redis-replication` for plain replication.",
             node.name,
             node.address(PORT)
         )),
