@@ -16,7 +16,7 @@ use super::text::root_cause;
 
 const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 const PODMAN_SOCKET: &str = "/run/podman/podman.sock";
-/// How long an engine may take to answer.
+/// How long an engine may take to respond.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Where the engine's socket is: `DOCKER_HOST` if that is a unix socket, else the first that
@@ -57,17 +57,24 @@ impl Listed {
     }
 }
 
-/// A connection to an engine.
+/// The client of one engine.
 pub struct Engine<'a> {
     socket: &'a Path,
     client: Client,
 }
 
 impl Engine<'_> {
-    pub async fn open(socket: &Path) -> Result<Engine<'_>, String> {
-        // The client hides what the system said.
-        UnixStream::connect(socket).await.map_err(|error| {
-            let socket = socket.display();
+    pub fn new(socket: &Path) -> Result<Engine<'_>, String> {
+        let client = client_builder(None).unix_socket(socket).timeout(PATIENCE).build();
+        let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
+        Ok(Engine { socket, client })
+    }
+
+    /// Repeats a failed connection for its error code, which the HTTP client hides. It is not tried
+    /// beforehand, because Podman logs a warning for every connection without a request.
+    async fn diagnose(&self) -> Result<(), String> {
+        UnixStream::connect(self.socket).await.map(drop).map_err(|error| {
+            let socket = self.socket.display();
             match error.kind() {
                 ErrorKind::NotFound => format!(
                     "no container engine socket at {socket}. Start docker or podman, or \
@@ -82,10 +89,7 @@ impl Engine<'_> {
                 }
                 _ => format!("cannot connect to the container engine socket {socket}: {error}"),
             }
-        })?;
-        let client = client_builder(None).unix_socket(socket).timeout(PATIENCE).build();
-        let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
-        Ok(Engine { socket, client })
+        })
     }
 
     pub async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), String> {
@@ -97,14 +101,17 @@ impl Engine<'_> {
             };
             format!("the container engine at {}: {why}", self.socket.display())
         };
-        let answer = self.client.get(format!("http://localhost/{path}")).send().await;
-        let answer = answer.map_err(failed)?;
-        let status = answer.status();
-        Ok((status, answer.bytes().await.map_err(failed)?.to_vec()))
+        let response = self.client.get(format!("http://localhost/{path}")).send().await;
+        if response.as_ref().is_err_and(reqwest::Error::is_connect) {
+            self.diagnose().await?;
+        }
+        let response = response.map_err(failed)?;
+        let status = response.status();
+        Ok((status, response.bytes().await.map_err(failed)?.to_vec()))
     }
 
-    pub fn read<T: DeserializeOwned>(&self, answer: &[u8]) -> Result<T, String> {
-        serde_json::from_slice(answer).map_err(|error| {
+    pub fn read<T: DeserializeOwned>(&self, response: &[u8]) -> Result<T, String> {
+        serde_json::from_slice(response).map_err(|error| {
             format!(
                 "unexpected response from {} (not a container engine?): {error}",
                 self.socket.display()
@@ -112,8 +119,8 @@ impl Engine<'_> {
         })
     }
 
-    pub fn complaint(&self, status: StatusCode, answer: &[u8]) -> String {
-        let text = String::from_utf8_lossy(answer);
+    pub fn complaint(&self, status: StatusCode, response: &[u8]) -> String {
+        let text = String::from_utf8_lossy(response);
         format!("the container engine at {}: {status} {}", self.socket.display(), text.trim())
     }
 

@@ -52,7 +52,7 @@ pub(crate) async fn inspect(socket: &Path, name: &str) -> Result<Option<Containe
             "`{name}` is not a valid container name: expected letters, digits, `_`, `.` and `-`"
         ));
     }
-    let engine = Engine::open(socket).await?;
+    let engine = Engine::new(socket)?;
     let (status, answer) = engine.get(&format!("containers/{name}/json")).await?;
     match status {
         StatusCode::OK => engine.read::<Inspected>(&answer)?.into_container(name),

@@ -79,7 +79,7 @@ fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> 
     let failed = |why| Rejection::new(why, "check that `docker ps` works for this user");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(format!("cannot start a runtime: {error}")))?;
-    let all = runtime.block_on(async { Engine::open(&socket).await?.list(true).await });
+    let all = runtime.block_on(async { Engine::new(&socket)?.list(true).await });
     let (mut own, others): (Vec<_>, Vec<_>) =
         all.map_err(failed)?.into_iter().partition(|it| it.label(PROJECT) == Some(project));
     own.retain(|it| !it.label(ONE_OFF).is_some_and(|value| value.eq_ignore_ascii_case("true")));

@@ -35,7 +35,7 @@ impl FakeEngine {
     }
 }
 
-/// Answers one request; a caller that only looks whether somebody listens asks nothing.
+/// Responds to one request.
 async fn answer(mut stream: UnixStream, containers: Value) {
     let mut request = Vec::new();
     while !request.ends_with(b"\r\n\r\n") {
