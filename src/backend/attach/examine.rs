@@ -90,7 +90,11 @@ async fn of_a_machine(machine: &Arc<dyn Machine>, local: bool) -> Vec<Check> {
         }
     });
     if let Some(held) = held {
-        checks.push(held_by(&format!("{short} free"), &held, "splitbrain heal --target FILE"));
+        checks.push(held_by(
+            &format!("{short} free"),
+            &held,
+            "splitbrain heal, with the same options",
+        ));
     }
     checks.extend(clock(&**machine, short).await);
     checks

@@ -267,16 +267,18 @@ async fn supervisors(
 }
 
 /// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Changes
-/// nothing. Empty if the run will be rejected before its first fault.
-pub(crate) async fn signalled(plan: &Plan) -> Vec<String> {
+/// nothing.
+///
+/// # Errors
+/// [`KeeperError::Unattended`] if a server would not be restarted, or why a machine cannot be reached.
+pub(crate) async fn signalled(plan: &Plan) -> Result<Vec<String>, KeeperError> {
     let nodes = &plan.target.nodes;
     if nodes.iter().all(|node| signals(plan, node).is_empty()) {
-        return Vec::new();
+        return Ok(Vec::new());
     }
-    let machines: Result<Vec<_>, _> = machines(&plan.target).await.into_iter().collect();
-    let Ok(machines) = machines else { return Vec::new() };
-    let found = supervisors(plan, &machines).await.unwrap_or_default().into_iter().zip(nodes);
-    found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect()
+    let machines = machines(&plan.target).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let found = supervisors(plan, &machines).await?.into_iter().zip(nodes);
+    Ok(found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect())
 }
 
 /// The signals that the plan's faults may send to a node through its supervisor.

@@ -8,6 +8,8 @@ use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::examine::{PATIENCE, answers, connects, leads, request};
+use super::{keeper, processes};
+use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::plan::drivers::{self, NewTables};
 use crate::plan::{Clients, Plan};
@@ -44,6 +46,7 @@ impl Preflight<'_> {
     async fn run(&self) -> Result<(), String> {
         let (driver, cluster) = (self.driver, self.cluster);
         passed(join_all(cluster.nodes.iter().map(connects)).await)?;
+        self.has_own_processes().await?;
         if !self.uses_registers() {
             return self.has_leader().await;
         }
@@ -55,6 +58,18 @@ impl Preflight<'_> {
             self.shares_data().await
         };
         NewTables::around(driver, cluster, probes).await
+    }
+
+    /// On this host, a node must be a process of its own, and not a forwarded port.
+    async fn has_own_processes(&self) -> Result<(), String> {
+        let target = &self.plan.target;
+        if !target.is_local() {
+            return Ok(());
+        }
+        let sockets = keeper::sockets(&LocalMachine::new()).await;
+        let sockets = sockets.map_err(|error| format!("\n  {error}"))?;
+        let found = processes::find(&target.nodes, &sockets, &processes::parents());
+        found.map(drop).map_err(|error| format!("\n  {error}"))
     }
 
     /// Other workloads must not depend on the table of the registers, nor create it.
@@ -73,7 +88,10 @@ impl Preflight<'_> {
         }
         let mut check = retried(async || leads(self.driver, self.cluster).await).await;
         check.found = format!("the workload's faults need the leader: {}", check.found);
-        check.mend = Some("check that the leader is among the nodes".into());
+        check.mend = Some(
+            "check that the leader is among the nodes, and that the target matches the database"
+                .into(),
+        );
         passed([check])
     }
 

@@ -5,8 +5,9 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
-use super::{consent, fault, now, refuse};
+use super::{consent, fault, now, refuse, runtime};
 use crate::backend::attach;
+use crate::backend::attach::keeper::KeeperError;
 use crate::campaign::audit::{Audit, BATTERY, Planned, Schedule, Scorecard, Subject, report};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::AuditArguments;
@@ -118,7 +119,18 @@ fn missing_here(plan: &Plan, arguments: &AuditArguments) -> Option<String> {
         let target = quoted(TargetRef::parse(&arguments.target()).base);
         format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
     });
-    missing.or_else(|| host_rejection(plan))
+    missing.or_else(|| host_rejection(plan)).or_else(|| unsupervised(plan))
+}
+
+/// Why the servers of an existing cluster would not come back from the plan's kills. One node is named.
+fn unsupervised(plan: &Plan) -> Option<String> {
+    let runtime = plan.target.is_attached().then(runtime)?.ok()?;
+    match runtime.block_on(attach::signalled(plan)) {
+        Err(KeeperError::Unattended(nodes)) => {
+            nodes.lines().next().map(|node| format!("requires a supervisor. {node}"))
+        }
+        _ => None,
+    }
 }
 
 /// Adds each limit to the requests of the schedules that measure it, and returns the verdicts.

@@ -21,7 +21,9 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
         return Ok(());
     }
     drivers::check(&plan.target).map_err(refuse)?;
-    say(announcement(plan, &runtime()?.block_on(attach::signalled(plan))));
+    // On an error, the run is rejected before its first fault.
+    let signalled = runtime()?.block_on(attach::signalled(plan)).unwrap_or_default();
+    say(announcement(plan, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
