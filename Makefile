@@ -35,7 +35,7 @@ test-all: LONG = --include-ignored
 # All drivers are built, so that the binary and the tests share their compiled dependencies.
 # Cluster tests mostly wait, so two groups run at a time. Each group's output is printed when it ends.
 test test-all:
-	scripts/install-dependencies test
+	scripts/install-dependencies $@
 	$(MAKE) targets TARGETS="$(TARGETS)" FEATURES=--all-features
 	$(MAKE) style unit
 	$(MAKE) whole parts attached oracles lint --jobs=2 --keep-going --output-sync \

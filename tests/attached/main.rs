@@ -6,6 +6,7 @@
 mod access;
 mod databases;
 mod endings;
+mod flags;
 mod foreign;
 mod groups;
 mod holder;
@@ -15,6 +16,7 @@ mod links;
 mod namespace;
 mod partitions;
 mod pauses;
+mod podman;
 mod random;
 mod scene;
 mod servers;

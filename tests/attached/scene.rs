@@ -1,8 +1,9 @@
 //! A run against a world: its target file, what it came to, and what it may have left.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
 use serde_json::Value;
@@ -159,12 +160,7 @@ impl<'a> Scene<'a> {
     /// Runs to the end.
     pub fn run(&self, more: &[&str]) -> Run {
         let output = self.command(&self.results(), more).output().unwrap();
-        Run {
-            exit: output.status.code().unwrap_or(-1),
-            verdict: serde_json::from_slice(&output.stdout).unwrap_or(Value::Null),
-            folder: newest(&self.results()),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
-        }
+        Run::of(&output, &self.results())
     }
 
     pub fn start(&self) -> Started {
@@ -228,6 +224,31 @@ impl Drop for Started {
 }
 
 impl Run {
+    /// From the output of `run --json` and its results directory.
+    pub fn of(output: &Output, results: &Path) -> Run {
+        Run {
+            exit: output.status.code().unwrap_or(-1),
+            verdict: serde_json::from_slice(&output.stdout).unwrap_or(Value::Null),
+            folder: newest(results),
+            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+        }
+    }
+
+    /// The latencies, in milliseconds, of a node's successful operations that lie between two times.
+    pub fn latencies(&self, node: &str, from: &Value, to: &Value) -> Vec<u64> {
+        let time = |value: &Value| value.as_u64().expect("a time");
+        let (mut invoked, mut latencies) = (BTreeMap::new(), Vec::new());
+        for event in self.lines("history.jsonl").iter().filter(|event| event["node"] == node) {
+            let (process, now) = (event["process"].to_string(), time(&event["time"]));
+            if event["type"] == "invoke" {
+                invoked.insert(process, now);
+            } else if event["type"] == "ok" && invoked[&process] >= time(from) && now <= time(to) {
+                latencies.push((now - invoked[&process]) / 1_000_000);
+            }
+        }
+        latencies
+    }
+
     pub fn kind(&self) -> &str {
         self.verdict["kind"].as_str().unwrap_or("none")
     }

@@ -117,6 +117,16 @@ pub fn etcd_on_loopback(namespace: &Namespace) -> Cluster {
     etcd(&[0, 1, 2].map(place))
 }
 
+/// A member of etcd on each of these client ports. Its peer port is the next one.
+pub fn etcd_on_ports(namespace: &Namespace, ports: &[u16]) -> Cluster {
+    let place = |port: &u16| EtcdMember {
+        namespace,
+        client: format!("127.0.0.1:{port}"),
+        peer: format!("127.0.0.1:{}", port + 1),
+    };
+    etcd(&ports.iter().map(place).collect::<Vec<_>>())
+}
+
 /// One member of etcd in each node's namespace.
 pub fn etcd_in_namespaces(network: &Network) -> Cluster {
     let place = |(index, namespace)| EtcdMember {
@@ -152,7 +162,7 @@ fn etcd(members: &[EtcdMember]) -> Cluster {
             .args(["--initial-cluster", &all, "--initial-cluster-state", "new"])
             .args(["--heartbeat-interval", "100", "--election-timeout", "1000"])
             .args(["--pre-vote=true", "--log-outputs", "stderr", "--logger", "zap"]);
-        Server::start(&name, &home(member.namespace, &name), &mut command)
+        Server::start(&name, &home(member.namespace, &member.client), &mut command)
     };
     let mut servers: Vec<_> = members.iter().enumerate().map(start).collect();
     for (server, member) in servers.iter_mut().zip(members) {

@@ -1,0 +1,179 @@
+//! `--attach`: existing clusters without a target file.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::process::{Command, Output, Stdio};
+use std::time::Duration;
+
+use crate::foreign::{Access, Foreign};
+use crate::groups::Groups;
+use crate::namespace::Namespace;
+use crate::scene::{Run, light};
+use crate::servers::{Server, etcd_on_ports, home};
+use crate::shared;
+use crate::support::{ask, need, post};
+
+/// Runs command lines in a directory of its own, with `splitbrain` in the PATH.
+pub struct Shell {
+    /// The arguments of `nsenter` before the shell.
+    enter: Vec<String>,
+    directory: tempfile::TempDir,
+}
+
+impl Shell {
+    pub fn new(enter: Vec<String>) -> Shell {
+        let directory = tempfile::tempdir().unwrap();
+        let binary = fs::canonicalize(shared::binary()).unwrap();
+        symlink(binary, directory.path().join("splitbrain")).unwrap();
+        Shell { enter, directory }
+    }
+
+    fn of(namespace: &Namespace) -> Shell {
+        Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
+    }
+
+    fn output(&self, script: &str) -> Output {
+        let script = format!("cd \"$0\"; PATH=$0:$PATH; {script}");
+        let mut command = Command::new("nsenter");
+        command.args(&self.enter).args(["timeout", "280", "sh", "-ec", &script]);
+        command.arg(self.directory.path()).stdin(Stdio::null()).output().unwrap()
+    }
+
+    /// The standard output of a script that has to succeed.
+    #[track_caller]
+    pub fn succeed(&self, script: &str) -> String {
+        let output = self.output(script);
+        let (stdout, stderr) = (text(&output.stdout), text(&output.stderr));
+        assert!(output.status.success(), "{script}: {}\n{stdout}{stderr}", output.status);
+        stdout
+    }
+
+    #[track_caller]
+    pub fn rejects(&self, arguments: &str, error: &str) {
+        let output = self.output(&format!("splitbrain {arguments} 2>&1"));
+        let printed = text(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(
+            output.status.code() == Some(254) && printed.contains(error),
+            "{arguments}: {printed}"
+        );
+    }
+
+    pub fn run(&self, workload: &str, target: &str) -> Run {
+        fs::write(self.directory.path().join("w.yaml"), workload).unwrap();
+        let output = self.output(&format!("splitbrain run w.yaml {target} --json"));
+        Run::of(&output, &self.directory.path().join("results"))
+    }
+
+    /// Runs the `$` lines of a page as one script. `up` gets a fault and then an interrupt.
+    pub fn follow(&self, page: &str) {
+        let commands = page.lines().filter_map(|line| line.strip_prefix("$ "));
+        let step = |command: &str| match command.starts_with("splitbrain up") {
+            true => format!(
+                "{command} >up.log & up=$!
+                 until grep -q Ctrl-C up.log; do kill -0 $up; sleep 0.2; done
+                 splitbrain inject 'partition: {{ isolate: n1 }}'; sleep 4; kill $up; wait $up
+                 splitbrain plan results/up-etcd/latest/workload.yaml"
+            ),
+            false => command.to_string(),
+        };
+        let script: Vec<String> = commands.map(step).collect();
+        assert!(!script.is_empty());
+        self.succeed(&script.join("\n"));
+    }
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+/// The section of the manual under a heading.
+pub fn section(heading: &str) -> &'static str {
+    let (_, rest) = include_str!("../../docs/local-cluster.md").split_once(heading).unwrap();
+    rest.split("\n## ").next().unwrap()
+}
+
+fn partition_is_real(access: Access) {
+    let world = Foreign::new(access);
+    let shell = Shell::of(world.controller());
+    let target = format!("--target etcd --attach {}", world.cluster.addresses.join(","));
+    let phases = ["healthy: 1s", "{ partition: { isolate: n3 }, for: 3s }", "healthy: 2s"];
+    let run = shell.run(&light(&phases), &target);
+    assert_eq!((run.exit, &*run.finding("linearizable")), (0, "valid"), "{}", run.story());
+    run.assert_cuts(1);
+    // Only the client ports were named. n3 fails only if its peer port is blocked too.
+    let partition = &run.partitions()[0];
+    assert!(!run.latencies("n3", &0.into(), &partition["commanded"]).is_empty());
+    assert_eq!(run.latencies("n3", &partition["began"], &partition["heal_commanded"]), [0_u64; 0]);
+    shell.succeed("splitbrain plan results/w-etcd/latest");
+    assert!(shell.succeed(&format!("splitbrain heal {target}")).contains("nothing to heal"));
+    world.is_as_it_was_within(Duration::ZERO).unwrap();
+}
+
+#[test]
+fn a_partition_on_loopback_blocks_the_peer_ports() {
+    partition_is_real(Access::Loopback);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn addresses_in_network_namespaces_are_found() {
+    partition_is_real(Access::Containers);
+}
+
+/// Clients of the replica must neither keep nor open a connection to the isolated primary.
+#[test]
+fn plain_redis_replication_is_partitioned() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let _primary = redis(&namespace, 7001, &[]);
+    let _replica = redis(&namespace, 7002, &["--replicaof", "localhost", "7001"]);
+    let phases = ["healthy: 1s", "{ partition: { isolate: primary }, for: 2s }", "healthy: 1s"];
+    let target = "-t redis-replication --attach 127.0.0.1:7001,127.0.0.1:7002";
+    let shell = Shell::of(&namespace);
+    let run = shell.run(&light(&phases), target);
+    assert_eq!(run.exit, 0, "{}", run.story());
+    run.assert_cuts(1);
+    let partition = &run.partitions()[0];
+    let served = |node| run.latencies(node, &partition["began"], &partition["heal_commanded"]);
+    assert!(!served("n1").is_empty() && served("n2").is_empty(), "{:?}", served("n2"));
+}
+
+fn redis(namespace: &Namespace, port: u16, options: &[&str]) -> Server {
+    need("redis-server", "redis-server");
+    let (name, address) = (port.to_string(), format!("127.0.0.1:{port}"));
+    let mut command = namespace.command("redis-server");
+    command.args(["--port", &name, "--save", "", "--repl-diskless-sync-delay", "0"]).args(options);
+    let mut server = Server::start(&name, &home(namespace, &name), &mut command);
+    server.wait_until(|| ask(namespace, &address, "PING\r\nQUIT\r\n").is_some());
+    server
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_manual_works() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let _cluster = etcd_on_ports(&namespace, &[2379, 22379, 32379]);
+    Shell::of(&namespace).follow(section("## Addresses"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_cluster_that_the_driver_cannot_use_is_rejected() {
+    let namespace = Namespace::new();
+    let _unrelated = [2379, 22379].map(|port| etcd_on_ports(&namespace, &[port]));
+    let _redis = redis(&namespace, 6379, &[]);
+    let shell = Shell::of(&namespace);
+    for (command, second, error) in [
+        ("run register", "127.0.0.1:1", "127.0.0.1:1: Connection refused"),
+        ("up", "127.0.0.1:6379", "n2 (127.0.0.1:6379): "),
+        ("audit", "127.0.0.1:22380", "check that this is the client port"),
+        ("run register-without-primary", "127.0.0.1:22379", "a write at n1 is not visible"),
+        ("plan register", "192.0.2.1:2379", "but 192.0.2.1:2379 is not"),
+    ] {
+        shell.rejects(&format!("{command} -t etcd --attach 127.0.0.1:2379,{second}"), error);
+    }
+    // The namespace has no route.
+    shell.rejects("plan register -t etcd --attach 192.0.2.1:2379", "`access: ssh`");
+    shell.succeed("test ! -e results");
+    let all = r#"{"key":"AA==","range_end":"AA=="}"#;
+    assert!(!post(&namespace, "127.0.0.1:2379", "/v3/kv/range", all).unwrap().contains("kvs"));
+}
