@@ -104,7 +104,8 @@ impl RunData {
     pub fn promise(&self) -> Option<&Finding> {
         let models = self.findings.iter().filter(|finding| outcome::is_model(finding));
         let worst = models.min_by_key(|finding| std::cmp::Reverse(finding.validity.rank()));
-        worst.or(self.findings.first()).filter(|_| self.plan.workload.is_of_promise())
+        let other = self.findings.iter().find(|finding| finding.check != super::COMMAND);
+        worst.or(other).filter(|_| self.plan.workload.is_of_promise())
     }
 
     /// The target with the settings that matter to this run: `etcd 3.4.23 (read=serializable)`.

@@ -7,6 +7,7 @@
 pub mod baseline;
 mod cap;
 pub mod check;
+pub(crate) mod command;
 pub mod cost;
 mod course;
 mod crashes;
@@ -57,6 +58,7 @@ use crate::store::{Ending, RunFolder, RunRecord};
 use crate::support::screen::say;
 use crate::workload::REGISTER;
 use check::Promises;
+pub use command::{COMMAND, CommandRun};
 pub use cost::{Choice, Cost, Step, Wait};
 #[cfg(test)]
 pub use course::Lane;
@@ -119,6 +121,9 @@ pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Sum
     let errors = logs::search(target, &exits, &logs);
     judged.findings.extend(crashes::check(target, &exits, &logs));
     judged.findings.extend(errors.finding().map(|it| weaken(it, judged.incomplete.as_deref())));
+    let command = CommandRun::read(folder, &recorded.plan)?;
+    let of_command = command.as_ref().map(|command| command.check(&judged.windows));
+    judged.findings.extend(of_command.map(|it| weaken(it, judged.incomplete.as_deref())));
     let panic = exits.crashes().next().and_then(|exit| crashes::panic_line(target, exit, &logs));
     let quoted = [(CRASH_FREE, panic), (logs::ERROR_FREE, errors.first)].into_iter();
     let quoted: Vec<_> = quoted
@@ -127,6 +132,7 @@ pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Sum
     let verdict = judged.verdict.clone();
     let mut data = view::run_data(recorded, judged, folder);
     data.diagnosis = diagnosis::diagnose(&data, folder, &logs, exits, &quoted);
+    data.diagnosis.command = command;
     let summary = summary::summary(&data, &verdict, &folder.report());
     Ok((data, summary))
 }

@@ -15,7 +15,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::crashes::CRASH_FREE;
 use super::logs::ERROR_FREE;
-use super::{Held, Purpose, RunData, baseline, regions};
+use super::{COMMAND, Held, Purpose, RunData, baseline, regions};
 use crate::plan::{Check, expect};
 use crate::support::exit::Exit;
 
@@ -191,12 +191,13 @@ pub(super) fn by_severity(data: &RunData) -> Vec<&Finding> {
 /// Whether the finding compares the history with a consistency model or an invariant.
 pub(super) fn is_model(finding: &Finding) -> bool {
     let check = finding.check.as_str();
-    !["available", "convergent", "durable"].contains(&check) && !SERVER_CHECKS.contains(&check)
+    !["available", "convergent", "durable", COMMAND].contains(&check)
+        && !SERVER_CHECKS.contains(&check)
 }
 
 /// Why a finding that does not hold leaves the status alone.
 fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String> {
-    if SERVER_CHECKS.contains(&finding.check.as_str()) {
+    if SERVER_CHECKS.contains(&finding.check.as_str()) || finding.check == COMMAND {
         return None;
     }
     let is_violated = finding.validity.is_invalid();

@@ -180,7 +180,7 @@ fn verdict(
         (Some(cost), _) => {
             (format!("{subject} {}", cost::sentence(cost)), cost::waits_in_words(cost))
         }
-        (None, []) if !workload.is_of_promise() => {
+        (None, []) if !workload.is_of_promise() && workload.clients > 0 => {
             (format!("{subject} {}", verdict.sentence), verdict.details.clone())
         }
         (None, faults) => {

@@ -16,6 +16,7 @@ use splitbrain_targets::driver::ClientClock;
 use crate::faults::partition::Partitioner;
 use crate::faults::{Capabilities, Impairer, Servers};
 use crate::plan::NodePlan;
+use crate::sandbox::NodeEntry;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use cluster::RunningNode;
@@ -29,6 +30,11 @@ pub(crate) trait Backend {
 
     /// How the client thread of a node enters its network.
     fn client_entry(&self, node: &NodePlan) -> Enter;
+
+    /// How the user's command enters its host. `None` if it runs where splitbrain does.
+    fn command_entry(&self) -> Result<Option<NodeEntry>, HarnessFault> {
+        Ok(None)
+    }
 
     /// The wall clock of a node, for its clients. `None` if it is never skewed.
     fn client_clock(&self, _node: &Name) -> Option<ClientClock> {

@@ -16,7 +16,7 @@ use crate::faults::Capabilities;
 use crate::faults::partition::SandboxNemesis;
 use crate::plan::{NodePlan, Plan};
 use crate::sandbox::link_log::LinkLog;
-use crate::sandbox::{Inside, Network, Prober, SandboxLinks, try_links};
+use crate::sandbox::{Inside, Network, NodeEntry, Prober, SandboxLinks, try_links};
 use crate::store::RunFolder;
 use crate::store::node_logs::{LogFile, Timestamper};
 use crate::support::clock::Clock;
@@ -48,9 +48,8 @@ impl<'a> Sandboxed<'a> {
         let target = &plan.target;
         let addresses: Vec<_> =
             target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
-        let network =
-            Network::create_with(inside, &addresses, &target.sysctl, plan.names_clients())
-                .map_err(failed)?;
+        let network = Network::create_with(inside, &addresses, &target.sysctl, plan.hosts())
+            .map_err(failed)?;
         let needs = plan.workload.needs();
         if needs.links {
             try_links(&network).map_err(no_links)?;
@@ -99,6 +98,10 @@ impl Backend for Sandboxed<'_> {
     fn client_entry(&self, node: &NodePlan) -> Enter {
         let (network, name) = (Arc::clone(&self.network), node.name.clone());
         Box::new(move || network.enter_as_client(&name).map_err(|error| error.to_string()))
+    }
+
+    fn command_entry(&self) -> Result<Option<NodeEntry>, HarnessFault> {
+        self.network.command_entry().map_err(failed)
     }
 
     fn client_clock(&self, node: &Name) -> Option<ClientClock> {

@@ -16,6 +16,7 @@ impl CommandLine {
             AnyCommand::Status(arguments) => commands::control::status(&arguments),
             AnyCommand::LinkAgent { check } => commands::link_agent::link_agent(check),
             AnyCommand::Revert(arguments) => commands::control::revert(&arguments),
+            AnyCommand::Supervise(arguments) => commands::command::supervise(&arguments),
         }
     }
 }

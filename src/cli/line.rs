@@ -6,7 +6,8 @@ use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 
 use super::{
-    AuditArguments, BasicCommand, ControlArguments, InjectArguments, RevertArguments, UpArguments,
+    AuditArguments, BasicCommand, ControlArguments, InjectArguments, RevertArguments,
+    SuperviseArguments, UpArguments,
 };
 use crate::support::screen::COLUMNS;
 
@@ -62,6 +63,9 @@ pub enum AnyCommand {
     /// Heal one or all faults of the cluster of `up`
     #[command(display_order = 4)]
     Revert(RevertArguments),
+    /// Run the command of `run -- COMMAND`, and kill all its processes afterwards
+    #[command(hide = true)]
+    Supervise(SuperviseArguments),
 }
 
 impl CommandLine {
@@ -100,6 +104,7 @@ Examples:
   splitbrain run register --target etcd --expect CP
   splitbrain audit --target etcd
   splitbrain run kill --target my-store.yaml
+  splitbrain run failover --target postgres -- pytest tests/
 
 Exit codes:
   0    pass

@@ -29,7 +29,7 @@ pub use hunt::HuntArguments;
 pub(crate) use line::parse;
 pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
-pub use run::{BasicCommand, RunOptions};
+pub use run::{BasicCommand, RunOptions, SuperviseArguments};
 pub use source::{ExistingCluster, TargetSource};
 pub use up::{ControlArguments, InjectArguments, RevertArguments, UpArguments};
 

@@ -1,6 +1,8 @@
 //! More arguments of `run` and `plan`. [`PlanArguments`](super::PlanArguments) is released as an
 //! exhaustive struct, so it cannot gain fields.
 
+use std::time::Duration;
+
 use clap::{ArgMatches, Args, FromArgMatches, Subcommand};
 
 use super::{Command, ExistingCluster, TargetSource};
@@ -15,8 +17,26 @@ pub struct RunOptions {
     /// register workload
     #[arg(long)]
     pub fail_fast: bool,
-    /// Run this command while the faults are injected. Its exit status is a check
+    /// Time limit of the command, from its start [default: until 60s after the schedule]
+    #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
+    pub command_timeout: Option<Duration>,
+    /// Run this command while the faults are injected. Its exit status is a check. It finds the nodes
+    /// in $SPLITBRAIN_ADDRESSES, and the file $SPLITBRAIN_DONE exists once the schedule is over
     #[arg(last = true, value_name = "COMMAND")]
+    pub command: Vec<String>,
+}
+
+fn timeout(text: &str) -> Result<Duration, String> {
+    Some(super::duration(text)?).filter(|it| !it.is_zero()).ok_or("must not be zero".into())
+}
+
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct SuperviseArguments {
+    /// The process is in the sandbox
+    #[arg(long)]
+    pub sandbox: bool,
+    #[arg(last = true, required = true)]
     pub command: Vec<String>,
 }
 

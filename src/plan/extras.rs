@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::admin::Commands;
+use super::command::UserCommand;
 use super::data::Data;
 use super::model::Target;
 use crate::workload::sql::Script;
@@ -21,6 +22,8 @@ pub(crate) struct Extras {
     pub admin: Commands,
     #[serde(skip_serializing_if = "super::site::is_false")]
     pub fail_fast: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<UserCommand>,
     #[serde(skip_serializing_if = "Data::is_default")]
     pub data: Data,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -106,6 +106,8 @@ pub struct Cluster {
     pub attached: bool,
     /// Its nodes are reached by ssh.
     pub remote: bool,
+    /// The user's command runs against it.
+    pub has_command: bool,
 }
 
 /// A broken rule.
@@ -142,6 +144,7 @@ pub fn problems(workload: &Workload, unclear: Unclear, cluster: &Cluster) -> Vec
         }
     }
     problems.0.extend(super::admin::problems(workload, cluster));
+    problems.0.extend(super::command::problems(workload, unclear, cluster.has_command));
     checks(workload, unclear, &mut problems);
     for (number, expectation) in workload.expect.iter().enumerate() {
         for (message, accepted) in expect::unfit(expectation, workload, unclear, cluster) {
@@ -155,7 +158,6 @@ fn numbers(workload: &Workload, problems: &mut Problems) {
     for (subject, value, what) in [
         (Subject::Keys, workload.keys == 0, "keys"),
         (Subject::WritesPerKey, workload.writes_per_key == Some(0), "writes-per-key"),
-        (Subject::Clients, workload.clients == 0, "clients"),
     ] {
         if value {
             problems.add(subject, format!("`{what}` must not be zero"), "at least `1`");
@@ -304,9 +306,6 @@ fn checks(workload: &Workload, unclear: Unclear, problems: &mut Problems) {
     // A register may be observed in two ways.
     let is_register = workload.data_type == &REGISTER;
     let observes = !is_register || weight(Function::Read) > 0 || weight(Function::Cas) > 0;
-    if workload.checks.is_empty() && !unclear.checks {
-        problems.add(Subject::Checks, "the workload has no checks", "add `check: [linearizable]`");
-    }
     for &check in &workload.checks {
         let mut needs = |met: bool, message: &str, accepted: &str| {
             if !met {

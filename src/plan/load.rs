@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use super::command::UserCommand;
 use super::document::Node;
 use super::fields::Reader;
 use super::files::Arguments;
@@ -24,6 +25,15 @@ use super::{
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
 pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
+    load_with_command(request, registry, None)
+}
+
+/// [`load`] for a run with the user's `command`.
+pub(crate) fn load_with_command(
+    request: &Request,
+    registry: &Registry,
+    command: Option<UserCommand>,
+) -> Result<Plan, Mistakes> {
     let arguments = Arguments::new(request);
     let line = Reader::new(&arguments.source);
     let mut mistakes = Vec::new();
@@ -79,6 +89,7 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
         cluster = recipe.cluster(name, &settings);
         target = recipe.resolve(name, settings);
     }
+    cluster.has_command = command.is_some();
     let is_attached = recipe.as_ref().is_some_and(|read| read.value.1.attached.is_some());
     if let Some(Read { value: draft, reader }) = &mut draft {
         let leaderless = is_built_in && cluster.no_primary;
@@ -89,6 +100,9 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             draft.workload.isolate_any();
         }
         adapt::durability(draft, is_built_in, !arguments.fault.is_empty());
+        if draft.workload.clients == 0 && !draft.places.contains_key(&Subject::Checks) {
+            draft.workload.checks.clear();
+        }
         admin::fill_in_nodes(&mut draft.workload, &cluster);
         if is_built_in && request.workload.starts_with(audit::AUDIT_PREFIX) {
             audit::fit_phases(&mut draft.workload, &cluster);
@@ -156,6 +170,7 @@ pub fn load(request: &Request, registry: &Registry) -> Result<Plan, Mistakes> {
             extras.data = draft.data.data;
             draft.sql.iter().for_each(|script| super::sql::check(&reader, script, &target.driver));
             extras.sql = draft.sql;
+            extras.command = command;
             target.set_extras(&extras);
         }
         workload = Some(draft.workload);

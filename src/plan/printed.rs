@@ -10,6 +10,7 @@ use super::workload::running_time;
 use crate::faults::FaultSpec;
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
+use crate::support::text;
 use crate::workload::sql::{SQL, Script};
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
 
@@ -58,7 +59,14 @@ pub fn printed(plan: &Plan, columns: usize, rules: &dyn Fn(&Phase) -> String) ->
     page.gap();
     phases(&mut page, workload, rules);
     page.gap();
-    clients(&mut page, workload, target);
+    if let Some(command) = plan.command() {
+        line(&mut page, "command", &text::plain(&command.to_string()));
+        line(&mut page, "time limit", &command.time_limit());
+    }
+    match workload.clients {
+        0 => line(&mut page, "clients", "none"),
+        _ => clients(&mut page, workload, target),
+    }
     page.gap();
     cluster(&mut page, target);
     for node in &target.nodes {

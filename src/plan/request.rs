@@ -8,6 +8,7 @@ use super::built_in::WORKLOADS;
 use super::model::Plan;
 use super::site;
 use super::target_ref::TargetRef;
+use crate::sandbox::hosts::Hosts;
 
 /// What the user asked for on the command line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,13 +67,24 @@ impl Plan {
         self.workload.faults().any(|fault| fault.names_clients(&nodes))
     }
 
+    /// The hosts of its sandbox.
+    pub(crate) fn hosts(&self) -> Hosts {
+        let nodes: Vec<_> = self.target.nodes.iter().map(|it| (it.name.clone(), it.ip)).collect();
+        let hosts = Hosts::new(&nodes, self.names_clients());
+        if self.command().is_some() { hosts.with_command_host() } else { hosts }
+    }
+
     /// The command that runs it again, whatever the folder it is given in. Where files were named,
     /// which may change, it names the folder of the run.
     pub fn again(&self, folder: &Path) -> String {
         let is_built_in = WORKLOADS.iter().any(|(name, _)| *name == self.request.workload);
-        match is_built_in && self.target.folder.is_none() {
+        let again = match is_built_in && self.target.folder.is_none() {
             true => self.request.command(self.seed),
             false => format!("splitbrain run {}", quoted(&folder.to_string_lossy())),
+        };
+        match self.command() {
+            Some(command) => format!("{again} {}", command.as_options()),
+            None => again,
         }
     }
 }

@@ -58,6 +58,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         names: true,
         attached: target.is_attached(),
         remote: target.is_remote(),
+        has_command: plan.command().is_some(),
     };
     let mistake = |steps: &[String], message: String, accepted: String| Mistake {
         place: Place::new(&source, tree.find(steps)),

@@ -202,6 +202,7 @@ impl Recipe {
             no_primary: layer.primary == Some(false),
             forgets: layer.keeps_data == Some(false),
             members: layer.members.is_some(),
+            has_command: false,
             admin: layer
                 .admin
                 .iter()

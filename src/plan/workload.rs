@@ -364,6 +364,11 @@ fn usual_checks(draft: &mut Draft) {
 
 fn checks(reader: &Reader, entry: &Entry, draft: &mut Draft) {
     draft.put(Subject::Checks, &entry.key_bytes);
+    // Whether no checks will do depends on the command line.
+    if matches!(&entry.value.kind, Kind::List(items) if items.is_empty()) {
+        draft.unclear.checks = false;
+        return;
+    }
     let Some(items) = reader.list(&entry.value, "check", "[linearizable, convergent, available]")
     else {
         return;

@@ -46,6 +46,7 @@ pub struct Timeline {
     phases: Vec<Phase>,
     links: Vec<LinkStrip>,
     leaders: Vec<LeaderRow>,
+    command: Option<super::command::Lane>,
     /// The node and the time of each crash.
     crashes: Vec<(Name, f64)>,
     violations: Vec<Violation>,
@@ -165,6 +166,7 @@ pub fn chart(data: &RunData) -> Timeline {
             .collect(),
         phases: data.phases.iter().map(phase).collect(),
         links: links.strips,
+        command: super::command::lane(data),
         leaders: leaders::rows(&data.diagnosis.leaders, &nodes),
         crashes: data
             .diagnosis

@@ -8,7 +8,7 @@ use std::path::Path;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use splitbrain_checkers::finding::Finding;
 
-use crate::analysis::{LimitView, Reason, RunData, Source, Status};
+use crate::analysis::{COMMAND, LimitView, Reason, RunData, Source, Status};
 use crate::plan::Plan;
 
 /// The file.
@@ -23,7 +23,8 @@ pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
     suite.add_property(("settings", scope.settings_in_words().as_str()));
     suite.add_property(("faults", scope.faults.join("; ").as_str()));
     suite.add_property(("command", scope.command.as_str()));
-    let findings = data.findings.iter().map(|finding| check(data, finding)).chain([verdict(data)]);
+    let verdict = (data.plan.workload.clients > 0).then(|| verdict(data));
+    let findings = data.findings.iter().map(|finding| check(data, finding)).chain(verdict);
     let limits = data.limits.iter().map(|view| limit(data, view));
     let doubts = data.outcome.doubts().map(|it| TestCase::new(&*it.name, status(Some(it), "")));
     write(suite, findings.chain(limits).chain(doubts))
@@ -73,7 +74,10 @@ fn check(data: &RunData, finding: &Finding) -> TestCase {
         status.set_description(lines.join("\n"));
     }
     let mut case = TestCase::new(finding.check.as_str(), status);
-    case.set_system_out(finding.summary.as_str());
+    case.set_system_out(match finding.check == COMMAND {
+        true => format!("{}\n{}", finding.summary, super::command::junit_output(data)),
+        false => finding.summary.clone(),
+    });
     case
 }
 

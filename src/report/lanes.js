@@ -200,6 +200,19 @@ function drawCrash(ctx, x, y) {
   }
 }
 
+function drawCommand(u) {
+  if (!run.command) return;
+  clip(u, (ctx) => {
+    const { from, to, failed, lines } = run.command;
+    const box = (x, width, top, bottom) =>
+      ctx.fillRect(x, yOf(u, top), width, yOf(u, bottom) - yOf(u, top));
+    ctx.fillStyle = failed ? patterns.failed : colours.good;
+    box(xOf(u, from), Math.max(px(2), xOf(u, to) - xOf(u, from)), 0.5, 0.95);
+    ctx.fillStyle = colours.ink;
+    for (const [at] of lines) box(xOf(u, at), px(1), 0.05, 0.4);
+  });
+}
+
 function drawLeaders(u) {
   clip(u, (ctx) => {
     run.leaders.forEach((row, lane) => {

@@ -174,7 +174,7 @@ fn part(title: &str, body: String, note: &str) -> String {
 }
 
 /// Empty without rows.
-fn table(heads: &[&str], rows: impl Iterator<Item = String>) -> String {
+pub(super) fn table(heads: &[&str], rows: impl Iterator<Item = String>) -> String {
     let rows: String = rows.collect();
     if rows.is_empty() {
         return rows;
@@ -187,7 +187,7 @@ fn table(heads: &[&str], rows: impl Iterator<Item = String>) -> String {
 }
 
 /// Short cells, then one that wraps.
-fn row(class: &str, cells: &[&str], last: &str) -> String {
+pub(super) fn row(class: &str, cells: &[&str], last: &str) -> String {
     let cells = cells.iter().map(|cell| escape(cell)).collect::<Vec<_>>().join("</td><td>");
     let last = escape(&text::plain(last));
     format!("<tr class=\"{class}\"><td>{cells}</td><td class=\"text\">{last}</td></tr>\n")

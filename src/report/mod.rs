@@ -18,6 +18,7 @@
 mod available;
 pub mod badge;
 mod chart;
+mod command;
 pub mod compare;
 pub(crate) mod conclude;
 mod converged;

@@ -95,7 +95,8 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
     let Some(cap) = data.outcome.cap else {
         // The headline of a run that lacks the verdict already gives the reason.
         let is_headline = data.outcome.headline.contains(reason.as_str());
-        let is_of_interest = data.is_cut() && !data.plan.workload.is_of_promise();
+        let workload = &data.plan.workload;
+        let is_of_interest = data.is_cut() && !workload.is_of_promise() && workload.clients > 0;
         let text =
             if is_headline { "not determined".into() } else { format!("not determined: {reason}") };
         return is_of_interest.then_some(("CAP", text));
@@ -136,7 +137,8 @@ fn notes(data: &RunData) -> Vec<String> {
     let doubts =
         others.filter(|it| ![Source::Check, Source::Limit, Source::Verdict].contains(&it.source));
     let warnings = doubts.map(|reason| reason.message.clone()).chain(baseline::of(data).warning());
-    let warnings = warnings.map(|warning| format!("Warning: {warning}"));
+    let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
+    let warnings = warnings.chain(command).map(|warning| format!("Warning: {warning}"));
     warnings.chain(weaker_model(data)).chain(isolation(data)).chain(audit(data)).collect()
 }
 

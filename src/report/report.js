@@ -7,6 +7,7 @@ const readout = byId("readout");
 const charts = [];
 const LABELS = 92; // px left of every lane, so that all lanes share one axis
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
+const COMMAND_LANE = 22;
 const LEADER_LANE = 15;
 const LINK_LANE = 13;
 const LABEL_ROW = 17;
@@ -152,6 +153,7 @@ function build() {
     { ...plain, grid: { show: false } }, placeMarks);
   chart("nodes", run.nodes.length * NODE_LANE, false, lanes(run.nodes.length),
     lanesAxis(run.nodes), drawNodes);
+  chart("command-lane", COMMAND_LANE, false, lanes(1), lanesAxis(["command"]), drawCommand);
   chart("leaders", run.leaders.length * LEADER_LANE, false, lanes(run.leaders.length),
     lanesAxis(run.leaders.map((row) => row.node)), drawLeaders);
   chart("links", run.links.length * LINK_LANE, false, lanes(run.links.length),
@@ -323,6 +325,8 @@ function showValues(u) {
     latencyWords("reads", run.reads, time) + " · " + latencyWords("writes", run.writes, time) +
       (down.length ? " · links down: " + down.join(", ") : ""),
   ];
+  const output = run.command && run.command.lines.findLast(([at]) => at <= time);
+  if (output) lines.push("command at " + output[0].toFixed(3) + " s: " + output[1]);
   const dot = nearestDot(u, left, u.cursor.top);
   if (dot) lines[0] += " · " + dot;
   // Keep it in the half of the window that the pointer is not in.

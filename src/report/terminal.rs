@@ -5,7 +5,7 @@
 
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
-use super::{logs, regions};
+use super::{command, logs, regions};
 use crate::analysis::{RunData, Status};
 use crate::support::screen::{Screen, wrap_beside};
 use crate::support::text;
@@ -35,7 +35,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
         )
     });
     let end = leads.chain(where_and_again(data, screen)).collect();
-    let below = [counterexample.unwrap_or_default(), end];
+    let below = [counterexample.unwrap_or_default(), command::terminal_lines(data, screen), end];
     let parts = above.iter().chain(&below).filter(|part| !part.is_empty());
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum()).max(1 + FAULTS);
     // A run with regions is about their latencies.
@@ -200,7 +200,10 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
 /// The path of the page, and the command that reproduces the run. Both stay whole, to be copied.
 pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
     let report = format!("report     {}/report.html", text::plain(&data.scope.folder));
-    [report].into_iter().chain(reproduce(&data.scope.command, screen)).collect()
+    let output = data.diagnosis.command.as_ref().map(|_| {
+        format!("output     {}/{}", text::plain(&data.scope.folder), crate::store::command::LOG)
+    });
+    output.into_iter().chain([report]).chain(reproduce(&data.scope.command, screen)).collect()
 }
 
 /// A long command continues over several lines as in a shell.

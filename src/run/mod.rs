@@ -4,6 +4,7 @@
 //! Everything is recorded as it happens. The outcome is decided later, from the recording.
 
 pub mod clients;
+pub(crate) mod command;
 pub(crate) mod console;
 pub(crate) mod driver_test;
 mod enough;
@@ -43,13 +44,14 @@ use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
 use crate::faults::TriggerEvent;
 use crate::plan::{Plan, drivers};
-use crate::sandbox::Inside;
+use crate::sandbox::{Inside, NodeEntry};
 use crate::store::node_logs::LogFile;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
+use command::RunningCommand;
 use console::Console;
 use feed::Feed;
 use leaders::LeaderSampler;
@@ -180,7 +182,9 @@ impl Run<'_> {
             let handles = backend.open(clock).await?;
             let (shared, clients) = self.clients(clock, faults, &*backend).await?;
             self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
-            Ok(Session::new(plan, folder, handles, Arc::clone(&self.monitor), shared, clients))
+            let session =
+                Session::new(plan, folder, handles, Arc::clone(&self.monitor), shared, clients);
+            Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
         let closed = backend.close(clock, played.is_ok()).await;
@@ -211,12 +215,12 @@ impl Run<'_> {
     /// cannot be found, but not the outer one, such as a failure of the FUSE disk.
     async fn play(
         &self,
-        prepare: impl Future<Output = Result<Session, HarnessFault>>,
+        prepare: impl Future<Output = Result<(Session, Option<NodeEntry>), HarnessFault>>,
         clock: Clock,
         faulted: &mut Faulted,
     ) -> Result<Result<Ending, HarnessFault>, HarnessFault> {
         let play = async {
-            let session = tokio::select! {
+            let (session, command_entry) = tokio::select! {
                 biased;
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
@@ -227,6 +231,7 @@ impl Run<'_> {
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
             let mut timeline = Timeline::new(self.plan, &session);
+            timeline.command = RunningCommand::start(self.plan, &session, command_entry).await?;
             let played = match self.console {
                 Some(console) => console.play(self, &session).await,
                 None => timeline.play(self.progress, self.stop.clone()).await,

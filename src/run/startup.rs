@@ -145,7 +145,8 @@ impl Run<'_> {
     /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
     async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
         let Plan { workload, target, .. } = self.plan;
-        if target.warm_up.is_zero() || workload.data_type.is_keyless(&target.types) {
+        let is_keyless = workload.data_type.is_keyless(&target.types);
+        if target.warm_up.is_zero() || is_keyless || workload.clients == 0 {
             return Ok(());
         }
         clients.iter().for_each(NodeClients::warm_up);

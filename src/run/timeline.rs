@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::clients::NodeClients;
+use super::command::RunningCommand;
 use super::enough::Seen;
 use super::final_reads::final_reads;
 use super::pace::Pace;
@@ -16,6 +17,7 @@ use super::session::Session;
 use super::{restarts, stopped};
 use crate::plan::{Phase, Plan, Workload};
 use crate::store::Ending;
+use crate::support::duration;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 
@@ -40,6 +42,8 @@ pub struct Timeline<'a> {
     recovery: Duration,
     /// How fast the clients begin operations, and since when.
     pace: (Pace, Time),
+    /// The user's command, which is awaited before the final reads.
+    pub(super) command: Option<RunningCommand>,
 }
 
 /// How long something lasts: until enough was seen, but no less and no more than this.
@@ -62,6 +66,7 @@ impl<'a> Timeline<'a> {
                 false => Duration::ZERO,
             },
             pace: (Pace::default(), Time::default()),
+            command: None,
         }
     }
 
@@ -98,12 +103,16 @@ impl<'a> Timeline<'a> {
                     self.resume();
                     self.faults((number, phase), progress, &stop).await?;
                 }
-                Phase::Settle { limit } => self.settle(*limit, progress, &stop).await?,
+                Phase::Settle { limit } => {
+                    self.finish_command(progress, &stop).await?;
+                    self.settle(*limit, progress, &stop).await?;
+                }
             }
             if *stop.borrow() {
                 break;
             }
         }
+        self.finish_command(progress, &stop).await?;
         self.end().await?;
         if *stop.borrow() {
             return Ok(Ending::Interrupted);
@@ -123,6 +132,28 @@ impl<'a> Timeline<'a> {
     pub async fn end(&self) -> Result<(), HarnessFault> {
         self.pause().await;
         self.session.mark("end", Value::Nil)
+    }
+
+    /// Prolongs the schedule until the command has ended. If `stop` turns true, terminates it.
+    async fn finish_command(
+        &mut self,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<(), HarnessFault> {
+        let Some(command) = self.command.take() else { return Ok(()) };
+        if !*stop.borrow() {
+            command.end_schedule()?;
+            // Writes after the last fault could hide data loss from the final reads.
+            if self.phases.iter().rfind(|phase| !phase.is_settle()).is_some_and(Phase::is_fault) {
+                self.pause().await;
+                self.session.mark("healthy", Value::Nil)?;
+            }
+            // The command's time limit comes first.
+            let (least, most) = (Duration::ZERO, 2 * duration::LONGEST);
+            let stretch = Stretch { name: "waiting for the command", least, most };
+            self.wait(stretch, |_, _| command.has_ended(), progress, stop).await?;
+        }
+        command.finish().await
     }
 
     fn resume(&self) {
@@ -174,6 +205,9 @@ impl<'a> Timeline<'a> {
         self.session.mark("settle", Value::Nil)?;
         self.report("settling", progress);
         let Session { clients, shared, folder, .. } = self.session;
+        if shared.workload.clients == 0 {
+            return Ok(());
+        }
         let history = folder.history();
         tokio::select! {
             read = final_reads(clients, shared, &history, limit) => read,

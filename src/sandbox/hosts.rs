@@ -1,5 +1,5 @@
 //! The hosts of the sandbox's network: the nodes and, if a plan names `clients`, one client host per node.
-//! Pure.
+//! The user's command has a client host of its own, which belongs to no node. Pure.
 //!
 //! A client host is on its node's side of every fault between nodes. Without client hosts, clients run in
 //! their node's network namespace, where their packets cannot be distinguished from the server's.
@@ -14,6 +14,10 @@ pub(crate) const CLIENTS: &str = "clients";
 
 /// Client hosts share the nodes' subnet, so access lists such as `10.77.0.0/24` admit them.
 const CLIENT_OFFSET: u8 = 128;
+
+/// The client host of the user's command. No node's name has capitals.
+pub(crate) const COMMAND_HOST: &str = "clients@COMMAND";
+pub(super) const COMMAND_IP: Ipv4Addr = Ipv4Addr::new(10, 77, 0, CLIENT_OFFSET);
 
 /// Whether `word` means the clients in a cluster with these nodes.
 pub(crate) fn is_clients(word: &str, nodes: &[Name]) -> bool {
@@ -42,6 +46,11 @@ impl Hosts {
             (client_host(node), Ipv4Addr::new(a, b, c, last.saturating_add(CLIENT_OFFSET)))
         });
         Hosts(nodes.iter().cloned().chain(clients).collect())
+    }
+
+    pub fn with_command_host(mut self) -> Hosts {
+        self.0.push((COMMAND_HOST.into(), COMMAND_IP));
+        self
     }
 
     pub fn addresses(&self) -> &[(Name, Ipv4Addr)] {
@@ -75,7 +84,7 @@ impl Hosts {
         !(self.has(&link.from) && self.has(&link.to))
     }
 
-    fn has(&self, name: &Name) -> bool {
+    pub(super) fn has(&self, name: &Name) -> bool {
         self.0.iter().any(|(host, _)| host == name)
     }
 }
@@ -108,6 +117,16 @@ mod tests {
         assert_eq!(links(true, "clients", "n1"), ["clients@n1 -> n1", "clients@n2 -> n1"]);
         assert_eq!(links(true, "n2", "clients"), ["n2 -> clients@n1", "n2 -> clients@n2"]);
         assert_eq!(hosts(true).addresses()[3].1, Ipv4Addr::new(10, 77, 0, 130));
+    }
+
+    #[test]
+    fn only_client_links_include_the_command() {
+        let hosts = hosts(true).with_command_host();
+        let includes = |from: &str, to: &str| {
+            let links = hosts.links(&Link { from: from.into(), to: to.into() });
+            links.iter().any(|link| link.to_string().contains(COMMAND_HOST))
+        };
+        assert!(includes("clients", "n1") && includes("n2", "clients") && !includes("n1", "n2"));
     }
 
     #[test]

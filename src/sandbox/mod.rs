@@ -27,6 +27,7 @@ mod refusal;
 mod shell;
 mod sysctl;
 mod topology;
+mod user;
 
 pub use clock::{NodeClock, Reading};
 pub use disk::{NodeDisk, serve_disk};
@@ -45,3 +46,4 @@ pub use refusal::{Facts, Refusal};
 pub use shell::{Running, ShellError, shell};
 pub use splitbrain_injectors::{ask_for_short_slices, system_program};
 pub use topology::{BRIDGE_IP, ipv6_of, second_ip_of};
+pub(crate) use user::restore_user;

@@ -24,12 +24,14 @@ use splitbrain_injectors::system_program;
 
 use super::clock::NodeClock;
 use super::enter::Inside;
-use super::hosts::{Hosts, client_host};
+use super::hosts::{COMMAND_HOST, Hosts, client_host};
 use super::memory::MemoryGroup;
 use super::node::NodeEntry;
 use super::probe::{Family, Station};
 use super::sysctl;
-use super::topology::{BRIDGE_IP, hosts_file, ipv6_of, links_batch, node_batch, second_ip_of};
+use super::topology::{
+    BRIDGE_IP, command_hosts_file, hosts_file, ipv6_of, links_batch, node_batch, second_ip_of,
+};
 
 /// The /etc/hosts of a node.
 pub(super) fn hosts_of(node: &str) -> String {
@@ -65,8 +67,9 @@ pub enum NetworkError {
 #[derive(Debug)]
 pub struct Network {
     nodes: Vec<NetworkNode>,
-    /// The client hosts in the order of their nodes, or none.
+    /// The client hosts, if any.
     clients: Vec<NetworkNode>,
+    hosts: Hosts,
     ipv6: bool,
     second_addresses: AtomicBool,
 }
@@ -94,18 +97,18 @@ impl Network {
         nodes: &[(Name, Ipv4Addr)],
         sysctl: &BTreeMap<String, String>,
     ) -> Result<Network, NetworkError> {
-        Network::create_with(inside, nodes, sysctl, false)
+        Network::create_with(inside, nodes, sysctl, Hosts::new(nodes, false))
     }
 
-    /// As [`Network::create`]. `with_clients` adds a client host for each node, with the same `sysctl`.
+    /// As [`Network::create`]. `all` has the nodes and then their client hosts, which get the same
+    /// `sysctl`. The command's host keeps the defaults: short TCP timeouts would hide its hangs.
     pub(crate) fn create_with(
         inside: &Inside,
         nodes: &[(Name, Ipv4Addr)],
         sysctl: &BTreeMap<String, String>,
-        with_clients: bool,
+        all: Hosts,
     ) -> Result<Network, NetworkError> {
-        let hosts = Hosts::new(nodes, with_clients);
-        let hosts = hosts.addresses();
+        let hosts = all.addresses();
         validate(nodes, sysctl)?;
         validate_addresses(hosts)?;
         let ipv6 = ipv6_works();
@@ -116,6 +119,7 @@ impl Network {
         let network = Network {
             nodes: servers.collect::<Result<_, _>>()?,
             clients: clients.collect::<Result<_, _>>()?,
+            hosts: all.clone(),
             ipv6,
             second_addresses: AtomicBool::new(false),
         };
@@ -127,7 +131,11 @@ impl Network {
             fs::write(&path, hosts_file(nodes, ipv6))
                 .map_err(|error| NetworkError::Io(path, error))?;
         }
-        for result in network.in_each_host(|name| set_up_node(name, hosts, ipv6, sysctl)) {
+        let defaults = BTreeMap::new();
+        let set_up = |name: &Name| {
+            set_up_node(name, hosts, ipv6, if &**name == COMMAND_HOST { &defaults } else { sysctl })
+        };
+        for result in network.in_each_host(set_up) {
             result?;
         }
         Ok(network)
@@ -162,7 +170,7 @@ impl Network {
 
     /// The nodes and their client hosts.
     pub(crate) fn hosts(&self) -> Hosts {
-        Hosts::new(&self.addresses(), !self.clients.is_empty())
+        self.hosts.clone()
     }
 
     /// Whether the nodes have IPv6 addresses. Where the kernel has no IPv6, or no `ip6tables`
@@ -199,7 +207,20 @@ impl Network {
 
     /// Like [`Network::enter`], for the thread of a node's clients: enters their host if they have one.
     pub(crate) fn enter_as_client(&self, node: &str) -> io::Result<()> {
-        if self.clients.is_empty() { self.enter(node) } else { self.enter(&client_host(node)) }
+        let host = client_host(node);
+        self.enter(if self.hosts.has(&host) { &host } else { node })
+    }
+
+    /// What the user's command needs to enter its host, if there is one. It keeps the machine's name.
+    pub(crate) fn command_entry(&self) -> io::Result<Option<NodeEntry>> {
+        if !self.hosts.has(&COMMAND_HOST.into()) {
+            return Ok(None);
+        }
+        let name = nix::unistd::gethostname()?.to_string_lossy().into_owned();
+        let own = String::from_utf8_lossy(&fs::read("/etc/hosts")?).into_owned();
+        let hosts = command_hosts_file(&self.addresses(), self.ipv6, &name, &own);
+        fs::write(hosts_of(COMMAND_HOST), hosts)?;
+        Ok(Some(NodeEntry { host_name: name.into(), ..self.entry(COMMAND_HOST) }))
     }
 
     /// What a child process needs to become a process of that node.

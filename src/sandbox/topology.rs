@@ -5,6 +5,8 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 
 use splitbrain_checkers::history::Name;
 
+use super::hosts::COMMAND_IP;
+
 /// The sandbox's own address on the bridge, from which every node can be reached.
 pub const BRIDGE_IP: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
 
@@ -88,6 +90,30 @@ pub(super) fn hosts_file(nodes: &[(Name, Ipv4Addr)], ipv6: bool) -> String {
     text
 }
 
+/// The nodes and the machine's name, then the other names of the machine's `own` file.
+pub(super) fn command_hosts_file(
+    nodes: &[(Name, Ipv4Addr)],
+    ipv6: bool,
+    machine: &str,
+    own: &str,
+) -> String {
+    let mut text = hosts_file(nodes, ipv6);
+    let is_node = |word: &str| nodes.iter().any(|(name, _)| **name == *word);
+    if !is_node(machine) && machine != "localhost" {
+        let _ = writeln!(text, "{COMMAND_IP} {machine}");
+    }
+    for line in own.lines() {
+        let names = line.split('#').next().unwrap_or_default().split_whitespace();
+        let kept: Vec<&str> = names
+            .filter(|&word| !is_node(word) && ![machine, "localhost"].contains(&word))
+            .collect();
+        if kept.len() > 1 {
+            let _ = writeln!(text, "{}", kept.join(" "));
+        }
+    }
+    text
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -113,6 +139,13 @@ mod tests {
         }
         assert!(!batch.contains("neigh replace 10.77.0.2 "), "{batch}");
         assert!(!node_batch(Ipv4Addr::new(10, 77, 0, 2), &nodes(), false).contains("fd77"));
+    }
+
+    #[test]
+    fn the_command_keeps_the_machines_other_names() {
+        let own = "127.0.0.1 localhost app.test # n3\n192.168.0.7 n1\n127.0.1.1 laptop\n";
+        let text = command_hosts_file(&nodes(), false, "laptop", own);
+        assert!(text.ends_with("10.77.0.3 n3\n10.77.0.128 laptop\n127.0.0.1 app.test\n"), "{text}");
     }
 
     #[test]

@@ -7,6 +7,7 @@
 //!   happened
 //! - `triggers.jsonl`: whether and when each `when` and `until` fired
 //! - `exits.json`: crashes and other exits that were not commanded
+//! - `command.json`, `command.log`: the exit status and the output of the user's command
 //! - `leaders.jsonl`: samples of who leads
 //! - `log-times.jsonl`: when the logs of the nodes grew
 //! - `data/<node>/`, `data.json`: the data directories of a failed run
@@ -20,6 +21,7 @@
 //! An audit has `results/audit-<target>/<time>/` with `audit.json`, `audit.html` and `junit.xml`. Its runs
 //! are inside that directory, in the same layout.
 
+pub(crate) mod command;
 pub(crate) mod exits;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;

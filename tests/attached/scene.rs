@@ -168,9 +168,13 @@ impl<'a> Scene<'a> {
     }
 
     pub fn start_with_results(&self, results: &Path) -> Started {
+        self.start_with(results, &[])
+    }
+
+    pub fn start_with(&self, results: &Path, more: &[&str]) -> Started {
         let stderr = self.folder.path().join("stderr");
         let file = fs::File::create(&stderr).unwrap();
-        let child = self.command(results, &[]).stdout(Stdio::null()).stderr(file).spawn().unwrap();
+        let child = self.command(results, more).stdout(Stdio::null()).stderr(file).spawn().unwrap();
         Started { child, results: results.to_path_buf(), stderr }
     }
 

@@ -13,6 +13,7 @@ mod check;
 mod check_isolation;
 mod ci;
 mod clocks;
+mod command;
 mod cost;
 mod cuts;
 mod demo;

@@ -7,7 +7,7 @@ mod severe;
 
 use splitbrain_checkers::history::{Name, Time};
 
-use super::RunData;
+use super::{CommandRun, RunData};
 use crate::store::exits::{Exit, Exits};
 use crate::store::node_data::KeptData;
 use crate::store::node_logs::{Line, LogFile, Logs, Quote, Severity};
@@ -31,6 +31,7 @@ pub struct Diagnosis {
     pub severe: SevereLines,
     pub excerpts: Vec<Excerpt>,
     pub kept: Option<KeptData>,
+    pub command: Option<CommandRun>,
 }
 
 /// The log line that a check on the servers quotes.
@@ -74,6 +75,7 @@ pub fn diagnose(
         crashes: exits.crashes().map(|exit| (exit.node.clone(), exit.time)).collect(),
         exits: exits.exits,
         kept: folder.read_json(KEPT_DATA).ok(),
+        command: None,
         leaders,
     }
 }

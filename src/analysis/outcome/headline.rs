@@ -5,7 +5,7 @@ use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{ERROR_FREE, Excused, Reason, SERVER_CHECKS, Source, Status, is_model};
-use crate::analysis::{Purpose, RunData};
+use crate::analysis::{COMMAND, Purpose, RunData};
 use crate::plan::Check;
 use crate::support::text;
 
@@ -20,6 +20,7 @@ pub fn of_reason(data: &RunData, reason: &Reason) -> (String, String) {
             let finding = data.findings.iter().find(|finding| finding.check == *name);
             (finding.map(|finding| label(data, finding)).unwrap_or_default(), message.clone())
         }
+        (Source::Check, _) if name == COMMAND => (String::new(), format!("the command {message}")),
         (Source::Check, _) => (String::new(), format!("{name} is unknown: {message}")),
         (Source::Limit, Status::Fail) => {
             ("limit violated".into(), format!("limit {name} violated: {message}"))
@@ -49,7 +50,12 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
         (Some(cap), None) => format!("{cap}, no violations in {operations}"),
         (None, None) => format!("no violations in {operations}"),
     };
-    (label, headline)
+    let command = data.findings.iter().find(|finding| finding.check == COMMAND);
+    match command.map(|finding| format!("the command {}", finding.summary)) {
+        Some(command) if data.plan.workload.checks.is_empty() => (label, command),
+        Some(command) => (label, format!("{headline}, and {command}")),
+        None => (label, headline),
+    }
 }
 
 /// Adds a CP or AP verdict to a headline that does not name it.
@@ -68,6 +74,7 @@ fn label(data: &RunData, finding: &Finding) -> String {
     match finding.check.as_str() {
         _ if lost_writes(data, finding).is_some() => "writes lost".into(),
         ERROR_FREE => "error in log".into(),
+        COMMAND => "command failed".into(),
         check if SERVER_CHECKS.contains(&check) => "crash".into(),
         check if is_adjective(data, check) => format!("not {check}"),
         check => format!("{check} violated"),
@@ -89,6 +96,9 @@ pub fn violation(data: &RunData, finding: &Finding) -> String {
     let Finding { check, summary, .. } = finding;
     if SERVER_CHECKS.contains(&check.as_str()) {
         return summary.clone();
+    }
+    if check == COMMAND {
+        return format!("the command {summary}");
     }
     let after = after_faults(data, finding);
     if let Some(lost) = lost_writes(data, finding) {

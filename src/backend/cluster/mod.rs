@@ -4,7 +4,7 @@
 //! logs and exit statuses go to the results. Data is on the sandbox's tmpfs.
 
 pub mod command;
-mod family;
+pub mod family;
 mod files;
 mod home;
 pub mod monitor;

@@ -73,6 +73,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
     let signalled =
         (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
     let rate = match workload.rate {
+        _ if workload.clients == 0 => "none after the readiness checks".to_string(),
         Some(rate) => {
             format!("{:.0} per second in total", rate * (workload.clients * nodes.len()) as f64)
         }
@@ -104,6 +105,7 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         ("processes", processes),
         ("signals to", signalled),
         ("operations", Some(rate)),
+        ("command", plan.command().map(|command| command.to_string())),
         ("connections", connections),
         ("keys", keys),
         ("preload", target.extras().data.preload.map(|preload| preload.to_string())),

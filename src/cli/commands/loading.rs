@@ -11,13 +11,13 @@ use splitbrain_targets::driver::Driver;
 use splitbrain_targets::sql::Dialect;
 use splitbrain_targets::{DriverError, Mistake};
 
-use super::{again, refuse};
+use super::{again, command, refuse};
 use crate::backend::access::docker;
 use crate::cli::{PlanArguments, RunOptions};
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
     Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, TargetRef,
-    load, load_needs, load_target, quoted,
+    load_needs, load_target, load_with_command, quoted,
 };
 use crate::sandbox::MemoryGroups;
 use crate::support::exit::Exit;
@@ -31,17 +31,14 @@ pub struct Planned {
     pub cut_before: Vec<String>,
 }
 
-/// The validated plan; what does not fit has been said on standard error.
-pub fn planned(arguments: &PlanArguments) -> Result<Planned, Exit> {
-    planned_with(arguments, &RunOptions::default())
-}
-
-/// [`planned`] with all options of the command line.
+/// The validated plan. Errors have been printed to standard error.
 pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<Planned, Exit> {
     let target = options.source.target(arguments.target.as_deref());
     let arguments = &PlanArguments { target, ..arguments.clone() };
     if let Some(file) = again::recorded(&arguments.workload) {
-        return again::planned(&file, arguments);
+        let mut planned = again::planned(&file, arguments)?;
+        command::replace(&mut planned.plan, options);
+        return Ok(planned);
     }
     if arguments.target.is_none() && splitbrain_targets::target(&arguments.workload).is_some() {
         let name = &arguments.workload;
@@ -59,7 +56,8 @@ pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<P
         expect: arguments.expect.clone(),
         fault: arguments.fault.clone(),
     };
-    let plan = with_registry(|registry| load(&request, registry))?;
+    let plan =
+        with_registry(|registry| load_with_command(&request, registry, command::given(options)))?;
     Ok(Planned { plan, cut_before: Vec::new() })
 }
 

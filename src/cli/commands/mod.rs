@@ -4,6 +4,7 @@ mod again;
 pub mod audit;
 pub mod check;
 pub mod clock;
+pub(super) mod command;
 pub mod compare;
 mod consent;
 pub mod control;

@@ -31,8 +31,11 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
         ));
     }
     lines.extend(enough::warning(plan).map(|warning| format!("warning: {warning}")));
+    if plan.command().is_some() && !phases.iter().any(Phase::is_fault) {
+        lines.push("warning: `command` cannot pass: the workload has no fault".into());
+    }
     let judged: Vec<&Phase> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
-    if !judged.is_empty() && !plan.workload.is_of_promise() {
+    if !judged.is_empty() && !plan.workload.is_of_promise() && !plan.workload.checks.is_empty() {
         let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
         if judged.len() < partitions.len() {

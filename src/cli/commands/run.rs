@@ -2,12 +2,12 @@
 
 use nix::sys::signal::Signal;
 
-use super::loading::{Planned, faults_possible, planned, planned_with, programs_present};
+use super::loading::{Planned, faults_possible, planned_with, programs_present};
 use super::outlook::outlook;
-use super::{again, consent, fault, refuse};
+use super::{again, command, consent, fault, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
-use crate::cli::{RunArguments, RunOptions};
+use crate::cli::{PlanArguments, RunArguments, RunOptions};
 use crate::plan::TargetRef;
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
@@ -26,7 +26,7 @@ pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
 
 /// [`run`] with all options of the command line.
 pub fn run_with(arguments: &RunArguments, options: &RunOptions, verbose: u8) -> Exit {
-    let planned = planned_with(&arguments.plan, options).and_then(|it| it.with_fail_fast(options));
+    let planned = runnable(&arguments.plan, options).and_then(|it| it.with_fail_fast(options));
     match planned.and_then(|planned| play(planned, arguments, Purpose::Test, None, verbose)) {
         Ok(conclusion) => say(arguments, &conclusion),
         Err(exit) => exit,
@@ -44,7 +44,13 @@ pub(super) fn played_for(
     purpose: Purpose,
     verbose: u8,
 ) -> Result<Conclusion, Exit> {
-    play(planned(&arguments.plan)?, arguments, purpose, None, verbose)
+    play(runnable(&arguments.plan, &RunOptions::default())?, arguments, purpose, None, verbose)
+}
+
+/// The plan, if its command may be executed.
+fn runnable(arguments: &PlanArguments, options: &RunOptions) -> Result<Planned, Exit> {
+    let planned = planned_with(arguments, options)?;
+    command::check(&planned.plan, arguments, options).map(|()| planned)
 }
 
 /// Records and judges a planned run. A `console` takes the place of its timeline.

@@ -99,6 +99,10 @@ pub fn unfit(
     unclear: Unclear,
     cluster: &Cluster,
 ) -> Vec<(String, String)> {
+    if workload.clients == 0 {
+        let message = format!("`{expectation}` cannot be determined with `clients: 0`");
+        return vec![(message, "remove it, or add clients".into())];
+    }
     let limit = match expectation {
         Expectation::Limit(limit) => limit,
         Expectation::Verdict(kind) => return without_cuts(*kind, workload),

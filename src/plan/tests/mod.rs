@@ -3,6 +3,7 @@
 mod adapt;
 mod admin;
 mod attached;
+mod command;
 mod data;
 mod enough;
 mod flags;

@@ -174,7 +174,7 @@ pub const WORKLOADS: &[Case] = &[
     (CHECKS, "[linearisable]", 13, 9, "unknown check `linearisable`", "`linearizable`"),
     (CHECKS, "[durable]", 13, 9, "`durable` requires a fault that stops", "kill: all"),
     (CHECKS, "[available, available]", 13, 20, "duplicate check `available`", "remove one"),
-    (CHECKS, "[]", 13, 8, "check is empty", "linearizable"),
+    (CHECKS, "[]", 13, 1, "has no checks", "linearizable"),
     (
         "  - partition: { isolate: one }\n    for: 8s\n",
         "",

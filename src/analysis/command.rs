@@ -1,0 +1,196 @@
+//! `command`: the user's command exited with code 0, and ran under at least one fault.
+
+use std::time::Duration;
+
+use anyhow::Context;
+use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::history::Time;
+use splitbrain_checkers::partition::Partition;
+
+use crate::plan::Plan;
+use crate::plan::command::UserCommand;
+use crate::store::RunFolder;
+use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLine};
+
+pub const COMMAND: &str = "command";
+
+/// A command that exits sooner after the start of a fault may have been exiting already.
+const LEAST_EXPOSURE: Duration = Duration::from_millis(100);
+
+/// The command of a run, as it was recorded.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CommandRun {
+    pub(crate) command: UserCommand,
+    /// `None` if the run ended before its start.
+    pub(crate) record: Option<CommandRecord>,
+    pub(crate) output: Vec<OutputLine>,
+}
+
+impl CommandRun {
+    /// `None` if the plan has no command.
+    pub(super) fn read(folder: &RunFolder, plan: &Plan) -> anyhow::Result<Option<CommandRun>> {
+        let Some(command) = plan.command() else { return Ok(None) };
+        let record = folder.command().context("command.json")?;
+        let output = folder.command_output().context("command.log")?;
+        Ok(Some(CommandRun { command, record, output }))
+    }
+
+    pub(crate) fn ended(&self) -> Option<&Ended> {
+        self.record.as_ref()?.ended.as_ref()
+    }
+
+    /// `windows` are the run's fault windows.
+    pub(super) fn check(&self, windows: &[Partition]) -> Finding {
+        let (summary, validity) = match self.ended() {
+            Some(ended) => self.judge(ended, windows),
+            None => unknown("has no recorded exit status".into()),
+        };
+        let violations = usize::from(validity.is_invalid());
+        Finding {
+            check: COMMAND.into(),
+            validity,
+            summary,
+            operations: 0,
+            violations,
+            keys: vec![],
+        }
+    }
+
+    fn judge(&self, ended: &Ended, windows: &[Partition]) -> (String, Validity) {
+        let Ended { time, status, .. } = ended;
+        let summary = format!("{status} {}", position(*time, windows));
+        let advice = match status {
+            CommandStatus::Stopped | CommandStatus::Error(_) => return unknown(status.to_string()),
+            CommandStatus::Code(0) if begun(*time, windows).is_empty() => {
+                return unknown(format!("{summary}, so it tested nothing"));
+            }
+            CommandStatus::Code(0) => return (summary, Validity::Valid),
+            CommandStatus::Code(_) | CommandStatus::Signal(_) => String::new(),
+            CommandStatus::TimedOut => {
+                format!(" The limit is {}. `--command-timeout` sets it.", self.command.time_limit())
+            }
+        };
+        let sentence = format!("At {time}, `{}` {status}.{advice}", self.command);
+        let witness = Witness { sentence, operations: vec![], arrows: vec![], instead: None };
+        (summary, Validity::Invalid { witness: Box::new(witness) })
+    }
+
+    /// Why an exit code of 0 says less than it seems to.
+    pub(crate) fn warnings(&self, windows: &[Partition]) -> Vec<String> {
+        let Some(Ended { time, status: CommandStatus::Code(0), connections }) = self.ended() else {
+            return Vec::new();
+        };
+        let is_early = windows.last().is_some_and(|last| *time < last.heal_commanded);
+        let early = is_early.then(|| {
+            format!(
+                "the command exited at {time}, so the rest of the schedule did not test it. \
+                 Repeat it until the file $SPLITBRAIN_DONE exists."
+            )
+        });
+        let idle =
+            (*connections == Some(0)).then(|| "the command opened no TCP connection.".into());
+        early.into_iter().chain(idle).collect()
+    }
+}
+
+fn unknown(reason: String) -> (String, Validity) {
+    (reason.clone(), Validity::Unknown { reason })
+}
+
+/// The fault windows that a command which ended at `time` has run in.
+fn begun(time: Time, windows: &[Partition]) -> &[Partition] {
+    &windows[..windows.iter().take_while(|it| it.began + LEAST_EXPOSURE <= time).count()]
+}
+
+/// `during fault 1 of 2 (isolate n1)`.
+fn position(time: Time, windows: &[Partition]) -> String {
+    let begun = begun(time, windows);
+    // A fault may explain a failure from the start of its injection.
+    let starting = windows.get(begun.len()).filter(|next| next.commanded <= time);
+    let (when, number, window) = match (starting, begun.last()) {
+        (Some(next), _) => ("at the start of", begun.len() + 1, next),
+        (None, Some(last)) if time < last.heal_commanded => ("during", begun.len(), last),
+        (None, Some(last)) => ("after", begun.len(), last),
+        (None, None) => return "before any fault".into(),
+    };
+    format!("{when} fault {number} of {} ({})", windows.len(), window.name)
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use splitbrain_checkers::verdict::Kind;
+
+    use super::*;
+    use crate::analysis::{RunData, Status, synthetic};
+
+    /// A consistent run with faults from 5 s to 13 s and from 16 s on, and a command that ended so.
+    pub fn run(millisecond: u64, status: CommandStatus) -> RunData {
+        let mut data = synthetic::consistent();
+        let ended = Ended { time: Time(millisecond * 1_000_000), status, connections: Some(1) };
+        let command = CommandRun {
+            command: UserCommand::new(&["pytest".into()], None).unwrap(),
+            record: Some(CommandRecord { started: Time(0), ended: Some(ended) }),
+            output: Vec::new(),
+        };
+        data.findings.push(command.check(&data.partitions));
+        data.plan.set_command(command.command.clone());
+        data.diagnosis.command = Some(command);
+        synthetic::decided(data)
+    }
+
+    #[test]
+    fn the_exit_status_decides_the_outcome() {
+        use CommandStatus::*;
+        for (millisecond, ended, status, headline) in [
+            (60_000, Code(0), Status::Pass, "the command exited with code 0 after fault 2 of 2"),
+            (8_000, Code(0), Status::Pass, "during fault 1 of 2 (isolate n1)"),
+            (1_000, Code(0), Status::Unknown, "before any fault, so it tested nothing"),
+            (5_050, Code(0), Status::Unknown, "at the start of fault 1"),
+            (1_000, Code(3), Status::Fail, "the command exited with code 3 before any fault"),
+            (14_000, Signal(11), Status::Fail, "was killed by SIGSEGV after fault 1 of 2"),
+            (60_000, TimedOut, Status::Fail, "exceeded its time limit"),
+            (8_000, Stopped, Status::Unknown, "was stopped"),
+            (8_000, Error("no memory".into()), Status::Unknown, "no memory"),
+        ] {
+            let outcome = run(millisecond, ended).outcome;
+            assert!(outcome.status == status && outcome.headline.contains(headline), "{outcome:?}");
+        }
+    }
+
+    #[test]
+    fn a_missing_exit_status_or_a_missing_fault_is_no_pass() {
+        let data = run(60_000, CommandStatus::Code(0));
+        let mut command = data.diagnosis.command.unwrap();
+        assert!(matches!(command.check(&[]).validity, Validity::Unknown { .. }));
+        command.record = None;
+        assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
+    }
+
+    #[test]
+    fn no_expected_verdict_excuses_a_failed_command() {
+        let mut data = run(8_000, CommandStatus::Code(1));
+        data.verdict.kind = Kind::AP;
+        data.plan.workload.expect = vec!["AP".parse().unwrap()];
+        assert_eq!(synthetic::decided(data).outcome.status, Status::Fail);
+    }
+
+    #[test]
+    fn the_command_says_nothing_about_the_workloads_invariant() {
+        let mut data = run(60_000, CommandStatus::Code(0));
+        data.findings.retain(|finding| finding.check == COMMAND);
+        data.plan.workload.checks.clear();
+        data.plan.workload.promise = Some("no seat is sold twice".into());
+        let data = synthetic::decided(data);
+        assert_eq!(data.promise(), None);
+        assert!(data.outcome.headline.starts_with("the command exited"), "{:?}", data.outcome);
+    }
+
+    #[test]
+    fn an_early_exit_gets_a_warning() {
+        let warnings = |millisecond| {
+            let data = run(millisecond, CommandStatus::Code(0));
+            data.diagnosis.command.unwrap().warnings(&data.partitions).len()
+        };
+        assert_eq!([8_000, 14_000, 60_000].map(warnings), [1, 1, 0]);
+    }
+}

@@ -1,0 +1,49 @@
+//! `-- COMMAND` of `run` and `plan`, and the hidden `splitbrain supervise`.
+
+use super::{fault, refuse};
+use crate::cli::{PlanArguments, RunOptions, SuperviseArguments};
+use crate::plan::command::UserCommand;
+use crate::plan::{Plan, quoted};
+use crate::run::command::{program, supervisor};
+use crate::support::exit::Exit;
+use crate::support::text;
+
+/// The command on the command line, if there is one.
+pub(super) fn given(options: &RunOptions) -> Option<UserCommand> {
+    UserCommand::new(&options.command, options.command_timeout)
+}
+
+/// Gives a recorded run the command on the command line. The recorded time limit is the default.
+pub(super) fn replace(plan: &mut Plan, options: &RunOptions) {
+    if let Some(mut command) = given(options) {
+        command.timeout = command.timeout.or(plan.command().and_then(|stored| stored.timeout));
+        plan.set_command(command);
+    }
+}
+
+/// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
+/// may come from anywhere.
+pub(super) fn check(
+    plan: &Plan,
+    arguments: &PlanArguments,
+    options: &RunOptions,
+) -> Result<(), Exit> {
+    let Some(command) = plan.command() else { return Ok(()) };
+    if options.command.is_empty() {
+        let line =
+            format!("splitbrain run {} {}", quoted(&arguments.workload), command.as_options());
+        return Err(refuse(format!(
+            "the recorded run had a command, and a stored command is never executed. To reproduce \
+             the run, pass it again:\n  | {}",
+            text::plain(&line)
+        )));
+    }
+    program::rejection(&command.program).map_or(Ok(()), |why| Err(refuse(why)))
+}
+
+pub fn supervise(arguments: &SuperviseArguments) -> Exit {
+    let Some((program, rest)) = arguments.command.split_first() else {
+        return refuse("no command");
+    };
+    supervisor::supervise(program, rest, arguments.sandbox).map_or_else(fault, |()| Exit::Valid)
+}

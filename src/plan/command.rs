@@ -1,0 +1,104 @@
+//! The user's own command of `splitbrain run ... -- COMMAND`, and the rules for a workload without clients.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::fit::{Problem, Subject, Unclear};
+use super::model::{Plan, Workload};
+use super::request::quoted;
+use crate::faults::TriggerEvent;
+use crate::support::duration;
+
+/// How long a command without a time limit of its own may outlast the schedule.
+pub(crate) const OVERTIME: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct UserCommand {
+    pub program: String,
+    pub arguments: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<Timeout>,
+}
+
+/// A time limit that counts from the command's start.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Timeout(#[serde(with = "duration")] pub Duration);
+
+impl UserCommand {
+    /// `None` if there are no words.
+    pub fn new(words: &[String], timeout: Option<Duration>) -> Option<UserCommand> {
+        let (program, arguments) = words.split_first()?;
+        let (program, arguments) = (program.clone(), arguments.to_vec());
+        Some(UserCommand { program, arguments, timeout: timeout.map(Timeout) })
+    }
+
+    /// The end of a `splitbrain run` line that asks for it: `-- pytest tests/`.
+    pub fn as_options(&self) -> String {
+        match self.timeout {
+            Some(Timeout(limit)) => {
+                format!("--command-timeout {} -- {self}", duration::format(limit))
+            }
+            None => format!("-- {self}"),
+        }
+    }
+
+    /// `60s after the schedule`.
+    pub fn time_limit(&self) -> String {
+        match self.timeout {
+            Some(Timeout(limit)) => duration::format(limit),
+            None => format!("{} after the schedule", duration::format(OVERTIME)),
+        }
+    }
+}
+
+/// As a shell reads it back.
+impl fmt::Display for UserCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&quoted(&self.program))?;
+        self.arguments.iter().try_for_each(|word| write!(f, " {}", quoted(word)))
+    }
+}
+
+impl Plan {
+    pub(crate) fn command(&self) -> Option<UserCommand> {
+        self.target.extras().command
+    }
+
+    pub(crate) fn set_command(&mut self, command: UserCommand) {
+        let mut extras = self.target.extras();
+        extras.command = Some(command);
+        self.target.set_extras(&extras);
+    }
+}
+
+/// Without a command, a workload needs clients and checks. Without clients, nothing may depend on their
+/// operations.
+pub(super) fn problems(workload: &Workload, unclear: Unclear, has_command: bool) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let mut add = |subject, message: &str, accepted: &str| {
+        problems.push(Problem { subject, message: message.into(), accepted: accepted.into() });
+    };
+    if workload.clients > 0 {
+        if workload.checks.is_empty() && !unclear.checks && !has_command {
+            add(Subject::Checks, "the workload has no checks", "add `check: [linearizable]`");
+        }
+        return problems;
+    }
+    if !has_command {
+        let accepted = "use at least `1`, or end the command line with `-- COMMAND`";
+        add(Subject::Clients, "`clients` must not be zero without a command", accepted);
+        return problems;
+    }
+    for &check in &workload.checks {
+        let message = format!("`{}` has no operations to check with `clients: 0`", check.as_str());
+        add(Subject::Check(check), &message, "remove the check, or add clients");
+    }
+    if workload.triggers().any(|trigger| trigger.event == TriggerEvent::WriteElsewhere) {
+        let message = "a `write-elsewhere` trigger never fires with `clients: 0`";
+        add(Subject::Clients, message, "use another trigger, or add clients");
+    }
+    problems
+}

@@ -1,0 +1,65 @@
+//! Plans with the user's command.
+
+use std::time::Duration;
+
+use super::*;
+use crate::plan::command::UserCommand;
+use crate::plan::{load_with_command, stored};
+
+const FAULTS_ONLY: &str = "\
+type: register
+clients: 0
+phases:
+  - healthy: 1s
+  - { kill: n1, for: 1s }
+  - settle: 1s
+";
+
+fn plan(workload: &str, words: &[&str]) -> Result<Plan, Mistakes> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, workload).unwrap();
+    let workload = file.path().to_string_lossy().into_owned();
+    let request = Request { workload, target: "store".into(), ..Request::default() };
+    let words: Vec<String> = words.iter().map(ToString::to_string).collect();
+    let command = UserCommand::new(&words, Some(Duration::from_secs(5)));
+    load_with_command(&request, &registry(&[("store", TARGET)]), command)
+}
+
+#[test]
+fn zero_clients_need_a_command_and_get_no_checks() {
+    assert_eq!(plan(FAULTS_ONLY, &["true"]).unwrap().workload.checks, []);
+    assert!(plan(&format!("{FAULTS_ONLY}check: []"), &["true"]).is_ok());
+    let error = plan(FAULTS_ONLY, &[]).unwrap_err().to_string();
+    assert!(error.contains("`-- COMMAND`"), "{error}");
+    let unchecked = with(FAULTS_ONLY, "clients: 0", "check: []");
+    assert!(plan(&unchecked, &["true"]).is_ok() && plan(&unchecked, &[]).is_err());
+}
+
+#[test]
+fn without_clients_nothing_may_depend_on_operations() {
+    for (workload, expected) in [
+        (format!("{FAULTS_ONLY}check: [linearizable]"), "has no operations to check"),
+        (format!("{FAULTS_ONLY}expect: [lost=0]"), "cannot be determined"),
+        (format!("{FAULTS_ONLY}expect: [inconclusive]"), "cannot be determined"),
+        (with(FAULTS_ONLY, "for: 1s", "until: write-elsewhere, for: 1s"), "never fires"),
+    ] {
+        let error = plan(&workload, &["true"]).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn every_argument_survives_the_stored_plan() {
+    let long = format!("{0}  {0}\n\n {0} ", "word ".repeat(40));
+    let words = [
+        "true", "", " ", "~", "null", "no", "y", "1", "007", "0x1f", "1e3", "1_000", ".inf",
+        ".nan", "-", "--", "---", "<<", "a: b", "# c", "it's", "\"", "\\n", "\t", "\n", "a\n",
+        "a\n\n", " a\nb", "a\r\nb", "\x1b", "\u{85}", "\u{2028}", "\u{feff}", "größe", "{data}",
+        "*a", "!a", &long,
+    ];
+    let plan = plan(FAULTS_ONLY, &words).unwrap();
+    let read = stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()).unwrap();
+    assert_eq!(read.command(), plan.command());
+    let again = plan.again("DIR".as_ref());
+    assert!(again.starts_with("splitbrain run DIR --command-timeout 5s -- true '' ' '"), "{again}");
+}

@@ -1,0 +1,255 @@
+//! Runs the user's command while the timeline plays, and records its output and exit status.
+//!
+//! ```text
+//! controller: a thread that reads the pipes  <- socket ->  supervisor process  ->  command
+//! ```
+
+mod environment;
+pub(crate) mod program;
+pub(crate) mod supervisor;
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc;
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use nix::errno::Errno;
+use nix::poll::{PollFd, PollFlags, poll};
+use nix::sys::socket::{AddressFamily, SockFlag, SockType, socketpair};
+use nix::unistd::setsid;
+use splitbrain_checkers::history::{Name, Time};
+
+use super::session::Session;
+use crate::plan::command::{OVERTIME, Timeout, UserCommand};
+use crate::plan::{Plan, drivers};
+use crate::sandbox::NodeEntry;
+use crate::store::RunFolder;
+use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLog, Stream};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::support::screen::say;
+use supervisor::Message;
+
+/// How often the time limit and the timeline's notices are checked, in milliseconds.
+const TICK: u8 = 50;
+/// How long the pipes are read after the supervisor's exit. A process that it cannot kill may hold them.
+const DRAIN: Duration = Duration::from_secs(1);
+
+/// Dropping it terminates the command and waits until all its processes are gone.
+pub(super) struct RunningCommand {
+    folder: RunFolder,
+    /// A message means that the schedule is over. A hang-up stops the command.
+    notices: Option<mpsc::Sender<()>>,
+    thread: Option<JoinHandle<io::Result<()>>>,
+}
+
+impl RunningCommand {
+    /// Starts the plan's command, if it has one. `entry` leads to its host in the sandbox.
+    pub async fn start(
+        plan: &Plan,
+        session: &Session,
+        entry: Option<NodeEntry>,
+    ) -> Result<Option<RunningCommand>, HarnessFault> {
+        let Some(command) = plan.command() else { return Ok(None) };
+        let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
+        let leader: Option<Name> = match driver.knows_primary() {
+            true => session.look_up_leader().await.unwrap_or_default(),
+            false => None,
+        };
+        let folder = &session.folder;
+        let variables = environment::variables(plan, driver.client_port(), leader, folder);
+        let observer = Observer::spawn(&command, variables, entry, folder, session.shared.clock);
+        let (notices, receiver) = mpsc::channel();
+        let thread = observer.and_then(|observer| {
+            thread::Builder::new().name("command".into()).spawn(move || observer.run(&receiver))
+        });
+        let thread = Some(thread.map_err(failed)?);
+        Ok(Some(RunningCommand { folder: folder.clone(), notices: Some(notices), thread }))
+    }
+
+    /// Tells the command that the schedule is over, and starts the default time limit.
+    pub fn end_schedule(&self) -> Result<(), HarnessFault> {
+        // An error means that the command has ended.
+        let _ = self.notices.as_ref().map(|notices| notices.send(()));
+        File::create(self.folder.schedule_done()).map(drop).map_err(failed)
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+
+    /// Terminates the command if it still runs.
+    ///
+    /// # Errors
+    /// If it could not be recorded.
+    pub async fn finish(mut self) -> Result<(), HarnessFault> {
+        let joined = tokio::task::spawn_blocking(move || self.join()).await;
+        joined.unwrap_or_else(|panic| Err(io::Error::other(panic))).map_err(failed)
+    }
+
+    fn join(&mut self) -> io::Result<()> {
+        self.notices = None;
+        let Some(thread) = self.thread.take() else { return Ok(()) };
+        thread.join().unwrap_or_else(|_| Err(io::Error::other("its thread panicked")))
+    }
+}
+
+impl Drop for RunningCommand {
+    fn drop(&mut self) {
+        // The run is ending with an error of its own.
+        let _ = self.join();
+    }
+}
+
+fn failed(error: io::Error) -> HarnessFault {
+    HarnessFault::Sandbox(format!("cannot run the command: {error}"))
+}
+
+/// The controller's side of the command.
+struct Observer {
+    supervisor: Child,
+    /// `None` once the supervisor has exited.
+    socket: Option<File>,
+    pipes: Vec<(Stream, File)>,
+    log: OutputLog<File>,
+    folder: RunFolder,
+    clock: Clock,
+    record: CommandRecord,
+    deadline: Option<Time>,
+    is_schedule_over: bool,
+    /// Why the supervisor was asked to terminate the command.
+    terminated: Option<CommandStatus>,
+}
+
+impl Observer {
+    /// Returns when the command runs or has failed to start, so that no fault precedes it.
+    fn spawn(
+        command: &UserCommand,
+        variables: Vec<(String, std::ffi::OsString)>,
+        entry: Option<NodeEntry>,
+        folder: &RunFolder,
+        clock: Clock,
+    ) -> io::Result<Observer> {
+        let log = OutputLog::new(File::create(folder.command_log())?);
+        let record = CommandRecord { started: clock.now(), ended: None };
+        folder.write_command(&record)?;
+        let (ours, theirs) =
+            socketpair(AddressFamily::Unix, SockType::SeqPacket, None, SockFlag::SOCK_CLOEXEC)?;
+        let mut process = Command::new("/proc/self/exe");
+        process.arg("supervise").args(entry.is_some().then_some("--sandbox"));
+        process.arg("--").arg(&command.program).args(&command.arguments).envs(variables);
+        process.stdin(theirs).stdout(Stdio::piped()).stderr(Stdio::piped());
+        // In a session of its own, the supervisor survives a kill of our process group.
+        let prepare = move || {
+            setsid()?;
+            entry.as_ref().map_or(Ok(()), NodeEntry::enter)
+        };
+        // SAFETY: `prepare` makes system calls only.
+        let mut supervisor = unsafe { process.pre_exec(prepare) }.spawn()?;
+        // It holds the supervisor's end of the socket.
+        drop(process);
+        let stdout = supervisor.stdout.take().map(|pipe| (Stream::Stdout, OwnedFd::from(pipe)));
+        let stderr = supervisor.stderr.take().map(|pipe| (Stream::Stderr, OwnedFd::from(pipe)));
+        let pipes = stdout.into_iter().chain(stderr).map(|(stream, pipe)| (stream, pipe.into()));
+        let mut observer = Observer {
+            supervisor,
+            socket: Some(ours.into()),
+            pipes: pipes.collect(),
+            log,
+            folder: folder.clone(),
+            clock,
+            deadline: command.timeout.map(|Timeout(limit)| record.started + limit),
+            record,
+            is_schedule_over: false,
+            terminated: None,
+        };
+        observer.read_message()?;
+        Ok(observer)
+    }
+
+    fn run(mut self, notices: &mpsc::Receiver<()>) -> io::Result<()> {
+        let observed = self.observe(notices);
+        // After an error, the hang-up makes the supervisor kill the command.
+        self.socket = None;
+        self.supervisor.wait()?;
+        observed.and_then(|()| self.log.finish())
+    }
+
+    fn observe(&mut self, notices: &mpsc::Receiver<()>) -> io::Result<()> {
+        let mut buffer = vec![0; 1 << 16];
+        while self.socket.is_some() {
+            match notices.try_recv() {
+                Ok(()) => {
+                    self.is_schedule_over = true;
+                    self.deadline.get_or_insert(self.clock.now() + OVERTIME);
+                }
+                Err(mpsc::TryRecvError::Disconnected) => self.terminate(CommandStatus::Stopped),
+                Err(mpsc::TryRecvError::Empty) => {}
+            }
+            if self.deadline.is_some_and(|deadline| self.clock.now() >= deadline) {
+                self.terminate(CommandStatus::TimedOut);
+            }
+            self.read(&mut buffer)?;
+        }
+        let until = Instant::now() + DRAIN;
+        while !self.pipes.is_empty() && Instant::now() < until {
+            self.read(&mut buffer)?;
+        }
+        Ok(())
+    }
+
+    fn terminate(&mut self, why: CommandStatus) {
+        if self.terminated.is_none() && self.record.ended.is_none() {
+            self.terminated = Some(why);
+            // An error means that the supervisor has exited, which the next read shows.
+            let _ = self.socket.as_mut().map(|socket| socket.write(&[0]));
+        }
+    }
+
+    /// Waits for at most one tick, and reads once from everything that is ready.
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<()> {
+        let files = self.pipes.iter().map(|(_, pipe)| pipe).chain(&self.socket);
+        let mut polled: Vec<_> =
+            files.map(|it| PollFd::new(it.as_fd(), PollFlags::POLLIN)).collect();
+        match poll(&mut polled, TICK) {
+            Err(Errno::EINTR) => return Ok(()),
+            other => other?,
+        };
+        let ready: Vec<bool> = polled.iter().map(|it| it.any().unwrap_or(true)).collect();
+        let has_message = ready.get(self.pipes.len()) == Some(&true);
+        for index in (0..self.pipes.len()).rev().filter(|&index| ready[index]) {
+            let (stream, pipe) = &mut self.pipes[index];
+            match pipe.read(buffer)? {
+                0 => drop(self.pipes.remove(index)),
+                length => self.log.add(self.clock.now(), *stream, &buffer[..length])?,
+            }
+        }
+        if has_message { self.read_message() } else { Ok(()) }
+    }
+
+    fn read_message(&mut self) -> io::Result<()> {
+        let (status, connections) = match self.socket.as_mut().and_then(Message::receive) {
+            Some(Message::Started) => return Ok(()),
+            Some(Message::Ended { status: CommandStatus::Stopped, connections }) => {
+                (self.terminated.clone().unwrap_or(CommandStatus::Stopped), connections)
+            }
+            Some(Message::Ended { status, connections }) => (status, connections),
+            None => {
+                self.socket = None;
+                (CommandStatus::Error("its supervisor process was killed".into()), None)
+            }
+        };
+        if self.record.ended.is_some() {
+            return Ok(());
+        }
+        if !self.is_schedule_over && status != CommandStatus::Stopped {
+            say(format!("splitbrain: the command {status}. The schedule continues"));
+        }
+        self.record.ended = Some(Ended { time: self.clock.now(), status, connections });
+        self.folder.write_command(&self.record)
+    }
+}

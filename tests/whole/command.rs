@@ -1,0 +1,139 @@
+//! `splitbrain run ... -- COMMAND`.
+
+use std::fs;
+use std::path::Path;
+
+use nix::sys::signal::Signal;
+
+use crate::manual::commands;
+use crate::ordinary::Ordinary;
+use crate::scene::{Scene, Started, text};
+use crate::support::splitbrain;
+
+const MANUAL: &str = include_str!("../../docs/command.md");
+
+/// Connects to every node every 50 ms until the schedule is over, and prints those that it reaches.
+const CONNECTS: &str = r#"
+import os, socket, time
+print("uid", os.getuid(), "in", os.getcwd(), "with", os.environ["SPLITBRAIN_TEST"])
+def reaches(node):
+    port = os.environ[f"SPLITBRAIN_{node.upper()}_PORT"]
+    try:
+        socket.create_connection((node, port), 0.3).close()
+        return True
+    except OSError:
+        return False
+while not os.path.exists(os.environ["SPLITBRAIN_DONE"]):
+    print("reached", *filter(reaches, os.environ["SPLITBRAIN_NODES"].split(",")), ".")
+    time.sleep(0.05)
+"#;
+
+/// Ignores SIGTERM and leaves a daemon.
+const HANGS: &str = "trap '' TERM; (setsid sleep 300 &); echo started; sleep 300";
+
+fn faults_only(scene: &Scene, fault: &str) -> String {
+    let phases = format!("[{{ healthy: 1s }}, {fault}, {{ healthy: 500ms }}, {{ settle: 1s }}]");
+    scene.file("faults.yaml", &format!("type: register\nclients: 0\nphases: {phases}\n"))
+}
+
+/// `splitbrain run` against the reference cluster.
+fn start(scene: &Scene, arguments: &[&str]) -> Started {
+    let mut command = splitbrain();
+    command.args(["run", "-t", "reference", "--results"]).arg(scene.results()).args(arguments);
+    scene.start_as(command)
+}
+
+fn output(run: &Path) -> String {
+    text(&run.join("command.log"))
+}
+
+/// Runs the manual's command at this position, with the files that the manual shows.
+fn run_the_manual(position: usize) -> String {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    let block = |language| MANUAL.split(language).nth(1).unwrap().split("```").next().unwrap();
+    fs::create_dir(user.home.join("tests")).unwrap();
+    fs::write(user.home.join("tests/test_orders.py"), block("```python\n")).unwrap();
+    fs::write(user.home.join("outage.yaml"), block("```yaml\n")).unwrap();
+    let (command, shown) = commands(MANUAL)[position];
+    let output = user.shell(command).output().unwrap();
+    assert!(output.stdout.starts_with(shown.unwrap().as_bytes()), "{command}: {output:?}");
+    scene.assert_nothing_is_left();
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_test_of_the_manual_passes_under_failover() {
+    let summary = run_the_manual(0);
+    assert!(summary.contains("✓ command") && summary.contains("✓ linearizable"), "{summary}");
+}
+
+#[test]
+fn the_test_of_the_manual_fails_without_its_leader() {
+    let summary = run_the_manual(1);
+    assert!(summary.contains("✗ command") && summary.contains("1 failed"), "{summary}");
+    assert!(
+        !summary.contains("linearizable") && !summary.contains("before any fault"),
+        "{summary}"
+    );
+}
+
+#[test]
+fn it_runs_as_the_user_meets_client_faults_and_is_not_replayed_unasked() {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    let faults = faults_only(&scene, "{ partition: { between: [[clients], [n2]] }, for: 2s }");
+    let line = ["run", &faults, "-t", "reference", "--", "python3", "-c", CONNECTS];
+    let mut started = scene.start_as(user.command(&line));
+    assert_eq!(started.end(), 0, "{}{}", started.stdout(), started.stderr());
+    let run = user.home.join("results/faults-reference/latest");
+    let identity = format!("uid {} in {} with {}", user.uid, user.home.display(), scene.marker());
+    let page = text(&run.join("report.html"));
+    for line in [&identity, "reached n1 n2 n3 .", "reached n1 n3 ."] {
+        assert!(output(&run).contains(line) && page.contains(line), "{line}: {}", output(&run));
+    }
+    let run = run.to_str().unwrap();
+    assert_eq!(user.say(&["report", run]).status.code(), Some(0));
+    let replay = user.say(&["run", run]);
+    let error = String::from_utf8_lossy(&replay.stderr);
+    assert!(replay.status.code() == Some(254) && error.contains("-- python3 -c"), "{replay:?}");
+    scene.assert_nothing_is_left();
+}
+
+#[test]
+fn an_early_exit_is_unknown_and_a_hang_fails() {
+    let scene = Scene::new();
+    let faults = faults_only(&scene, "{ pause: n1, for: 500ms }");
+    for (options, script, exit, summary) in [
+        (&[][..], "(setsid sleep 300 &)", 2, "tested nothing"),
+        (&["--command-timeout", "1500ms"], HANGS, 1, "exceeded its time limit"),
+    ] {
+        let mut started = start(&scene, &[options, &[&faults, "--", "sh", "-c", script]].concat());
+        assert_eq!(started.end(), exit, "{}{}", started.stdout(), started.stderr());
+        assert!(text(&started.run().join("findings.json")).contains(summary));
+        scene.assert_nothing_is_left();
+    }
+}
+
+#[test]
+fn an_interrupt_or_a_kill_leaves_none_of_its_processes() {
+    for (signal, exit) in [(Signal::SIGINT, 2), (Signal::SIGKILL, 137)] {
+        let scene = Scene::new();
+        let faults = faults_only(&scene, "{ pause: n1, for: 60s }");
+        let mut started = start(&scene, &[&faults, "--", "sh", "-c", HANGS]);
+        started.until("the command runs", |started| output(&started.run()).contains("started"));
+        started.signal(signal);
+        assert_eq!(started.end(), exit, "{}{}", started.stdout(), started.stderr());
+        scene.assert_nothing_is_left();
+    }
+}
+
+#[test]
+fn a_missing_program_is_rejected_before_anything_starts() {
+    let scene = Scene::new();
+    let mut started = start(&scene, &["register", "--", "no-such-program"]);
+    assert_eq!(started.end(), 254);
+    assert!(started.stderr().contains("not found in PATH"), "{}", started.stderr());
+    assert!(!scene.results().exists());
+}
