@@ -13,8 +13,8 @@ use super::{Command, ExistingCluster, TargetSource};
 pub struct RunOptions {
     #[command(flatten)]
     pub source: TargetSource,
-    /// Stop at the first violation of `linearizable`, heal, and check the history so far. Requires a
-    /// register workload
+    /// Stop at the first violation of `linearizable` or when COMMAND fails, heal, and check the history
+    /// so far. Requires a register workload or a command
     #[arg(long)]
     pub fail_fast: bool,
     /// Time limit of the command, from its start [default: until 60s after the schedule]

@@ -57,9 +57,22 @@ impl UserCommand {
 /// As a shell reads it back.
 impl fmt::Display for UserCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&quoted(&self.program))?;
-        self.arguments.iter().try_for_each(|word| write!(f, " {}", quoted(word)))
+        f.write_str(&on_one_line(&self.program))?;
+        self.arguments.iter().try_for_each(|word| write!(f, " {}", on_one_line(word)))
     }
+}
+
+/// Reports replace control characters with spaces, so a word with any is written as `$'a\nb'`.
+fn on_one_line(word: &str) -> String {
+    if !word.contains(|c: char| c.is_ascii_control()) {
+        return quoted(word);
+    }
+    let escaped = |c: char| match c {
+        '\n' | '\t' | '\\' => c.escape_default().to_string(),
+        _ if c.is_ascii_control() || c == '\'' => format!("\\{:03o}", u32::from(c)),
+        _ => c.to_string(),
+    };
+    format!("$'{}'", word.chars().map(escaped).collect::<String>())
 }
 
 impl Plan {

@@ -2,7 +2,7 @@
 
 use splitbrain_checkers::verdict::Kind;
 
-use super::{Check, Plan, expect};
+use super::{Check, Plan, Workload, expect};
 use crate::workload::REGISTER;
 
 /// The nemesis event that records the violation at which the run was stopped.
@@ -11,20 +11,13 @@ pub(crate) const MARK: &str = "fail-fast";
 /// Stores the option in the plan.
 ///
 /// # Errors
-/// If the workload has no check that can be made during the run.
+/// If the plan has no command, and no check that can be made during the run.
 pub(crate) fn enable(plan: &mut Plan) -> Result<(), String> {
-    let workload = &plan.workload;
-    let lack = match workload.data_type {
-        other if other != &REGISTER => Some(format!("has type `{}`", other.name)),
-        _ if !workload.checks.contains(&Check::Linearizable) => Some("does not check it".into()),
-        _ if workload.clients == 0 => Some("has no clients".into()),
-        _ => None,
-    };
-    if let Some(lack) = lack {
+    if let Some(lack) = lack(&plan.workload).filter(|_| plan.command().is_none()) {
         return Err(format!(
             "`--fail-fast` requires a register workload that checks `linearizable`, but `{}` {lack}. \
              Remove `--fail-fast`",
-            workload.name
+            plan.workload.name
         ));
     }
     let mut extras = plan.target.extras();
@@ -33,14 +26,28 @@ pub(crate) fn enable(plan: &mut Plan) -> Result<(), String> {
     Ok(())
 }
 
+/// Why linearizability cannot be checked during the run, if it cannot.
+fn lack(workload: &Workload) -> Option<String> {
+    match workload.data_type {
+        other if other != &REGISTER => Some(format!("has type `{}`", other.name)),
+        _ if !workload.checks.contains(&Check::Linearizable) => Some("does not check it".into()),
+        _ if workload.clients == 0 => Some("has no clients".into()),
+        _ => None,
+    }
+}
+
 /// Whether a violation of linearizability stops the run.
 pub(crate) fn is_armed(plan: &Plan) -> bool {
-    plan.target.extras().fail_fast && excuse(plan).is_none()
+    plan.target.extras().fail_fast && lack(&plan.workload).is_none() && excuse(plan).is_none()
 }
 
 /// What the option does in this plan, if it is set.
 pub(crate) fn note(plan: &Plan) -> Option<String> {
     plan.target.extras().fail_fast.then(|| match excuse(plan) {
+        _ if plan.command().is_some() => {
+            let or = if is_armed(plan) { " or `linearizable` is violated" } else { "" };
+            format!("--fail-fast stops this run when the command fails{or}")
+        }
         Some(kind) => format!("--fail-fast will not stop this run: `{kind}` allows stale reads"),
         None => "--fail-fast stops this run at the first violation of `linearizable`".into(),
     })

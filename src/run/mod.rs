@@ -231,7 +231,8 @@ impl Run<'_> {
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
             let mut timeline = Timeline::new(self.plan, &session);
-            timeline.command = RunningCommand::start(self.plan, &session, command_entry).await?;
+            timeline.command =
+                RunningCommand::start(self.plan, &session, command_entry, &self.fail_fast).await?;
             let played = match self.console {
                 Some(console) => console.play(self, &session).await,
                 None => timeline.play(self.progress, self.stop.clone()).await,

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 
 use crate::manual::commands;
 use crate::ordinary::Ordinary;
-use crate::scene::{Scene, Started, text};
+use crate::scene::{Scene, Started, faults as faults_of, text};
 use crate::support::splitbrain;
 
 const MANUAL: &str = include_str!("../../docs/command.md");
@@ -102,16 +102,18 @@ fn it_runs_as_the_user_meets_client_faults_and_is_not_replayed_unasked() {
 }
 
 #[test]
-fn an_early_exit_is_unknown_and_a_hang_fails() {
+fn an_early_exit_is_unknown_and_an_error_or_a_hang_fails() {
     let scene = Scene::new();
     let faults = faults_only(&scene, "{ pause: n1, for: 500ms }");
     for (options, script, exit, summary) in [
         (&[][..], "(setsid sleep 300 &)", 2, "tested nothing"),
+        (&["--fail-fast"], "exit 3", 1, "exited with code 3 before any fault"),
         (&["--command-timeout", "1500ms"], HANGS, 1, "exceeded its time limit"),
     ] {
         let mut started = start(&scene, &[options, &[&faults, "--", "sh", "-c", script]].concat());
         assert_eq!(started.end(), exit, "{}{}", started.stdout(), started.stderr());
         assert!(text(&started.run().join("findings.json")).contains(summary));
+        assert_eq!(faults_of(&started.run()).is_empty(), options == ["--fail-fast"]);
         scene.assert_nothing_is_left();
     }
 }

@@ -12,7 +12,6 @@ use crate::faults::partition::{restore_command, rules};
 use crate::plan::printed::printed;
 use crate::plan::{Partition, Phase, Plan};
 use crate::sandbox::Family;
-use crate::sandbox::hosts::Hosts;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -53,8 +52,6 @@ fn exact_rules(plan: &Plan, phase: &Phase) -> String {
 /// The rules of a partition, as each host's `iptables-restore` gets them. If they depend on the leader,
 /// one is assumed and named.
 fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
-    let addresses: Vec<_> =
-        plan.target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
     let cut = match outlook::likely_cut(&plan.target, partition) {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),
@@ -81,7 +78,7 @@ fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
         return text + &attach::planned_rules(&plan.target, &blocked);
     }
     let (families, second_ip) = ([Family::Ipv4, Family::Ipv6], plan.target.second_ip);
-    let hosts = Hosts::new(&addresses, plan.names_clients());
+    let hosts = plan.hosts();
     let (none, blocked) = (BTreeSet::new(), blocked.between(&hosts));
     for rules in rules::switch_texts(&none, &blocked, hosts.addresses(), &families, second_ip) {
         text += &format!("{} {}\n", rules.node, restore_command(rules.family));

@@ -62,4 +62,7 @@ fn every_argument_survives_the_stored_plan() {
     assert_eq!(read.command(), plan.command());
     let again = plan.again("DIR".as_ref());
     assert!(again.starts_with("splitbrain run DIR --command-timeout 5s -- true '' ' '"), "{again}");
+    let script = format!("printf '%s\\0' {}", plan.command().unwrap());
+    let echoed = std::process::Command::new("bash").args(["-c", &script]).output().unwrap().stdout;
+    assert_eq!(String::from_utf8(echoed).unwrap(), words.join("\0") + "\0");
 }

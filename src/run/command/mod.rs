@@ -23,6 +23,7 @@ use nix::sys::socket::{AddressFamily, SockFlag, SockType, socketpair};
 use nix::unistd::setsid;
 use splitbrain_checkers::history::{Name, Time};
 
+use super::live::fail_fast::{FailFast, Stopper};
 use super::session::Session;
 use crate::plan::command::{OVERTIME, Timeout, UserCommand};
 use crate::plan::{Plan, drivers};
@@ -53,6 +54,7 @@ impl RunningCommand {
         plan: &Plan,
         session: &Session,
         entry: Option<NodeEntry>,
+        fail_fast: &FailFast,
     ) -> Result<Option<RunningCommand>, HarnessFault> {
         let Some(command) = plan.command() else { return Ok(None) };
         let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
@@ -62,7 +64,8 @@ impl RunningCommand {
         };
         let folder = &session.folder;
         let variables = environment::variables(plan, driver.client_port(), leader, folder);
-        let observer = Observer::spawn(&command, variables, entry, folder, session.shared.clock);
+        let stopper = plan.target.extras().fail_fast.then(|| fail_fast.stopper(session));
+        let observer = Observer::spawn(&command, variables, entry, stopper, session);
         let (notices, receiver) = mpsc::channel();
         let thread = observer.and_then(|observer| {
             thread::Builder::new().name("command".into()).spawn(move || observer.run(&receiver))
@@ -123,6 +126,8 @@ struct Observer {
     is_schedule_over: bool,
     /// Why the supervisor was asked to terminate the command.
     terminated: Option<CommandStatus>,
+    /// Set with `--fail-fast`.
+    stopper: Option<Stopper>,
 }
 
 impl Observer {
@@ -131,9 +136,10 @@ impl Observer {
         command: &UserCommand,
         variables: Vec<(String, std::ffi::OsString)>,
         entry: Option<NodeEntry>,
-        folder: &RunFolder,
-        clock: Clock,
+        stopper: Option<Stopper>,
+        session: &Session,
     ) -> io::Result<Observer> {
+        let (folder, clock) = (&session.folder, session.shared.clock);
         let log = OutputLog::new(File::create(folder.command_log())?);
         let record = CommandRecord { started: clock.now(), ended: None };
         folder.write_command(&record)?;
@@ -166,6 +172,7 @@ impl Observer {
             record,
             is_schedule_over: false,
             terminated: None,
+            stopper,
         };
         observer.read_message()?;
         Ok(observer)
@@ -246,10 +253,13 @@ impl Observer {
         if self.record.ended.is_some() {
             return Ok(());
         }
-        if !self.is_schedule_over && status != CommandStatus::Stopped {
-            say(format!("splitbrain: the command {status}. The schedule continues"));
+        self.record.ended =
+            Some(Ended { time: self.clock.now(), status: status.clone(), connections });
+        match &self.stopper {
+            _ if self.is_schedule_over || status == CommandStatus::Stopped => {}
+            Some(stop) if status != CommandStatus::Code(0) => stop(format!("The command {status}")),
+            _ => say(format!("splitbrain: the command {status}. The schedule continues")),
         }
-        self.record.ended = Some(Ended { time: self.clock.now(), status, connections });
         self.folder.write_command(&self.record)
     }
 }

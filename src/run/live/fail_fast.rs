@@ -1,4 +1,4 @@
-//! `--fail-fast`: stops the run at the first violation of linearizability.
+//! `--fail-fast`: stops the run at the first violation of linearizability, or when the user's command fails.
 //!
 //! The run then ends as interrupted, so it cannot pass, and the final check decides whether it fails.
 
@@ -23,6 +23,8 @@ use crate::support::text;
 /// Lets a fault that has only just begun last long enough to be verified.
 const GRACE: Duration = Duration::from_millis(200);
 
+pub type Stopper = Box<dyn Fn(String) + Send>;
+
 pub struct FailFast(watch::Sender<bool>);
 
 impl FailFast {
@@ -44,22 +46,29 @@ impl FailFast {
         if !fail_fast::is_armed(plan) {
             return Ok(());
         }
-        // A strong reference would keep the feed open, and with it the thread.
-        let (shared, stop) = (Arc::downgrade(&session.shared), self.0.clone());
+        let stop = self.stopper(session);
         let mut check = LiveCheck::new(plan.workload.keys);
         follow(session.events(), move |event| {
             let Some(violation) = check.push(event).and_then(|checked| checked.violation) else {
                 return ControlFlow::Continue(());
             };
             let key = event.key.clone().unwrap_or_default();
-            let message = format!("{key} at {}: {}", event.time, violation.explanation);
+            stop(format!("{key} at {}: {}", event.time, violation.explanation));
+            ControlFlow::Break(())
+        })
+    }
+
+    /// The function that records a violation and stops the run. It blocks for a moment.
+    pub fn stopper(&self, session: &Session) -> Stopper {
+        // A strong reference would keep the feed open, and with it the thread of the live check.
+        let (shared, stop) = (Arc::downgrade(&session.shared), self.0.clone());
+        Box::new(move |message: String| {
             let mark = Entry::nemesis(MARK, Value::Text(message.as_str().into()));
             // The timeline reports a history that cannot be written.
             let _ = shared.upgrade().map(|shared| shared.recorder.record(mark));
             say(format!("splitbrain: --fail-fast stops the run. {}", text::plain(&message)));
             thread::sleep(GRACE);
             stop.send_replace(true);
-            ControlFlow::Break(())
         })
     }
 }
