@@ -38,7 +38,7 @@ fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
         }
     }
     let all = combined(&schedules)?;
-    consent::ask(&all, arguments.yes)?;
+    consent::ask(&all, consent::Faults::Planned, arguments.yes)?;
     if target.is_attached() {
         attach::preflight(&all).map_err(refuse)?;
     }

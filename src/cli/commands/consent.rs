@@ -14,16 +14,24 @@ use crate::support::duration;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
+/// Where the faults of a run come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Faults {
+    Planned,
+    /// From `inject`. The plan has only examples of them.
+    Interactive,
+}
+
 /// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
 /// user's first run against these nodes has to be confirmed, unless `--yes` was given.
-pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
+pub fn ask(plan: &Plan, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
     }
     drivers::check(&plan.target).map_err(refuse)?;
     // On an error, the run is rejected before its first fault.
     let signalled = runtime()?.block_on(attach::signalled(plan)).unwrap_or_default();
-    say(announcement(plan, &signalled));
+    say(announcement(plan, faults, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
@@ -52,7 +60,7 @@ pub fn ask(plan: &Plan, yes: bool) -> Result<(), Exit> {
 }
 
 /// `signalled` lists the units and containers that faults may kill or stop.
-fn announcement(plan: &Plan, signalled: &[String]) -> String {
+fn announcement(plan: &Plan, faults: Faults, signalled: &[String]) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
     let node = |node: &NodePlan| match &node.site {
         Site::Docker { container, .. } => format!("{} {} ({container})", node.name, node.address()),
@@ -97,12 +105,14 @@ fn announcement(plan: &Plan, signalled: &[String]) -> String {
         Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
         None => (Some(keys), tables),
     };
+    let is_planned = faults == Faults::Planned;
     let rows = [
         ("nodes", Some(nodes.join(", "))),
         ("not nodes", ignored),
-        ("partitions", partitions.or(Some("none".to_string()))),
-        ("links", links),
-        ("processes", processes),
+        ("faults", (!is_planned).then(|| "those that you inject".to_string())),
+        ("partitions", partitions.or(Some("none".to_string())).filter(|_| is_planned)),
+        ("links", links.filter(|_| is_planned)),
+        ("processes", processes.filter(|_| is_planned)),
         ("signals to", signalled),
         ("operations", Some(rate)),
         ("command", plan.command().map(|command| command.to_string())),

@@ -2,6 +2,7 @@
 
 use nix::sys::signal::Signal;
 
+use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present};
 use super::outlook::outlook;
 use super::{again, command, consent, fault, refuse};
@@ -66,7 +67,8 @@ pub(super) fn play(
     for told in outlook(&plan).into_iter().filter(|_| console.is_none()) {
         screen::say(format!("splitbrain: {told}"));
     }
-    consent::ask(&plan, arguments.yes)?;
+    let faults = if console.is_some() { Faults::Interactive } else { Faults::Planned };
+    consent::ask(&plan, faults, arguments.yes)?;
     // The parent of a child run has done this, and the cluster may still be recovering since.
     if TargetRef::parse(&plan.request.target).attaches() && !arguments.progress_json {
         attach::preflight(&plan).map_err(refuse)?;
