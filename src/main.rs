@@ -12,7 +12,7 @@ use splitbrain::support::screen::{Screen, say};
 static ALLOCATOR: Allocator = Allocator;
 
 fn main() -> ExitCode {
-    if let Some(exit) = commands::reference_node::admin() {
+    if let Some(exit) = commands::reference_node::hidden() {
         return exit.into();
     }
     CommandLine::read(env::args_os())

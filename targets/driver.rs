@@ -223,6 +223,16 @@ pub enum TableState {
     HasRows,
 }
 
+/// The messages that the servers of a cluster have sent.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
+pub struct MessageCounts {
+    /// From a node to a node, whether or not they arrived.
+    pub between_nodes: u64,
+    /// Requests to services outside the cluster, and their responses.
+    pub with_services: u64,
+}
+
 /// A driver for one database.
 #[async_trait]
 pub trait Driver: Send + Sync {
@@ -239,6 +249,17 @@ pub trait Driver: Send + Sync {
 
     /// The TCP port that clients connect to on a node that has no [port](Node::port) of its own.
     fn client_port(&self) -> Option<u16> {
+        None
+    }
+
+    /// Whether a node is ready for clients, if the driver can find out without an operation. With `None` a
+    /// read decides. Called in that node's network namespace. The caller limits the time.
+    async fn ping(&self, _cluster: &Cluster, _node: &Node) -> Option<Result<(), String>> {
+        None
+    }
+
+    /// The messages so far, if the driver counts them.
+    fn messages(&self) -> Option<MessageCounts> {
         None
     }
 

@@ -31,6 +31,7 @@ pub mod kafka;
 #[cfg(any(feature = "kafka", feature = "rabbitmq"))]
 mod leaders;
 pub mod login;
+pub mod maelstrom;
 #[cfg(feature = "memcached")]
 pub mod memcached;
 #[cfg(feature = "mongodb")]
@@ -154,6 +155,7 @@ pub const TARGETS: &[Target] = &[
     target!("spanner"),
     target!("riak"),
     target!("voldemort"),
+    target!("maelstrom", "maelstrom", maelstrom::MaelstromDriver),
 ];
 
 /// Drivers for whatever speaks HTTP, or has a program that speaks for it.

@@ -66,7 +66,7 @@ pub use course::{Course, Shares};
 pub use crashes::CRASH_FREE;
 pub use data::*;
 use diagnosis::Quoted;
-pub use diagnosis::{Diagnosis, LeaderSpan, RowKind, SevereLines};
+pub use diagnosis::{Diagnosis, LeaderSpan, Messages, RowKind, SevereLines};
 pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};

@@ -11,7 +11,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{Isolation, LimitView, Outcome, RunData, Scope, SevereLines, Source, Status};
+use super::{Isolation, LimitView, Messages, Outcome, RunData, Scope, SevereLines, Source, Status};
 use crate::plan::Behaviour;
 
 /// What a run came to.
@@ -56,6 +56,9 @@ pub struct Summary {
     pub limits: Vec<LimitView>,
     #[serde(default, skip_serializing_if = "SevereLines::is_empty")]
     pub severe_log_lines: SevereLines,
+    /// Of a Maelstrom program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub messages: Option<Messages>,
     pub course: Course,
 }
 
@@ -152,6 +155,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
         worst_served: worst_served(&data.availability, verdict),
         limits: data.limits.clone(),
         severe_log_lines: data.diagnosis.severe.clone(),
+        messages: data.diagnosis.messages,
         course: course(data),
     }
 }

@@ -3,15 +3,21 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use clap::builder::PossibleValuesParser;
+use splitbrain_targets::maelstrom;
 
 use super::TargetSource;
 use crate::campaign::audit::FaultClass;
+use crate::plan::maelstrom::workload_setting;
 
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
 #[command(after_help = EXIT_CODES)]
 #[non_exhaustive]
 pub struct AuditArguments {
+    /// With `--node`, the Maelstrom workload whose clients and checks to use, such as broadcast
+    #[arg(requires = "node", value_parser = workload_names(), hide_possible_values = true)]
+    pub workload: Option<String>,
     /// Built-in target (see `splitbrain list targets`) or target file
     #[arg(long, short, required_unless_present = "node")]
     pub target: Option<String>,
@@ -51,6 +57,16 @@ impl AuditArguments {
     pub(crate) fn target(&self) -> String {
         self.source.target(self.target.as_deref()).unwrap_or_default()
     }
+
+    /// Each `--set`, and the one that selects the Maelstrom workload.
+    pub(crate) fn settings(&self) -> Vec<String> {
+        let workload = self.workload.as_deref().map(workload_setting);
+        workload.into_iter().chain(self.set.iter().cloned()).collect()
+    }
+}
+
+fn workload_names() -> PossibleValuesParser {
+    PossibleValuesParser::new(maelstrom::workloads().map(|(name, _)| name))
 }
 
 const EXIT_CODES: &str = "\

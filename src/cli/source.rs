@@ -3,11 +3,9 @@
 use std::path::{self, Path};
 
 use clap::Args;
+use splitbrain_targets::maelstrom;
 
 use crate::plan::{SourceFlag, TargetRef};
-
-/// The target that runs the program of `--node`.
-const MAELSTROM: &str = "maelstrom";
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -44,7 +42,7 @@ impl TargetSource {
         let absolute = is_path.then(|| path::absolute(program).ok()).flatten();
         let program = absolute.as_deref().map_or(program.into(), Path::to_string_lossy);
         let flag = Some((SourceFlag::Node, &*program));
-        Some(TargetRef { base: target.unwrap_or(MAELSTROM), flag }.to_string())
+        Some(TargetRef { base: target.unwrap_or(maelstrom::NAME), flag }.to_string())
     }
 }
 

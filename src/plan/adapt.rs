@@ -8,7 +8,7 @@ use super::fit::{Cluster, Subject};
 use super::model::{Check, Partition, Phase, Plan, Workload};
 use super::source::Source;
 use super::workload::Draft;
-use super::{built_in, other_faults};
+use super::{built_in, maelstrom, other_faults};
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 
 const REMOVE: &str = "remove";
@@ -96,6 +96,9 @@ impl Plan {
     /// It is derived from the plan alone, so a stored plan gives the same line.
     pub fn adaptation(&self) -> Option<String> {
         let mut draft = built_in::read(&self.request.workload, self.seed)?;
+        if self.target.is_maelstrom() {
+            maelstrom::borrow_clients(&mut draft.workload, &self.request);
+        }
         let faults: Vec<_> = self.request.fault.iter().map(|text| (text.clone(), 0..0)).collect();
         other_faults::put(&Reader::new(&Source::new("--fault", "")), &faults, &mut draft, false);
         let uses_leader = |workload: &Workload| {
@@ -125,7 +128,8 @@ impl Plan {
         }
         let (target, workload) = (&self.target.name, &planned.name);
         let (has, uses) = (enumerate(&reasons), enumerate(&uses));
-        (!reasons.is_empty()).then(|| format!("{target} has {has}, so `{workload}` uses {uses}"))
+        let note = format!("{target} has {has}, so `{workload}` uses {uses}");
+        (!reasons.is_empty()).then_some(note).or_else(|| maelstrom::adaptation(self))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::workload::TYPES;
 /// The workloads that come with the program: name and YAML text.
 pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     let of_types = TYPES.iter().map(|data_type| (data_type.name, data_type.workload));
-    of_types.chain(VARIANTS.iter().chain(OTHERS).chain(AUDIT).copied()).collect()
+    of_types.chain(VARIANTS.iter().chain(OTHERS).chain(MAELSTROM).chain(AUDIT).copied()).collect()
 });
 
 /// Fixed variants of `register` and `demo`, which commands, recipes and scripts refer to by name. They are neither
@@ -94,6 +94,17 @@ const OTHERS: &[(&str, &str)] = &[
     ),
     ("findings/redis-py-retries", include_str!("../../workloads/findings/redis-py-retries.yaml")),
     ("findings/unclean-election", include_str!("../../workloads/findings/unclean-election.yaml")),
+];
+
+/// Maelstrom's workloads. Its two counters are named after their data types.
+const MAELSTROM: &[(&str, &str)] = &[
+    ("lin-kv", include_str!("../../workloads/maelstrom/lin-kv.yaml")),
+    ("broadcast", include_str!("../../workloads/maelstrom/broadcast.yaml")),
+    ("g-set", include_str!("../../workloads/maelstrom/g-set.yaml")),
+    ("unique-ids", include_str!("../../workloads/maelstrom/unique-ids.yaml")),
+    ("kafka", include_str!("../../workloads/maelstrom/kafka.yaml")),
+    ("txn-list-append", include_str!("../../workloads/maelstrom/txn-list-append.yaml")),
+    ("txn-rw-register", include_str!("../../workloads/maelstrom/txn-rw-register.yaml")),
 ];
 
 /// The schedules of `splitbrain audit`, in the order of its scorecard.

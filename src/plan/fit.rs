@@ -96,6 +96,8 @@ pub struct Cluster {
     pub no_primary: bool,
     /// The recipe says that a node which is started again has lost its data.
     pub forgets: bool,
+    /// Whether a setting can change that.
+    pub may_keep_data: bool,
     /// Whether the recipe says how members come and go.
     pub members: bool,
     /// The operations of the recipe's `admin` section.

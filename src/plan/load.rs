@@ -9,6 +9,7 @@ use super::fields::Reader;
 use super::files::Arguments;
 use super::fit::{self, Cluster, Subject};
 use super::kinds::Kind;
+use super::maelstrom::Fitting;
 use super::matrix::{Claim, Labels, Row};
 use super::mistakes::Mistakes;
 use super::model::{Plan, Target};
@@ -76,13 +77,19 @@ pub(crate) fn load_with_command(
     request.control = false;
     let mut recipe = target.map(|file| read_recipe(file, registry));
 
+    let program = Fitting { line: &line, arguments: &arguments, request: &request, is_built_in };
+    let program = recipe.as_ref().and_then(|read| program.of(&read.value.1));
+
     let mut cluster = Cluster::default();
     let mut target = None;
     let mut as_written = None;
     if let Some(Read { value: (name, recipe), reader }) = &mut recipe {
         let of_line = (&line, &arguments.named.set[..]);
         let of_workload = draft.as_ref().map(|read| (&read.reader, &own.set[..]));
-        let settings = recipe.choose([of_line].into_iter().chain(of_workload));
+        let mut settings = recipe.choose([of_line].into_iter().chain(of_workload));
+        if let Some((fitting, draft)) = program.as_ref().zip(draft.as_mut()) {
+            fitting.before_faults(&mut draft.value.workload, &mut settings);
+        }
         recipe.refuse_combinations(&line, &arguments, &settings);
         as_written = Some((recipe.clone(), settings.clone()));
         recipe.ask_driver(reader, registry, &settings);
@@ -107,6 +114,7 @@ pub(crate) fn load_with_command(
         if is_built_in && request.workload.starts_with(audit::AUDIT_PREFIX) {
             audit::fit_phases(&mut draft.workload, &cluster);
         }
+        program.iter().for_each(|fitting| fitting.select_episode(&mut draft.workload));
         let written_phases = draft.workload.phases.clone();
         if let Some(nodes) = cluster.nodes.as_ref().filter(|_| is_attached) {
             gentle::make_gentle(&mut draft.workload, nodes.len(), cluster.failover_allowance);

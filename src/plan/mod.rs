@@ -41,6 +41,7 @@ mod kinds;
 mod layer;
 mod load;
 pub mod login;
+pub(crate) mod maelstrom;
 mod matrix;
 mod mistakes;
 mod model;

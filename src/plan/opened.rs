@@ -7,6 +7,7 @@ use super::fields::Reader;
 use super::files::{self, Arguments, Found};
 use super::kinds::Kind;
 use super::login;
+use super::maelstrom::use_program;
 use super::mistakes::Mistake;
 use super::recipe::{self, Recipe};
 use super::source::Source;
@@ -104,12 +105,16 @@ pub fn read_recipe(file: Opened, registry: &Registry) -> Read<(String, Recipe)> 
         let (text, _, bytes) = target.line();
         let line = Reader::new(&Source::new(COMMAND_LINE, text));
         let flag = attached::Flag { line: &line, bytes, file: root, registry };
+        let mut name = name.to_string();
         match target.flag {
             Some((SourceFlag::Attach, addresses)) => flag.attach(addresses, &mut recipe),
             Some((SourceFlag::Compose, project)) => flag.compose(project, &mut recipe),
-            Some((SourceFlag::Node, _)) | None => {}
+            Some((SourceFlag::Node, program)) => {
+                name = use_program(&line, &flag.bytes, program, &mut recipe).unwrap_or(name);
+            }
+            None => {}
         }
         line.into_mistakes().into_iter().for_each(|mistake| reader.note(mistake));
-        (name.to_string(), recipe)
+        (name, recipe)
     })
 }

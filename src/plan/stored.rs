@@ -53,6 +53,7 @@ pub fn parse(name: &str, text: &str) -> Result<Plan, Mistakes> {
         failover_allowance: None,
         no_primary: false,
         forgets: false,
+        may_keep_data: false,
         members: true,
         admin: super::admin::declared_in(target),
         names: true,

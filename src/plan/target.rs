@@ -201,6 +201,7 @@ impl Recipe {
             failover_allowance: layer.failover_allowance,
             no_primary: layer.primary == Some(false),
             forgets: layer.keeps_data == Some(false),
+            may_keep_data: self.settings.contains_key("keeps-data"),
             members: layer.members.is_some(),
             has_command: false,
             admin: layer

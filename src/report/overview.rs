@@ -139,7 +139,9 @@ fn notes(data: &RunData) -> Vec<String> {
     let warnings = doubts.map(|reason| reason.message.clone()).chain(baseline::of(data).warning());
     let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
     let warnings = warnings.chain(command).map(|warning| format!("Warning: {warning}"));
-    warnings.chain(weaker_model(data)).chain(isolation(data)).chain(audit(data)).collect()
+    let messages = data.diagnosis.messages.map(|messages| messages.to_string());
+    let facts = [weaker_model(data), isolation(data), messages, audit(data)];
+    warnings.chain(facts.into_iter().flatten()).collect()
 }
 
 /// Clean partitions miss most stale reads of systems that behave CP in them.

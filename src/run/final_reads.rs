@@ -8,7 +8,7 @@ use splitbrain_targets::driver::Request;
 use tokio::time::{Instant, sleep_until};
 
 use super::clients::{NodeClients, Shared};
-use super::settle::settle;
+use super::settle::{Expected, settle};
 use crate::analysis::check;
 use crate::support::error::HarnessFault;
 use crate::workload::DataType;
@@ -36,15 +36,23 @@ pub async fn final_reads(
     if let Some(checks) = shared.objects.final_checks() {
         super::sql::final_checks(clients, &checks, limit).await;
     } else if data_type.copies.is_some() {
-        settle(clients, &shared.objects.keys(), limit).await;
+        let expected = match Expected::applies_to(&shared.workload) {
+            true => Expected::of(data_type, &recorded(history).await?),
+            false => Expected::default(),
+        };
+        settle(clients, &shared.objects.keys(), &expected, limit).await;
     } else if data_type.stores_data() {
-        let path = history.to_path_buf();
-        let read = move || check::read(&path).map_err(|error| error.to_string());
-        let reading = tokio::task::spawn_blocking(read).await.map_err(|error| error.to_string());
-        let reading = reading.and_then(|reading| reading).map_err(HarnessFault::History)?;
-        until_audited(clients, data_type, &reading.history, Instant::now() + limit).await;
+        let history = recorded(history).await?;
+        until_audited(clients, data_type, &history, Instant::now() + limit).await;
     }
     Ok(())
+}
+
+async fn recorded(history: &Path) -> Result<History, HarnessFault> {
+    let path = history.to_path_buf();
+    let read = move || check::read(&path).map_err(|error| error.to_string());
+    let reading = tokio::task::spawn_blocking(read).await.map_err(|error| error.to_string());
+    Ok(reading.and_then(|reading| reading).map_err(HarnessFault::History)?.history)
 }
 
 /// A key with the final reads that it has had so far.

@@ -46,7 +46,7 @@ use crate::faults::TriggerEvent;
 use crate::plan::{Plan, drivers};
 use crate::sandbox::{Inside, NodeEntry};
 use crate::store::node_logs::LogFile;
-use crate::store::{Ending, RunFolder};
+use crate::store::{Ending, MESSAGES, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
@@ -187,6 +187,7 @@ impl Run<'_> {
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
+        let played = played.and_then(|played| self.record_messages().map(|()| played));
         let closed = backend.close(clock, played.is_ok()).await;
         if inside.is_none() {
             self.sweep(closed.is_ok()).await;
@@ -194,6 +195,11 @@ impl Run<'_> {
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;
         closed.map(|()| ending)
+    }
+
+    fn record_messages(&self) -> Result<(), HarnessFault> {
+        let write = |counts| self.folder.write_json(MESSAGES, &counts);
+        self.driver.messages().map_or(Ok(()), write).map_err(HarnessFault::unwritten)
     }
 
     /// Awaits a step before the timeline. `None` if the run is stopped first.

@@ -1,5 +1,7 @@
 //! The final reads of types with replica reads: every key is read at every node until all agree.
 
+mod expected;
+
 use std::collections::BTreeMap;
 use std::slice;
 use std::time::Duration;
@@ -8,6 +10,7 @@ use futures::future::join_all;
 use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::time::{Instant, sleep};
 
+pub use self::expected::Expected;
 use super::clients::{Copy, NodeClients};
 
 /// Polls in a row that have to agree, and stay the same, before the cluster counts as settled.
@@ -22,13 +25,13 @@ const ROUNDS: usize = 2;
 /// What was read: node to key to answer.
 type Answers = BTreeMap<Name, BTreeMap<Name, Copy>>;
 
-/// Polls the nodes' copies until they agree or `limit` has passed; then every node's clients read
+/// Polls the nodes' copies until they agree on what is `expected` or `limit` has passed; then every node's clients read
 /// every key once more in the ordinary way, so that a write which is gone for good is also seen by a
 /// read that promises something. What was read is in the history; the checkers decide what it means.
-pub async fn settle(clients: &[NodeClients], keys: &[Name], limit: Duration) {
+pub async fn settle(clients: &[NodeClients], keys: &[Name], expected: &Expected, limit: Duration) {
     let deadline = Instant::now() + limit;
     for _ in 0..ROUNDS {
-        let agreed = until_agreement(clients, keys, deadline).await;
+        let agreed = until_agreement(clients, keys, expected, deadline).await;
         let told = read_in_turn(clients, keys).await;
         if agreed.is_none_or(|copies| !are_behind(&copies, &told)) {
             return;
@@ -40,6 +43,7 @@ pub async fn settle(clients: &[NodeClients], keys: &[Name], limit: Duration) {
 async fn until_agreement(
     clients: &[NodeClients],
     keys: &[Name],
+    expected: &Expected,
     deadline: Instant,
 ) -> Option<BTreeMap<Name, Value>> {
     let mut agreeing: Vec<BTreeMap<Name, Value>> = Vec::new();
@@ -47,7 +51,8 @@ async fn until_agreement(
         if Instant::now() >= deadline {
             return None;
         }
-        match agreement(&read(clients, Function::ReplicaRead, keys).await, keys) {
+        let agreed = agreement(&read(clients, Function::ReplicaRead, keys).await, keys);
+        match agreed.filter(|state| expected.is_met(state)) {
             Some(state) if agreeing.last().is_none_or(|last| *last == state) => {
                 agreeing.push(state);
             }

@@ -306,7 +306,7 @@ async fn nodes_that_still_differ_are_read_one_after_another() {
     let clients = [1, 2]
         .map(|index| NodeClients::start(stage.shared.clone(), node(index), || Ok(())).unwrap());
     let keys: Vec<Name> = (0..KEYS).map(|number| format!("last{number}").into()).collect();
-    settle(&clients, &keys, Duration::ZERO).await;
+    settle(&clients, &keys, &Default::default(), Duration::ZERO).await;
     let mut events = stage.events(2 * KEYS).await;
     events.retain(|event| {
         event["type"] == "invoke" && event["key"].as_str().unwrap().starts_with("last")

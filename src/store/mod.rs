@@ -50,6 +50,8 @@ pub const FINDINGS: &str = "findings.json";
 pub const COST: &str = "cost.json";
 /// The file that describes the kept data directories.
 pub(crate) const KEPT_DATA: &str = "data.json";
+/// The message counts, if the driver has any.
+pub(crate) const MESSAGES: &str = "messages.json";
 /// The scorecard of an audit.
 pub(crate) const AUDIT: &str = "audit.json";
 /// The errors that the server found in a workload's SQL.

@@ -1,6 +1,6 @@
-//! A counter that clients increment and read.
+//! Counters that clients add to and read.
 
-use rand::RngCore;
+use rand::{Rng, RngCore};
 use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::Request;
@@ -20,19 +20,55 @@ pub static COUNTER: DataType = DataType {
     weaker: &["eventual-counter"],
     copies: Some(convergence::DataType::Counter),
     on_cas: Some(OnCas { empty: || Value::Int(0), apply, or_write: false }),
-    request,
+    // With equal amounts the check of linearizability needs no search.
+    request: |keys, asked, _| request(keys, asked, 1),
     ..PLAIN
 };
 
-/// Always one: where all amounts are the same, the check decides everything.
-fn request(keys: &mut Keys, asked: &Asked<'_>, _random: &mut dyn RngCore) -> Request {
+/// The largest amount that an add changes a counter by.
+pub const LARGEST_DELTA: i64 = 5;
+
+pub static G_COUNTER: DataType = DataType {
+    name: "g-counter",
+    about: "add positive amounts and read; the final sum must be correct",
+    workload: include_str!("../../workloads/maelstrom/g-counter.yaml"),
+    request: |keys, asked, random| request(keys, asked, delta(random)),
+    ..EVENTUAL
+};
+
+pub static PN_COUNTER: DataType = DataType {
+    name: "pn-counter",
+    about: "add positive and negative amounts and read; the final sum must be correct",
+    workload: include_str!("../../workloads/maelstrom/pn-counter.yaml"),
+    request: |keys, asked, random| {
+        let sign = if random.random_bool(0.5) { 1 } else { -1 };
+        request(keys, asked, sign * delta(random))
+    },
+    ..EVENTUAL
+};
+
+const EVENTUAL: DataType = DataType {
+    operations: &[("add", 1), ("read", 1)],
+    needed: &["add", "read"],
+    promise: "every final read returns the sum of all adds",
+    model: "eventual-counter",
+    copies: Some(convergence::DataType::Counter),
+    on_cas: Some(OnCas { empty: || Value::Int(0), apply, or_write: false }),
+    ..PLAIN
+};
+
+fn delta(random: &mut dyn RngCore) -> i64 {
+    random.random_range(1..=LARGEST_DELTA)
+}
+
+fn request(keys: &mut Keys, asked: &Asked<'_>, delta: i64) -> Request {
     let key = keys.name(asked.slot);
     let value = match asked.f {
         Function::Read => Value::Nil,
         _ => {
             keys.update(asked.slot);
             keys.retire(asked.slot);
-            Value::Int(1)
+            Value::Int(delta)
         }
     };
     Request { f: asked.f.clone(), key, value }

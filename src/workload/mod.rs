@@ -59,6 +59,8 @@ pub static TYPES: &[&DataType] = &[
     &REGISTER,
     &set::SET,
     &counter::COUNTER,
+    &counter::G_COUNTER,
+    &counter::PN_COUNTER,
     &queue::QUEUE,
     &priority_queue::PRIORITY_QUEUE,
     &log::LOG,
@@ -249,9 +251,9 @@ impl DataType {
     /// Whether later operations on a key can hide that it lost data: a write overwrites the evidence,
     /// and an indeterminate add, transfer or dequeue can explain the difference.
     pub fn can_hide_loss(&self) -> bool {
-        let masked =
-            [&counter::COUNTER, &bank::BANK, &queue::QUEUE, &priority_queue::PRIORITY_QUEUE];
-        self.overwrites() || masked.contains(&self)
+        let is_counter = self.copies == Some(convergence::DataType::Counter);
+        let masked = [&bank::BANK, &queue::QUEUE, &priority_queue::PRIORITY_QUEUE];
+        self.overwrites() || is_counter || masked.contains(&self)
     }
 
     /// Whether clients keep its objects for some time.

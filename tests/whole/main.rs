@@ -26,6 +26,7 @@ mod interrupt;
 mod kill;
 mod links;
 mod load;
+mod maelstrom;
 mod manual;
 mod matrix;
 mod members;

@@ -1,8 +1,9 @@
-//! What leads from a violation to its cause: logs, leaders, exits and kept data. None of it affects
-//! the outcome.
+//! What leads from a violation to its cause: logs, leaders, exits, kept data and message counts. None of
+//! it affects the outcome.
 
 mod excerpt;
 mod leaders;
+mod messages;
 mod severe;
 
 use splitbrain_checkers::history::{Name, Time};
@@ -11,10 +12,11 @@ use super::{CommandRun, RunData};
 use crate::store::exits::{Exit, Exits};
 use crate::store::node_data::KeptData;
 use crate::store::node_logs::{Line, LogFile, Logs, Quote, Severity};
-use crate::store::{KEPT_DATA, RunFolder};
+use crate::store::{KEPT_DATA, MESSAGES, RunFolder};
 use excerpt::Collector;
 pub use excerpt::{Excerpt, RowKind};
 pub use leaders::LeaderSpan;
+pub use messages::Messages;
 pub use severe::SevereLines;
 
 /// Counterexamples that get an excerpt.
@@ -32,6 +34,7 @@ pub struct Diagnosis {
     pub excerpts: Vec<Excerpt>,
     pub kept: Option<KeptData>,
     pub command: Option<CommandRun>,
+    pub messages: Option<Messages>,
 }
 
 /// The log line that a check on the servers quotes.
@@ -76,6 +79,7 @@ pub fn diagnose(
         exits: exits.exits,
         kept: folder.read_json(KEPT_DATA).ok(),
         command: None,
+        messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, &data.history)),
         leaders,
     }
 }

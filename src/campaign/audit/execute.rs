@@ -1,11 +1,13 @@
 //! Runs the schedules of an audit, each as a child process, and keeps the scorecard up to date.
 
+use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::battery::Schedule;
+use super::episodes;
 use super::remaining::{self, Remaining};
 use super::report;
 use super::result::{Cause, Finding, ScheduleResult};
@@ -13,7 +15,7 @@ use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
 use crate::campaign::child_runs::{self, ChildRun, Outcome};
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::{Plan, Request};
+use crate::plan::{Plan, Request, maelstrom};
 use crate::report::conclude::conclude;
 use crate::store::RunFolder;
 use crate::support::screen::say;
@@ -31,13 +33,32 @@ pub struct Audit<'a> {
     pub interrupt: &'a Interrupt,
 }
 
-/// A schedule that can run.
+/// A run of a schedule, or of one of its episodes.
 #[derive(Clone, Copy)]
 struct Job<'a> {
     /// Its position among the selected schedules.
     position: usize,
     schedule: &'static Schedule,
     plan: &'a Plan,
+    /// Its position among the runs of the schedule, and their number.
+    run: usize,
+    runs: usize,
+}
+
+impl Job<'_> {
+    /// Counts from 1. `None` if the run has all episodes.
+    fn episode(&self) -> Option<usize> {
+        (self.runs > 1).then_some(self.run + 1)
+    }
+
+    fn name(&self) -> String {
+        let episode = self.episode().map(|episode| format!(" {episode}/{}", self.runs));
+        format!("{}{}", self.schedule.name, episode.unwrap_or_default())
+    }
+
+    fn guess(&self) -> Duration {
+        remaining::guess(self.plan) / self.runs as u32
+    }
 }
 
 struct Execution<'a> {
@@ -48,8 +69,15 @@ struct Execution<'a> {
 
 struct State {
     subject: Subject,
-    results: Vec<ScheduleResult>,
+    /// By schedule and run.
+    results: Vec<Vec<ScheduleResult>>,
     remaining: Remaining,
+}
+
+impl State {
+    fn schedules(&self) -> Vec<ScheduleResult> {
+        self.results.iter().map(|runs| episodes::combine(runs)).collect()
+    }
 }
 
 impl Audit<'_> {
@@ -58,15 +86,19 @@ impl Audit<'_> {
     pub fn run(&self) -> Scorecard {
         let (mut jobs, mut results) = (Vec::new(), Vec::new());
         for (position, (schedule, plan)) in self.schedules.iter().enumerate() {
-            jobs.extend(plan.iter().map(|plan| Job { position, schedule, plan }));
-            results.push(match plan {
+            let runs = plan.as_ref().map_or(1, episodes::runs);
+            if let Ok(plan) = plan {
+                jobs.extend((0..runs).map(|run| Job { position, schedule, plan, run, runs }));
+            }
+            let result = match plan {
                 Ok(_) => ScheduleResult::not_tested(
                     schedule,
                     Cause::Interrupted,
                     "the audit ended early",
                 ),
                 Err(why) => ScheduleResult::not_tested(schedule, Cause::Unsupported, why),
-            });
+            };
+            results.push(vec![result; runs]);
         }
         let state =
             State { subject: self.subject.clone(), results, remaining: Remaining::default() };
@@ -85,12 +117,13 @@ impl Execution<'_> {
     fn scorecard(&self) -> Scorecard {
         let state = self.state();
         let seconds = self.started.elapsed().as_secs();
-        Scorecard::new(state.subject.clone(), state.results.clone(), seconds)
+        Scorecard::new(state.subject.clone(), state.schedules(), seconds)
     }
 
     fn run(&self, jobs: Vec<Job<'_>>) {
-        jobs.iter().for_each(|job| self.state().remaining.add(remaining::guess(job.plan)));
-        let count = text::count(jobs.len(), "schedule", "schedules");
+        jobs.iter().for_each(|job| self.state().remaining.add(job.guess()));
+        let count =
+            text::count(jobs.iter().filter(|job| job.run == 0).count(), "schedule", "schedules");
         say(format!("splitbrain: auditing {}: {count}{}", self.audit.subject.name(), self.left()));
         // A second cluster on the same CPUs could distort the measurement of availability.
         let (first, mut others): (Vec<Job<'_>>, Vec<Job<'_>>) =
@@ -101,12 +134,12 @@ impl Execution<'_> {
             return;
         }
         // With the longest first, the parallel runs end at about the same time.
-        others.sort_by_key(|job| std::cmp::Reverse(remaining::guess(job.plan)));
+        others.sort_by_key(|job| std::cmp::Reverse(job.guess()));
         self.attempt_twice(&others, self.audit.at_once);
     }
 
     fn cause(&self, job: &Job<'_>) -> Option<Cause> {
-        self.state().results[job.position].gap().map(|(cause, _)| cause)
+        self.state().results[job.position][job.run].gap().map(|(cause, _)| cause)
     }
 
     /// Schedules without a result are retried one at a time, as the machine may have been overloaded.
@@ -119,21 +152,25 @@ impl Execution<'_> {
         if again.is_empty() || self.audit.interrupt.came() {
             return;
         }
-        let names: Vec<&str> = again.iter().map(|job| job.schedule.name).collect();
+        let names: Vec<String> = again.iter().map(Job::name).collect();
         say(format!("splitbrain: retrying {}", text::list(&names)));
-        again.iter().for_each(|job| self.state().remaining.add(remaining::guess(job.plan)));
+        again.iter().for_each(|job| self.state().remaining.add(job.guess()));
         self.attempt(&again, 1, 1);
     }
 
     fn attempt(&self, jobs: &[Job<'_>], at_once: usize, retries: u64) {
         let child = |job: &Job<'_>| ChildRun {
-            name: job.schedule.name.into(),
+            name: job.name(),
             request: Request {
-                seed: Some(job.plan.seed.wrapping_add(retries)),
+                // Episodes with the same faults get different nodes.
+                seed: Some(job.plan.seed.wrapping_add(retries + job.run as u64)),
+                set: (job.plan.request.set.iter().cloned())
+                    .chain(job.episode().map(maelstrom::episode_setting))
+                    .collect(),
                 ..job.plan.request.clone()
             },
             expect: Vec::new(),
-            results: self.audit.folder.path().to_path_buf(),
+            results: self.directory(job),
         };
         let runs: Vec<ChildRun> = jobs.iter().map(child).collect();
         let style = ProgressStyle::with_template("{elapsed} elapsed{msg}")
@@ -143,9 +180,9 @@ impl Execution<'_> {
             let job = &jobs[number];
             let result = self.result(job, outcome);
             let finding = text::plain(&report::in_words(&result));
-            self.state().remaining.finish(remaining::guess(job.plan), took);
+            self.state().remaining.finish(job.guess(), took);
             self.keep(job, result);
-            say(format!("{}: {finding} ({} s{})", job.schedule.name, took.as_secs(), self.left()));
+            say(format!("{}: {finding} ({} s{})", job.name(), took.as_secs(), self.left()));
         };
         let status = child_runs::Status { bar: &bar, text: &|| self.left() };
         let outcomes =
@@ -156,6 +193,12 @@ impl Execution<'_> {
         }
     }
 
+    /// The results directory of its run. Episodes run in parallel, so each needs its own `latest`.
+    fn directory(&self, job: &Job<'_>) -> PathBuf {
+        let episode = job.episode().map(|episode| format!("episode-{episode}"));
+        self.audit.folder.path().iter().chain(episode.iter().map(AsRef::as_ref)).collect()
+    }
+
     /// `, about 3 min left`.
     fn left(&self) -> String {
         let left = self.state().remaining.estimate(self.audit.at_once);
@@ -163,7 +206,7 @@ impl Execution<'_> {
     }
 
     fn keep(&self, job: &Job<'_>, result: ScheduleResult) {
-        self.state().results[job.position] = result;
+        self.state().results[job.position][job.run] = result;
         // The command writes the files once more at the end, and reports a failure then.
         let _ = report::write(&self.scorecard(), self.audit.folder.path());
     }
@@ -185,7 +228,7 @@ impl Execution<'_> {
     /// Judges the schedule's latest run. The summary that the child prints lacks the history.
     fn judge(&self, job: &Job<'_>) -> anyhow::Result<ScheduleResult> {
         let directory = self.audit.folder.path();
-        let run = RunFolder::latest(directory, job.plan)?;
+        let run = RunFolder::latest(&self.directory(job), job.plan)?;
         anyhow::ensure!(run.has_history(), "nothing was recorded");
         let report = run.report();
         let data = match report.is_file() {
@@ -196,7 +239,7 @@ impl Execution<'_> {
             self.state().subject.version.clone_from(&data.scope.version);
         }
         let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
-        Ok(result.requiring_failover(&self.state().results))
+        Ok(result.requiring_failover(&self.state().schedules()))
     }
 }
 

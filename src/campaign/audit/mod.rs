@@ -5,12 +5,14 @@
 //!
 //! - `battery`: the schedules and their classes
 //! - `result`: what one run contributes
+//! - `episodes`: a run for each episode, where a store has no keys
 //! - `outcome`: the CAP verdict, the status and the headline
 //! - `scorecard`: the whole result, as stored in `audit.json`
 //! - `execute`: the child runs, with retries and progress
 //! - [`report`]: the terminal summary, the page and JUnit
 
 mod battery;
+mod episodes;
 mod execute;
 mod outcome;
 mod remaining;

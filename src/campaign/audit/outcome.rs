@@ -20,6 +20,9 @@ const NAMED: usize = 3;
 /// Availability comes from the clean partitions. Any network schedule can violate consistency, and a
 /// consistent verdict requires all that the target supports.
 pub fn cap(results: &[ScheduleResult]) -> (Kind, String) {
+    if results.iter().any(ScheduleResult::has_own_checks) {
+        return (Kind::Inconclusive, "a Maelstrom workload has only its own checks".into());
+    }
     let Some(clean) = results.iter().find(|result| result.name == CLEAN_PARTITIONS) else {
         return (Kind::Inconclusive, "the network class was not selected".into());
     };
@@ -124,8 +127,9 @@ fn of_verdict(
     expected: &[Kind],
 ) -> Option<Reason> {
     let is_attempted = |it: &ScheduleResult| !matches!(it.gap(), Some((Cause::Unsupported, _)));
-    let is_wanted = !expected.is_empty()
-        || results.iter().any(|result| result.name == CLEAN_PARTITIONS && is_attempted(result));
+    let is_measured = !results.iter().any(ScheduleResult::has_own_checks)
+        && results.iter().any(|result| result.name == CLEAN_PARTITIONS && is_attempted(result));
+    let is_wanted = !expected.is_empty() || is_measured;
     let (status, message) = match kind {
         _ if expected.contains(&kind) => return None,
         Kind::Inconclusive if is_wanted => (Status::Unknown, format!("no CAP verdict: {why}")),

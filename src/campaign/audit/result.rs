@@ -61,6 +61,8 @@ pub enum Anomaly {
     StaleReads,
     /// A violation of linearizability without a provably stale read.
     NotLinearizable,
+    /// A violation of a Maelstrom workload's own model.
+    InvariantViolated,
     NotConvergent,
     Crash,
     LoggedError,
@@ -72,6 +74,7 @@ impl Anomaly {
             Anomaly::LostWrites => "lost writes",
             Anomaly::StaleReads => "stale reads",
             Anomaly::NotLinearizable => "not linearizable",
+            Anomaly::InvariantViolated => "a violated invariant",
             Anomaly::NotConvergent => "not convergent",
             Anomaly::Crash => "a crash",
             Anomaly::LoggedError => "a logged error",
@@ -107,6 +110,9 @@ pub struct Run {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Score {
     pub linearizable: Held,
+    /// The worst result among the checks of a Maelstrom workload. `None` in the audit of any other target.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checks: Option<Held>,
     /// `None` if unknown.
     pub lost_writes: Option<usize>,
     /// The most time in one episode in which no node served reads, or none served writes.
@@ -232,6 +238,11 @@ impl ScheduleResult {
         }
     }
 
+    /// Whether it ran with the checks of a Maelstrom workload, which give no CAP verdict.
+    pub fn has_own_checks(&self) -> bool {
+        self.run.as_ref().is_some_and(|run| run.score.checks.is_some())
+    }
+
     /// Whether it could have been tested but was not.
     pub fn is_open(&self) -> bool {
         self.gap().is_some_and(|(cause, _)| cause != Cause::Unsupported)
@@ -288,7 +299,8 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
         "linearizable" if staleness.is_some_and(|reads| reads.stale > 0) => Anomaly::StaleReads,
         "linearizable" => Anomaly::NotLinearizable,
         _ if lost(data) > 0 => Anomaly::LostWrites,
-        _ => Anomaly::NotConvergent,
+        "convergent" | "durable" => Anomaly::NotConvergent,
+        _ => Anomaly::InvariantViolated,
     }
 }
 
@@ -316,6 +328,9 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let operations = data.history.operations.iter();
     Score {
         linearizable: held("linearizable").unwrap_or(Held::Unknown),
+        checks: (data.plan.target.is_maelstrom())
+            .then(|| data.findings.iter().filter_map(|finding| held(&finding.check)).max())
+            .flatten(),
         lost_writes: Some(lost(data)).filter(|lost| *lost > 0 || nothing_is_lost),
         longest_outage: outages.max(),
         effort: Effort {

@@ -106,13 +106,15 @@ impl Scorecard {
 impl ClassResult {
     /// `results` is not empty. One violation outweighs the other schedules, and one without a result
     /// leaves the cells unknown.
-    fn of(results: &[ScheduleResult]) -> ClassResult {
+    pub(super) fn of(results: &[ScheduleResult]) -> ClassResult {
         let scores: Vec<Score> = results.iter().filter_map(ScheduleResult::score).collect();
         let is_open = results.iter().any(ScheduleResult::is_open);
         let lost: usize = scores.iter().filter_map(|score| score.lost_writes).sum();
         let is_counted = !is_open && scores.iter().all(|score| score.lost_writes.is_some());
+        let at_best = |worst: Held| if is_open { worst.max(Held::Unknown) } else { worst };
         let score = scores.iter().map(|score| score.linearizable).max().map(|worst| Score {
-            linearizable: if is_open { worst.max(Held::Unknown) } else { worst },
+            linearizable: at_best(worst),
+            checks: scores.iter().filter_map(|score| score.checks).max().map(at_best),
             lost_writes: (lost > 0 || is_counted).then_some(lost),
             longest_outage: scores.iter().filter_map(|score| score.longest_outage).max(),
             effort: scores.iter().map(|score| score.effort).sum(),

@@ -12,6 +12,7 @@ use crate::campaign::audit::{Audit, BATTERY, Planned, Schedule, Scorecard, Subje
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::AuditArguments;
 use crate::plan::expect::{self, Expectation};
+use crate::plan::maelstrom::names_workload;
 use crate::plan::{Mistakes, Plan, Request, Target, TargetRef, command, load, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
@@ -26,7 +27,13 @@ pub fn audit(arguments: &AuditArguments) -> Exit {
 }
 
 fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
-    let target = loading::target(&arguments.target(), &arguments.set)?;
+    let target = loading::target(&arguments.target(), &arguments.settings())?;
+    if target.is_maelstrom() && !names_workload(&arguments.settings()) {
+        return Err(refuse(
+            "the audit of a Maelstrom program needs its workload. For example: splitbrain audit \
+             broadcast --node ./my-node",
+        ));
+    }
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let mut schedules = plans(arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
@@ -48,7 +55,7 @@ fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
     let subject = Subject {
         target: target.name,
         version: None,
-        set: arguments.set.clone(),
+        set: arguments.settings(),
         settings: target.settings,
         expected,
         seed,
@@ -90,7 +97,7 @@ fn plans(arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
             let request = Request {
                 workload: schedule.workload(),
                 target: arguments.target(),
-                set: arguments.set.clone(),
+                set: arguments.settings(),
                 seed: Some(seed),
                 ..Request::default()
             };
@@ -140,6 +147,9 @@ fn expectations(written: &[String], schedules: &mut [Planned]) -> Result<Vec<Kin
         written.iter().cloned().partition(|text| text.parse::<Kind>().is_ok());
     with_registry(|_| expect::add_to_plan(&mut all, &limits))?;
     let verdicts: Vec<Kind> = verdicts.iter().filter_map(|text| text.parse().ok()).collect();
+    if all.target.is_maelstrom() && !verdicts.is_empty() {
+        return Err(refuse("the audit of a Maelstrom program gives no CAP verdict to expect"));
+    }
     let has_cap = schedules.iter().any(|(it, plan)| it.measures_availability() && plan.is_ok());
     if let Some(kind) = verdicts.iter().find(|kind| !has_cap && **kind != Kind::Inconclusive) {
         return Err(refuse(format!(
@@ -203,7 +213,7 @@ fn words(arguments: &AuditArguments, seed: u64) -> Vec<String> {
     let mut words = vec!["audit".to_string()];
     words.extend(TargetRef::parse(&arguments.target()).words());
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
-    arguments.set.iter().for_each(|setting| option("--set", setting));
+    arguments.settings().iter().for_each(|setting| option("--set", setting));
     arguments.only.iter().for_each(|class| option("--only", class.as_str()));
     option("--seed", &seed.to_string());
     arguments.expect.iter().for_each(|expected| option("--expect", expected));

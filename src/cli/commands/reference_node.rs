@@ -1,9 +1,10 @@
 //! `splitbrain reference-node`: one server of the reference cluster. `reference-member` and
-//! `reference-admin` send it requests.
+//! `reference-admin` send it requests. `maelstrom` runs the processes of the target of that name.
 
 use std::fmt::Display;
 
 use clap::Parser;
+use splitbrain_targets::maelstrom;
 use splitbrain_targets::reference::{
     AdminArguments, Arguments, MemberArguments, administer, change_member, serve as serve_node,
 };
@@ -19,12 +20,19 @@ pub fn change(arguments: &MemberArguments) -> Exit {
     run(change_member(arguments))
 }
 
-/// Runs `reference-admin` if the command line names it. It is not in [`Command`](crate::cli::Command),
-/// because outside code matches on that enum exhaustively.
-pub fn admin() -> Option<Exit> {
+/// Runs `reference-admin` or `maelstrom` if the command line names it. They are not in
+/// [`Command`](crate::cli::Command), because outside code matches on that enum exhaustively.
+pub fn hidden() -> Option<Exit> {
     let mut words = std::env::args_os().skip(1).peekable();
-    words.peek().filter(|word| *word == "reference-admin")?;
-    Some(run(administer(&AdminArguments::parse_from(words))))
+    match words.peek()?.to_str()? {
+        "reference-admin" => Some(run(administer(&AdminArguments::parse_from(words)))),
+        // A bridge passes on the exit code of its program.
+        maelstrom::NAME => Some(run(async {
+            let code = maelstrom::serve(maelstrom::Arguments::parse_from(words)).await;
+            code.map(|code| std::process::exit(code))
+        })),
+        _ => None,
+    }
 }
 
 fn run<E: Display>(work: impl Future<Output = Result<(), E>>) -> Exit {

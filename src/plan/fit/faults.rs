@@ -25,8 +25,11 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
     let hits_server = faults::process::of(&fault.options).is_none_or(|name| name == faults::SERVER);
     if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
         let target = &cluster.description;
-        let message =
+        let mut message =
             format!("{target} keeps its data only in memory, so `{name}` always loses it");
+        if cluster.may_keep_data {
+            message += ". If it persists its data, use `--set keeps-data=true`";
+        }
         problems.add(subject.clone(), message, "use `pause`, `partition` or another target");
     }
     let needs = known.needs(&fault.options);

@@ -205,7 +205,8 @@ fn every_built_in_workload_loads() {
             "register-without-cas" => with(TARGET, "write, cas]", "write]"),
             // Findings have targets of their own, and the audit tests its schedules.
             name if name.contains('/') => continue,
-            "bank" | "transfer" | "list-append" | "rw-register" | "isolation" => with(
+            "bank" | "transfer" | "list-append" | "rw-register" | "isolation"
+            | "txn-list-append" | "txn-rw-register" => with(
                 &with(TARGET, "driver: http", "driver: sql"),
                 "http: { read: { method: GET } }",
                 "",
@@ -242,6 +243,7 @@ fn every_workload_of_the_repository_is_built_in() {
     };
     let mut files: Vec<String> = files(folder.to_string())
         .chain(files(format!("{folder}/scenarios")))
+        .chain(files(format!("{folder}/maelstrom")))
         .chain(files(format!("{folder}/findings")).map(|name| format!("findings/{name}")))
         .chain(files(format!("{folder}/audit")).map(|name| format!("audit/{name}")))
         .filter(|name| name.ends_with(".yaml"))

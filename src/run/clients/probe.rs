@@ -7,7 +7,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::{Driver, Reply, Request};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
@@ -36,7 +36,14 @@ impl Beside {
         let deadline = Instant::now() + within;
         let mut probes = self.probes();
         loop {
-            let mut first_error = None;
+            let mut first_error = match self.ping().await {
+                Some(Ok(())) => return Ok(()),
+                Some(Err(error)) => {
+                    probes.clear();
+                    Some(error)
+                }
+                None => None,
+            };
             for Probe { driver, request, process } in &mut probes {
                 let error = match self.ask(driver, process, request).await {
                     Reply::Mismatch if request.f == Function::Read => {
@@ -53,6 +60,13 @@ impl Beside {
             }
             sleep(PAUSE).await;
         }
+    }
+
+    /// The driver's own readiness check, which replaces the probes. `None` if it has none.
+    async fn ping(&self) -> Option<Result<(), String>> {
+        let shared = &*self.shared;
+        let ping = shared.registers.ping(&shared.cluster, &self.node);
+        timeout(shared.workload.timeout, ping).await.unwrap_or(Some(Err("timed out".into())))
     }
 
     /// The read of the workload's type if the database implements that type, then a register read. A

@@ -66,6 +66,8 @@ const ALLOWED: &[(&str, Sabotage, &str)] = &[
     ("stock", AppliesTwice, "the invariant forbids overselling, not selling too little"),
     ("log", ServesStaleData, "a poll may return a prefix of the log"),
     ("bank", ServesStaleData, "an old snapshot has the right total"),
+    ("g-counter", InventsAValue, "only the final reads count"),
+    ("pn-counter", InventsAValue, "only the final reads count"),
     ("ids", InventsAValue, "any value that was not issued before is a valid ID"),
     ("names", InventsAValue, "a response carries no value"),
     ("stock", InventsAValue, "a response carries no value"),
@@ -132,8 +134,12 @@ async fn run(plan: &Plan, native: &'static DataType, sabotage: Sabotage) -> RunD
     healthy().await;
     mark("settle");
     // Replicas need time to agree. Other final reads would only be retried until the deadline.
-    let has_replicas = plan.workload.data_type.copies.is_some();
-    let limit = if has_replicas { plan.workload.timeout } else { Duration::ZERO };
+    let limit = match plan.workload.data_type {
+        it if it.copies.is_none() => Duration::ZERO,
+        it if it.is_one_copy => plan.workload.timeout,
+        // An eventual counter is polled until the deadline if its sum is wrong.
+        _ => Duration::from_secs(5),
+    };
     final_reads(&clients, &shared, &folder.history(), limit).await.unwrap();
     mark("end");
 

@@ -7,6 +7,7 @@
 //! | --- | --- | --- |
 //! | register, causal, rw-register | read | a write that began after the final value was written |
 //! | counter | read | the amount by which the sum is below the acknowledged adds |
+//! | g-counter, pn-counter | read | the fewest adds that explain the sum |
 //! | queue, priority-queue | dequeue until empty | values never dequeued, less one per indeterminate dequeue |
 //! | log | poll from offset 0 until empty | a message that is absent |
 //! | list-append | read | an element that is absent |
@@ -32,6 +33,7 @@ use splitbrain_checkers::finding::{Arrow, Relation, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 use splitbrain_targets::driver::Request;
 
+pub use self::sums::possible_sums;
 use super::on_cas::MISSING;
 use super::{DataType, steps};
 
@@ -131,6 +133,7 @@ pub fn audit(data_type: &DataType, trail: &Trail<'_>) -> Option<Audit> {
     let mut audit = match data_type.name {
         _ if data_type.overwrites() => registers::audit(trail),
         "counter" => sums::counter(trail),
+        "g-counter" | "pn-counter" => sums::deltas(trail),
         "bank" => sums::bank(trail),
         "queue" | "priority-queue" => queues::audit(trail),
         "log" => appends::log(trail),

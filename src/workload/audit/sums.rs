@@ -1,11 +1,14 @@
 //! Counters and banks: the final amounts must be within the bounds that the acknowledged and the
 //! indeterminate updates allow. Single updates cannot be told apart, so the count is a lower bound.
 
+use std::ops::RangeInclusive;
+
 use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
 use splitbrain_targets::transaction::{ACCOUNTS, OPENING};
 
 use super::{Audit, Span, Trail, finish, members, succeeded};
 use crate::workload::bank::MOST;
+use crate::workload::counter::LARGEST_DELTA;
 
 /// The generator only ever adds 1.
 pub fn counter(trail: &Trail<'_>) -> Audit {
@@ -24,6 +27,48 @@ pub fn counter(trail: &Trail<'_>) -> Audit {
     let slack = (adds.len() + indeterminate).saturating_sub(sum(read));
     audit.hidden_since = adds.first().filter(|_| slack > 0).map(|add| finish(add));
     audit.verified.extend(adds.get(slack).map(|add| Span::to_the_end(finish(add))));
+    audit
+}
+
+/// The bounds that the acknowledged and the indeterminate adds put on a counter.
+pub fn possible_sums(trail: &Trail<'_>) -> RangeInclusive<i64> {
+    let deltas = |outcome| trail.of("add", outcome).filter_map(|add| integer(&add.input));
+    let certain: i64 = deltas(Outcome::Ok).sum();
+    let down: i64 = deltas(Outcome::Info).map(|delta| delta.min(0)).sum();
+    let up: i64 = deltas(Outcome::Info).map(|delta| delta.max(0)).sum();
+    certain + down..=certain + up
+}
+
+/// A counter whose adds have different amounts.
+pub fn deltas(trail: &Trail<'_>) -> Audit {
+    let adds = by_completion(trail, "add");
+    let delta = |add: &Operation| integer(&add.input).unwrap_or(0);
+    let (least, most) = possible_sums(trail).into_inner();
+    let distance = |sum: i64| sum.abs_diff(sum.clamp(least, most));
+    let mut audit = Audit { acknowledged: adds.len(), ..Audit::default() };
+    let reads = succeeded(&trail.finals).map(|read| (read, integer(&read.output).unwrap_or(0)));
+    let Some((read, sum)) = reads.min_by_key(|(_, sum)| distance(*sum)) else { return audit };
+    audit.is_complete = true;
+    // Only the loss of a positive add leaves the sum too low, and the other way round.
+    let suspects: Vec<_> = adds.iter().filter(|add| (delta(add) > 0) == (sum < least)).collect();
+    audit.lost = suspects.len().min(distance(sum).div_ceil(LARGEST_DELTA.unsigned_abs()) as usize);
+    if let Some(add) = suspects.last().filter(|_| audit.lost > 0) {
+        let expected = if least == most { least.to_string() } else { format!("{least} to {most}") };
+        let found = format!("returned {sum} instead of {expected}");
+        audit.counterexample = Some(trail.counterexample(add, read, &found));
+    }
+    // Adds can cancel out, so test for each prefix whether its loss would have shown.
+    audit.hidden_since = adds.first().map(|add| finish(add));
+    let mut with_prefix = sum;
+    for (position, add) in adds.iter().enumerate() {
+        with_prefix = with_prefix.saturating_add(delta(add));
+        if distance(with_prefix) > 0 {
+            let read = adds.get(position + 1).map_or(Time::MAX, |next| finish(next));
+            audit.verified.push(Span { acknowledged: finish(add), read });
+        }
+    }
+    let has_one_sign = adds.iter().all(|add| delta(add) > 0);
+    audit.hidden_since.take_if(|_| has_one_sign && least == most);
     audit
 }
 

@@ -57,11 +57,15 @@ fn state(result: &ScheduleResult) -> State {
 }
 
 /// The headings of [`cells`].
-const COLUMNS: [&str; 4] = ["linearizable", "lost writes", "longest outage", "episodes"];
+fn columns(card: &Scorecard) -> [&'static str; 4] {
+    let has_own_checks = card.schedules.iter().any(ScheduleResult::has_own_checks);
+    let consistency = if has_own_checks { "checks hold" } else { "linearizable" };
+    [consistency, "lost writes", "longest outage", "episodes"]
+}
 
 /// The cells of a row, each with its state if it has one.
 fn cells(score: &Score) -> [(String, Option<State>); 4] {
-    let linearizable = match score.linearizable {
+    let consistency = match score.checks.unwrap_or(score.linearizable) {
         Held::Valid => ("yes".into(), Some(State::Valid)),
         Held::Invalid => ("no".into(), Some(State::Refuted)),
         Held::Unknown => ("unknown".into(), Some(State::Unknown)),
@@ -73,7 +77,7 @@ fn cells(score: &Score) -> [(String, Option<State>); 4] {
     };
     let outage = score.longest_outage.map(|it| downtime::length(it.length(), it.is_lower_bound));
     let outage = outage.unwrap_or_else(|| "unknown".into());
-    [linearizable, lost, (outage, None), (score.effort.episodes.to_string(), None)]
+    [consistency, lost, (outage, None), (score.effort.episodes.to_string(), None)]
 }
 
 /// `CP: linearizable; the minority side was unavailable`.

@@ -2,7 +2,7 @@
 
 use askama::Template;
 
-use super::{COLUMNS, cells, details, effort, state, verdict};
+use super::{cells, columns, details, effort, state, verdict};
 use crate::analysis::Status;
 use crate::campaign::audit::result::{ScheduleResult, Score};
 use crate::campaign::audit::scorecard::{ClassResult, Scorecard};
@@ -68,7 +68,7 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
         verdict: verdict(card),
         effort: effort(card),
         settings: assignments(&card.subject.settings),
-        columns: COLUMNS.into_iter().chain(["leader changes", "operations"]).collect(),
+        columns: columns(card).into_iter().chain(["leader changes", "operations"]).collect(),
         classes: card.classes.iter().map(class).collect(),
     };
     page.render()

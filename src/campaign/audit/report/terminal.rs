@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{COLUMNS, PAGE, cells, details, effort, state, verdict};
+use super::{PAGE, cells, columns, details, effort, state, verdict};
 use crate::campaign::audit::result::{ScheduleResult, Score};
 use crate::campaign::audit::scorecard::Scorecard;
 use crate::report::terminal::{paragraph, reproduce};
@@ -40,8 +40,9 @@ pub fn terminal(card: &Scorecard, directory: &Path, screen: Screen) -> String {
 
 /// A row for each class, and below it one for each of its schedules.
 fn table(card: &Scorecard, screen: Screen) -> Vec<String> {
+    let columns = columns(card);
     // A narrow terminal does without the last columns.
-    let ends = COLUMNS.iter().scan(NAME, |end, heading| {
+    let ends = columns.iter().scan(NAME, |end, heading| {
         *end += heading.len() + 2;
         Some(*end - 2)
     });
@@ -50,14 +51,14 @@ fn table(card: &Scorecard, screen: Screen) -> Vec<String> {
         let Some(score) = score else {
             return name + &screen.soft(if shown > 0 { "not tested" } else { "" });
         };
-        let cells = cells(&score).into_iter().zip(COLUMNS).take(shown);
+        let cells = cells(&score).into_iter().zip(columns).take(shown);
         cells.fold(name, |line, ((cell, state), heading)| {
             let padding = " ".repeat((heading.len() + 2).saturating_sub(text::columns(&cell)));
             line + &state.map_or_else(|| cell.clone(), |state| screen.state(state, &cell))
                 + &padding
         })
     };
-    let headings = text::left("fault class", NAME) + &COLUMNS[..shown].join("  ");
+    let headings = text::left("fault class", NAME) + &columns[..shown].join("  ");
     let mut lines = vec![screen.soft(&headings)];
     for class in &card.classes {
         lines.push(row(screen.bold(&text::left(class.class.as_str(), NAME)), class.score));

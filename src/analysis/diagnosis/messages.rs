@@ -1,0 +1,42 @@
+//! Messages per operation.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::History;
+use splitbrain_targets::driver::MessageCounts;
+
+use crate::support::text;
+
+/// The messages of the whole run, without those from and to clients.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Messages {
+    pub per_operation: f64,
+    #[serde(flatten)]
+    pub counts: MessageCounts,
+    /// All invocations, including the final reads.
+    pub operations: usize,
+}
+
+impl Messages {
+    /// `None` without operations.
+    pub fn of(counts: MessageCounts, history: &History) -> Option<Messages> {
+        let (all, operations) =
+            (counts.between_nodes + counts.with_services, history.operations.len());
+        let per_operation = all as f64 / operations as f64;
+        (operations > 0).then_some(Messages { per_operation, counts, operations })
+    }
+}
+
+impl fmt::Display for Messages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{:.2} messages per operation: {} between nodes and {} with services for {}.",
+            self.per_operation,
+            text::thousands(self.counts.between_nodes),
+            text::thousands(self.counts.with_services),
+            text::count(self.operations, "operation", "operations"),
+        )
+    }
+}

@@ -1,0 +1,239 @@
+//! The bridge: the process of a node that runs the program and connects it to everything else.
+
+mod link;
+mod router;
+mod topology;
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::process::ExitStatusExt;
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::{Value as Json, json};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream, UnixStream};
+use tokio::process::Command;
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::message::NodeIds;
+use super::rpc::{self, Workload};
+use super::wire::{self, Call, Response};
+use super::{CLIENT_PORT, SOCKETS, services};
+use link::{Endpoint, Link};
+use router::Router;
+use topology::Topology;
+
+/// A bridge receives the messages of the node at position `i` on this UDP port plus `i`.
+const LINK_PORTS: u16 = 7001;
+/// How long the program may take to respond to `init` and to `topology`. The run waits 30 s for a node.
+const INIT_WITHIN: Duration = Duration::from_secs(20);
+/// Other nodes' messages wait this long for the program to initialise. Not for ever, because its
+/// initialisation may depend on them.
+const HOLD_MESSAGES: Duration = Duration::from_secs(5);
+/// How long the last output of a program may take to arrive after its exit.
+const LAST_OUTPUT: Duration = Duration::from_millis(200);
+const POLL: Duration = Duration::from_millis(10);
+/// A longer line is split, which makes it invalid.
+const LONGEST_LINE: u64 = 64 << 20;
+/// The serial number of the client that sends `init` and `topology`.
+const INIT_CLIENT: u64 = 0;
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// This node's position in `--addresses`, from 1
+    #[arg(long)]
+    index: usize,
+    /// The addresses of all nodes
+    #[arg(long, value_delimiter = ',', required = true)]
+    addresses: Vec<Ipv4Addr>,
+    /// The lowest node ID
+    #[arg(long, value_parser = ["n1", "n0"])]
+    first_id: String,
+    #[arg(long, value_enum)]
+    workload: Workload,
+    #[arg(long, value_enum)]
+    topology: Topology,
+    /// The program and its arguments
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+}
+
+impl Options {
+    /// The end at `node` of its link with `peer`.
+    fn endpoint(&self, node: usize, peer: usize) -> Endpoint {
+        Endpoint {
+            address: SocketAddrV4::new(self.addresses[node], LINK_PORTS + peer as u16),
+            gate: Path::new(SOCKETS).join(format!("{node}-{peer}")),
+        }
+    }
+}
+
+/// Returns the exit code of the program.
+pub async fn run(options: Options) -> io::Result<i32> {
+    let count = options.addresses.len();
+    let own = options.index.checked_sub(1).filter(|own| *own < count);
+    let own = own.ok_or_else(|| io::Error::other("`--index` is not in `--addresses`"))?;
+    let ids = NodeIds::new(count, options.first_id == "n0");
+    let (queues, mut outgoing): (Vec<_>, Vec<_>) = (0..count).map(|_| unbounded_channel()).unzip();
+    let (services_queue, to_services) = unbounded_channel();
+    let router = Arc::new(Router::new(ids.clone(), own, queues, services_queue));
+    let to_program = outgoing.remove(own);
+    let (links, services) = connect(&options, own).await?;
+
+    let mut program = Command::new(&options.command[0])
+        .args(&options.command[1..])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()
+        .map_err(|error| io::Error::other(format!("cannot run {}: {error}", options.command[0])))?;
+    let (stdin, stdout) = program.stdin.take().zip(program.stdout.take()).expect("both are piped");
+    // A closed pipe is no error here: the exit of the program reports it.
+    tokio::spawn(write_lines(to_program, stdin));
+    let output = tokio::spawn(read_lines(stdout, Arc::clone(&router), Router::send));
+
+    let mut tasks = JoinSet::new();
+    let (responses, requests) = services.into_split();
+    tasks.spawn(write_lines(to_services, requests));
+    let responses = read_lines(responses, Arc::clone(&router), Router::receive_from_service);
+    tasks.spawn(async { responses.await.and(Err(io::Error::other("the services have exited"))) });
+    let (initialised, is_initialised) = watch::channel(false);
+    for (link, outgoing) in links.into_iter().zip(outgoing) {
+        let (router, mut is_initialised) = (Arc::clone(&router), is_initialised.clone());
+        tasks.spawn(async move {
+            let _ = timeout(HOLD_MESSAGES, is_initialised.changed()).await;
+            link.run(outgoing, |line| router.receive(&line)).await
+        });
+    }
+    tasks.spawn(async move {
+        initialise(&router, &options, &ids, own).await?;
+        initialised.send_replace(true);
+        serve_clients(router, options.addresses[own]).await
+    });
+
+    let status = tokio::select! {
+        biased;
+        status = program.wait() => status?,
+        Some(ended) = tasks.join_next() => return ended?.map(|()| 1),
+    };
+    let _ = timeout(LAST_OUTPUT, output).await;
+    Ok(status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)))
+}
+
+/// Waits for all peers and the services, so that the program's first messages are not lost.
+async fn connect(options: &Options, own: usize) -> io::Result<(Vec<Link>, UnixStream)> {
+    let mut links = Vec::new();
+    for peer in (0..options.addresses.len()).filter(|peer| *peer != own) {
+        links.push(Link::bind(&options.endpoint(own, peer), options.endpoint(peer, own)).await?);
+    }
+    let connected = async {
+        loop {
+            if links.iter().all(Link::has_peer)
+                && let Ok(services) = UnixStream::connect(services::socket()).await
+            {
+                return services;
+            }
+            sleep(POLL).await;
+        }
+    };
+    let services = timeout(INIT_WITHIN, connected).await;
+    Ok((
+        links,
+        services.map_err(|_| io::Error::other("another node or the services did not start"))?,
+    ))
+}
+
+/// Sends `init`, and `topology` if the workload has it.
+async fn initialise(
+    router: &Router,
+    options: &Options,
+    ids: &NodeIds,
+    own: usize,
+) -> io::Result<()> {
+    let all = ids.sorted();
+    let init = json!({ "type": "init", "node_id": ids.of(own), "node_ids": all });
+    let topology = (options.workload == Workload::Broadcast)
+        .then(|| json!({ "type": "topology", "topology": options.topology.neighbours(&all) }));
+    for (id, body) in (1..).zip([init].into_iter().chain(topology)) {
+        let rpc = body["type"].as_str().unwrap_or_default().to_string();
+        let Ok(Ok(line)) = timeout(INIT_WITHIN, router.request(INIT_CLIENT, id, body)).await else {
+            return Err(io::Error::other(format!(
+                "no response to `{rpc}` within {INIT_WITHIN:?}. The program must end each message \
+                 with a line break and flush its standard output"
+            )));
+        };
+        let response: Json = rpc::body_of(&line);
+        if rpc::error(&rpc, &response) != Ok(None) {
+            return Err(io::Error::other(format!("expected `{rpc}_ok`, but got `{response}`")));
+        }
+    }
+    Ok(())
+}
+
+async fn serve_clients(router: Arc<Router>, address: Ipv4Addr) -> io::Result<()> {
+    let listener = TcpListener::bind((address, CLIENT_PORT)).await?;
+    let bridge = rand::random();
+    loop {
+        match listener.accept().await {
+            Ok((stream, _)) => _ = tokio::spawn(serve_client(stream, Arc::clone(&router), bridge)),
+            // Descriptors become free when clients time out.
+            Err(_) => sleep(POLL).await,
+        }
+    }
+}
+
+/// Ends with an error when the client disconnects.
+async fn serve_client(stream: TcpStream, router: Arc<Router>, bridge: u64) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let (mut stream, mut id) = (BufReader::new(stream), 0);
+    loop {
+        let output = match wire::read(&mut stream).await? {
+            Call::Ping => String::new(),
+            Call::Reject { output, reason } => {
+                router.reject(&output, &reason);
+                String::new()
+            }
+            Call::Rpc { client, body } => {
+                id += 1;
+                tokio::select! {
+                    Ok(line) = router.request(client, id, body) => line,
+                    // A waiting client sends nothing, so it has timed out.
+                    _ = stream.fill_buf() => {
+                        router.cancel(client);
+                        return Err(io::ErrorKind::ConnectionAborted.into());
+                    }
+                }
+            }
+        };
+        wire::write(&mut stream, &Response { output, bridge, messages: router.messages() }).await?;
+    }
+}
+
+async fn write_lines(
+    mut lines: UnboundedReceiver<String>,
+    mut stream: impl AsyncWrite + Unpin,
+) -> io::Result<()> {
+    while let Some(line) = lines.recv().await {
+        stream.write_all((line + "\n").as_bytes()).await?;
+    }
+    Ok(())
+}
+
+async fn read_lines(
+    stream: impl AsyncRead + Unpin,
+    router: Arc<Router>,
+    take: fn(&Router, &str),
+) -> io::Result<()> {
+    let (mut stream, mut line) = (BufReader::new(stream), Vec::new());
+    while (&mut stream).take(LONGEST_LINE).read_until(b'\n', &mut line).await? > 0 {
+        take(&router, String::from_utf8_lossy(&line).trim_end());
+        line.clear();
+    }
+    Ok(())
+}

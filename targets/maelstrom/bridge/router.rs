@@ -1,0 +1,188 @@
+//! Routes the messages of one node, and matches responses with the clients that wait for them.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+
+use serde_json::{Value as Json, json};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::oneshot;
+
+use crate::driver::MessageCounts;
+use crate::maelstrom::lock;
+use crate::maelstrom::message::{Address, Message, NodeIds, client_id};
+
+/// The recipe's `errors` pattern.
+const INVALID: &str = "[splitbrain] invalid output";
+/// Further invalid lines are not logged.
+const MOST_LOGGED: u64 = 100;
+/// Characters of an invalid line that are quoted.
+const QUOTED: usize = 200;
+
+/// Takes messages without their line break.
+pub type Queue = UnboundedSender<String>;
+
+pub struct Router {
+    ids: NodeIds,
+    /// The position of this node.
+    own: usize,
+    /// To each node. The own one leads to the program's standard input.
+    nodes: Vec<Queue>,
+    services: Queue,
+    /// The `msg_id` that each client waits for, by serial number.
+    waiting: Mutex<BTreeMap<u64, (u64, oneshot::Sender<String>)>>,
+    counters: Counters,
+}
+
+#[derive(Default)]
+struct Counters {
+    ids: AtomicU64,
+    between_nodes: AtomicU64,
+    with_services: AtomicU64,
+    invalid: AtomicU64,
+}
+
+impl Router {
+    pub fn new(ids: NodeIds, own: usize, nodes: Vec<Queue>, services: Queue) -> Router {
+        let (waiting, counters) = Default::default();
+        Router { ids, own, nodes, services, waiting, counters }
+    }
+
+    /// Takes a line that the program wrote.
+    pub fn send(&self, line: &str) {
+        let line = line.trim();
+        match self.ids.parse(line) {
+            Ok(message) => {
+                match message.dest {
+                    Address::Node(_) => _ = self.counters.between_nodes.fetch_add(1, Relaxed),
+                    Address::Service => _ = self.counters.with_services.fetch_add(1, Relaxed),
+                    Address::Client { .. } => {}
+                }
+                self.route(&message, line);
+            }
+            Err(_) if line.is_empty() => {}
+            Err(reason) => self.reject(line, &reason),
+        }
+    }
+
+    /// Takes a message from another bridge, which has validated it.
+    pub fn receive(&self, line: &str) {
+        self.ids.parse(line).iter().for_each(|message| self.route(message, line));
+    }
+
+    /// Takes the response of a service.
+    pub fn receive_from_service(&self, line: &str) {
+        self.counters.with_services.fetch_add(1, Relaxed);
+        self.receive(line);
+    }
+
+    fn route(&self, message: &Message, line: &str) {
+        let queue = match message.dest {
+            Address::Client { node, serial } if node == self.own => {
+                let mut waiting = lock(&self.waiting);
+                // Late and repeated responses are dropped.
+                if waiting.get(&serial).is_some_and(|(id, _)| Some(*id) == message.in_reply_to)
+                    && let Some((_, client)) = waiting.remove(&serial)
+                {
+                    // An error means that the client has just given up.
+                    let _ = client.send(line.to_string());
+                }
+                return;
+            }
+            Address::Node(node) | Address::Client { node, .. } => &self.nodes[node],
+            Address::Service => &self.services,
+        };
+        // Maelstrom numbers the messages that it delivers, and some programs require that field.
+        let line = match line.strip_prefix('{').filter(|_| !message.has_id) {
+            Some(fields) => format!("{{\"id\":{},{fields}", self.next_id()),
+            None => line.to_string(),
+        };
+        // An error means that the bridge is about to exit.
+        let _ = queue.send(line);
+    }
+
+    /// Sends a client's request to the program. The result gets the line with the response.
+    pub fn request(&self, serial: u64, id: u64, mut body: Json) -> oneshot::Receiver<String> {
+        let (sender, response) = oneshot::channel();
+        lock(&self.waiting).insert(serial, (id, sender));
+        if let Some(fields) = body.as_object_mut() {
+            fields.insert("msg_id".into(), id.into());
+        }
+        let (src, dest) = (client_id(self.own, serial), self.ids.of(self.own));
+        self.receive(&json!({ "src": src, "dest": dest, "body": body }).to_string());
+        response
+    }
+
+    /// The client no longer waits.
+    pub fn cancel(&self, serial: u64) {
+        lock(&self.waiting).remove(&serial);
+    }
+
+    /// Quotes invalid output in the node's log, where it violates `error-free`.
+    pub fn reject(&self, output: &str, reason: &str) {
+        if self.counters.invalid.fetch_add(1, Relaxed) < MOST_LOGGED {
+            let quote: String = output.chars().take(QUOTED).collect();
+            let more = if quote.len() < output.len() { "..." } else { "" };
+            // One write, so that the program's own log lines do not split it.
+            let line = format!("{INVALID} `{quote}{more}`: {reason}\n");
+            eprint!("{line}");
+        }
+    }
+
+    pub fn messages(&self) -> MessageCounts {
+        MessageCounts {
+            between_nodes: self.counters.between_nodes.load(Relaxed),
+            with_services: self.counters.with_services.load(Relaxed),
+        }
+    }
+
+    fn next_id(&self) -> u64 {
+        self.counters.ids.fetch_add(1, Relaxed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+    use super::*;
+
+    /// The router of n1 of two nodes, and the queues to the program, to n2 and to the services.
+    fn router() -> (Router, [UnboundedReceiver<String>; 3]) {
+        let [(a, stdin), (b, peer), (c, services)] = [(); 3].map(|()| unbounded_channel());
+        (Router::new(NodeIds::new(2, false), 0, vec![a, b], c), [stdin, peer, services])
+    }
+
+    fn line(dest: &str, in_reply_to: u64) -> String {
+        json!({"src": "n1", "dest": dest, "body": {"in_reply_to": in_reply_to}}).to_string()
+    }
+
+    #[test]
+    fn only_the_awaited_response_reaches_a_client() {
+        let (router, [mut stdin, ..]) = router();
+        let mut response = router.request(7, 2, json!({"type": "read"}));
+        let request: Json = serde_json::from_str(&stdin.try_recv().unwrap()).unwrap();
+        let body = json!({"type": "read", "msg_id": 2});
+        assert_eq!(request, json!({"id": 0, "src": "c700", "dest": "n1", "body": body}));
+        router.send(&line("c700", 1));
+        router.send(&line("c800", 2));
+        assert!(response.try_recv().is_err());
+        router.send(&line("c700", 2));
+        assert_eq!(response.try_recv().unwrap(), line("c700", 2));
+    }
+
+    #[test]
+    fn messages_of_clients_and_invalid_lines_are_not_counted() {
+        let (router, [stdin, peer, services]) = router();
+        for dest in ["n1", "n2", "c701", "lin-kv", "n3"] {
+            router.send(&line(dest, 1));
+        }
+        router.send(" ");
+        router.receive_from_service(&line("n1", 1));
+        assert_eq!((stdin.len(), peer.len(), services.len()), (2, 2, 1));
+        assert_eq!(router.messages(), MessageCounts { between_nodes: 2, with_services: 2 });
+        assert_eq!(router.counters.invalid.load(Relaxed), 1);
+        assert!(include_str!("../cluster.yaml").contains(&format!("errors: [\"{INVALID}\"]")));
+    }
+}

@@ -1,0 +1,38 @@
+# yaml-language-server: $schema=../schema.json
+# Runs a program that speaks Maelstrom's protocol as every node. See docs/maelstrom.md.
+driver: maelstrom
+about: your own Maelstrom program, given with `--node PROGRAM`
+nodes: 3
+primary: false
+keeps-data: false
+warm-up: 0s
+settings:
+  program: [none]                    # `--node` replaces it
+  # Defaults to the one that fits the workload's data type.
+  workload: [lin-kv, broadcast, g-set, g-counter, pn-counter, unique-ids, kafka, txn-list-append, txn-rw-register]
+  n: [3, 1, 2, 4, 5, 6, 7, 10, 25]
+  keeps-data: [false, true]
+  topology: [grid, line, total, tree2, tree3, tree4]
+  first-id: [n1, n0]
+  # These three change the built-in workloads.
+  nemesis: [partition, none]
+  isolation: [strict-serializable, serializable, snapshot-isolation, read-atomic, monotonic-atomic-view, read-committed, read-uncommitted]
+  episode: [all, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]
+when:
+  - { setting: { n: 1 }, nodes: 1 }
+  - { setting: { n: 2 }, nodes: 2 }
+  - { setting: { n: 4 }, nodes: 4 }
+  - { setting: { n: 5 }, nodes: 5 }
+  - { setting: { n: 6 }, nodes: 6 }
+  - { setting: { n: 7 }, nodes: 7 }
+  - { setting: { n: 10 }, nodes: 10 }
+  - { setting: { n: 25 }, nodes: 25 }
+  - { setting: { keeps-data: true }, keeps-data: true }
+lists:
+  addresses: { each: "{ip}", join: "," }
+start: >
+  exec {self} maelstrom node --index {index} --addresses {addresses} --first-id {first-id}
+  --workload {workload} --topology {topology} -- {program}
+# Outside the nodes, so that no fault reaches the services. They end with the sandbox.
+prepare: "{self} maelstrom services &"
+errors: ["[splitbrain] invalid output"]

@@ -1,0 +1,163 @@
+//! `--node`: a correct and a broken Maelstrom program for every workload.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use serde_json::Value;
+
+use crate::manual::commands;
+use crate::ordinary::Ordinary;
+use crate::scene::Scene;
+use crate::support::{Run, run_as, splitbrain};
+
+const MANUAL: &str = include_str!("../../../docs/maelstrom.md");
+
+/// Writes the node of this kind as an executable file, and returns its path.
+fn install(directory: &Path, name: &str, kind: &str) -> String {
+    let path = directory.join(name);
+    fs::write(&path, include_str!("node.py").replace("sys.argv[1]", &format!("{kind:?}"))).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    path.to_str().unwrap().into()
+}
+
+fn run(scene: &Scene, workload: &str, kind: &str, more: &[&str]) -> Run {
+    let node = install(scene.path(), &format!("it's {kind}"), kind);
+    run_as(&scene.results(), [&[workload, "--node", &node], more].concat())
+}
+
+/// A broadcast workload with a short `settle`, which a broken node uses up.
+fn short_broadcast(scene: &Scene, phase: &str) -> String {
+    let workload = format!(
+        "type: set\nclients: 1\nrate: 10/s\ntimeout: 5s\ncheck: [set-full, convergent]\n\
+         phases: [{{ healthy: 1s }}, {phase}, {{ settle: 3s }}]"
+    );
+    scene.file("broadcast.yaml", &workload)
+}
+
+fn run_manual(commands: &[(&str, Option<&str>)]) {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    install(&user.home, "my-node", "broadcast");
+    for (command, shown) in commands {
+        let output = user.shell(command).output().unwrap();
+        let is_as_shown = output.stdout.starts_with(shown.unwrap_or_default().as_bytes());
+        assert!(output.status.success() && is_as_shown, "{command}: {output:?}");
+    }
+    scene.assert_nothing_is_left();
+}
+
+#[test]
+fn an_ordinary_user_runs_the_first_command_of_the_manual() {
+    run_manual(&commands(MANUAL)[..1]);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_ordinary_user_runs_the_other_commands_of_the_manual() {
+    run_manual(&commands(MANUAL)[1..]);
+}
+
+#[test]
+fn a_partition_loses_the_messages_that_are_sent_once() {
+    let scene = Scene::new();
+    let workload = short_broadcast(&scene, "{ partition: { isolate: n2 }, for: 2s }");
+    let run = run(&scene, &workload, "broadcast-broken", &[]);
+    assert_eq!((run.exit, &*run.finding("convergent")), (1, "invalid"), "{}", run.story());
+    let history = fs::read_to_string(run.folder.join("history.jsonl")).unwrap();
+    let events = history.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let adds = events.filter(|event| event["f"] == "add" && event["type"] == "ok").count();
+    assert_eq!(run.verdict["messages"]["between_nodes"], 2 * adds);
+    let page = fs::read_to_string(run.folder.join("report.html")).unwrap();
+    assert!(page.contains("messages per operation"));
+}
+
+#[test]
+fn invalid_output_is_quoted_with_the_node() {
+    let scene = Scene::new();
+    let run = run(&scene, &short_broadcast(&scene, "{ healthy: 1s }"), "broadcast-noisy", &[]);
+    let quote = run.witness("error-free");
+    let node = quote.split(' ').next().unwrap();
+    assert!(quote.contains(&format!("`{node} got five`: not JSON")), "{}", run.story());
+    assert_eq!(run.exit, 1);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn large_messages_arrive_over_healthy_and_slow_links() {
+    let scene = Scene::new();
+    let workload = short_broadcast(&scene, "{ link: { delay: 50ms }, for: 2s }");
+    let run = run(&scene, &workload, "broadcast-large", &[]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn invalid_responses_and_wrong_error_codes_fail() {
+    let scene = Scene::new();
+    let broadcast = short_broadcast(&scene, "{ healthy: 1s }");
+    for (workload, kind, check, evidence) in [
+        (&*broadcast, "broadcast-wrong-field", "error-free", "`messages` is missing"),
+        (&*broadcast, "kafka", "", "no handler for topology"),
+        ("kafka", "kafka-commits-ahead", "error-free", "no client committed an offset above"),
+        ("lin-kv", "lin-kv-definite", "linearizable", "fail"),
+    ] {
+        let run = run(&scene, workload, kind, &["--set", "nemesis=none", "--time", "6s"]);
+        let (exit, said) = match check {
+            "" => (255, String::from_utf8_lossy(&run.output.stderr).into_owned()),
+            check => (1, run.witness(check)),
+        };
+        assert!(run.exit == exit && said.contains(evidence), "{kind}: {}", run.story());
+    }
+}
+
+/// One test per workload: the correct node passes, and the broken one violates this check.
+macro_rules! pairs {
+    ($($test:ident: $workload:literal, $check:literal;)*) => {$(
+        #[test]
+        #[ignore = "long: make test-all"]
+        fn $test() {
+            let (scene, short) = (Scene::new(), ["--time", "8s"]);
+            let correct = run(&scene, $workload, $workload, &short);
+            assert_eq!(correct.exit, 0, "{}", correct.story());
+            let broken = run(&scene, $workload, concat!($workload, "-broken"), &short);
+            assert_eq!((broken.exit, &*broken.finding($check)), (1, "invalid"), "{}", broken.story());
+        }
+    )*};
+}
+
+pairs! {
+    pair_of_lin_kv: "lin-kv", "linearizable";
+    pair_of_broadcast: "broadcast", "convergent";
+    pair_of_g_set: "g-set", "convergent";
+    pair_of_g_counter: "g-counter", "eventual-counter";
+    pair_of_pn_counter: "pn-counter", "eventual-counter";
+    pair_of_unique_ids: "unique-ids", "unique-ids";
+    pair_of_kafka: "kafka", "log";
+    pair_of_txn_list_append: "txn-list-append", "strict-serializable";
+    pair_of_txn_rw_register: "txn-rw-register", "strict-serializable";
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_audit_gives_each_episode_its_own_cluster() {
+    let scene = Scene::new();
+    let node = install(scene.path(), "node", "broadcast-broken");
+    let output = splitbrain()
+        .args(["audit", "broadcast", "--node", &node, "--only", "process", "--json", "--results"])
+        .arg(scene.results())
+        .output()
+        .unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let card: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let (pause, kill) = (&card["schedules"][0], &card["schedules"][1]);
+    assert_eq!(
+        (&pause["run"]["checks"], &pause["run"]["episodes"]),
+        (&"invalid".into(), &2.into())
+    );
+    assert_eq!(kill["cause"], "unsupported");
+    for episode in ["episode-1", "episode-2"] {
+        let run = format!("audit-node/latest/{episode}/pause-leader-node/latest/history.jsonl");
+        assert!(scene.results().join(run).is_file(), "{episode}");
+    }
+}

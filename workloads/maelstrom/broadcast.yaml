@@ -1,0 +1,20 @@
+# yaml-language-server: $schema=../schema.json
+# Maelstrom's broadcast: checks that every acknowledged message reaches every
+# node.
+type: set
+promise: every acknowledged message reaches every node
+operations: { add: 1, read: 1 }
+keys: 1
+clients: 2
+rate: 10/s
+timeout: 5s
+phases:
+  - healthy: 3s
+  - partition: { isolate: one }
+    for: 5s
+  - healthy: 3s
+  # No write follows the last heal, so the nodes must catch up by themselves.
+  - partition: { halves: random }
+    for: 5s
+  - settle: 15s
+check: [set-full, convergent]

@@ -1,0 +1,18 @@
+# yaml-language-server: $schema=../schema.json
+# Maelstrom's pn-counter: checks that every node ends with the sum of all
+# increments and decrements.
+type: pn-counter
+keys: 1
+clients: 2
+rate: 10/s
+timeout: 5s
+phases:
+  - healthy: 3s
+  - partition: { isolate: one }
+    for: 5s
+  - healthy: 3s
+  # No write follows the last heal, so the nodes must catch up by themselves.
+  - partition: { halves: random }
+    for: 5s
+  - settle: 15s
+check: [eventual-counter, convergent]
