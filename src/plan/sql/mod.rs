@@ -98,6 +98,11 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
         let message = "the invariants would not be checked";
         reader.refuse(&entry.key_bytes, message, "add `invariants` to `check`");
     }
+    // Other types allow this with a command.
+    if let Some(entry) = fields.get("clients").filter(|_| draft.workload.clients == 0) {
+        let message = "the SQL would not run with `clients: 0`";
+        reader.refuse(&entry.value.bytes, message, "at least `1`");
+    }
     draft.sql = Some(script);
 }
 

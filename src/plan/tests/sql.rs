@@ -108,6 +108,7 @@ fn a_workload_that_could_test_nothing_is_rejected() {
         (format!("{no_invariants}phases: [{{ healthy: 1s }}]"), "missing field `invariants`"),
         (format!("{no_invariants}invariants: {{}}\nphases: [{{ healthy: 1s }}]"), "is empty"),
         (format!("{SHOP}operations: {{ transaction: 1 }}"), "without `invariant` operations"),
+        (format!("{SHOP}clients: 0"), "the SQL would not run"),
         (format!("{SHOP}check: [available]"), "the invariants would not be checked"),
         (format!("{WORKLOAD}setup: SELECT 1"), "`type: register` does not support `setup`"),
     ] {
