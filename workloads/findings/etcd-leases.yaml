@@ -7,7 +7,7 @@ control: { set: { lease: 60 } }       # longer than the stall
 
 type: lock
 keys: 15
-hold: 25s
+hold: 12s                             # shorter than the fault, so that writes reach the stalled disk
 clients: 5                            # per node, without a rate limit
 phases:
   - healthy: 3s
