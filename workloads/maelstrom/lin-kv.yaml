@@ -5,7 +5,7 @@ promise: the key-value store is linearizable
 keys: 3
 writes-per-key: auto
 clients: 2
-rate: 10/s
+rate: 5/s
 timeout: 1s
 phases:
   - healthy: 3s

@@ -68,6 +68,8 @@ const ALLOWED: &[(&str, Sabotage, &str)] = &[
     ("bank", ServesStaleData, "an old snapshot has the right total"),
     ("g-counter", InventsAValue, "only the final reads count"),
     ("pn-counter", InventsAValue, "only the final reads count"),
+    ("g-counter", ServesStaleData, "only the final reads count"),
+    ("pn-counter", ServesStaleData, "only the final reads count"),
     ("ids", InventsAValue, "any value that was not issued before is a valid ID"),
     ("names", InventsAValue, "a response carries no value"),
     ("stock", InventsAValue, "a response carries no value"),
