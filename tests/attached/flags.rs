@@ -51,7 +51,9 @@ impl Shell {
     #[track_caller]
     pub fn rejects(&self, arguments: &str, error: &str) {
         let output = self.output(&format!("splitbrain {arguments} 2>&1"));
-        let printed = text(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+        // Without the line breaks and their margin.
+        let printed = text(&output.stdout).replace('│', "");
+        let printed = printed.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(
             output.status.code() == Some(254) && printed.contains(error),
             "{arguments}: {printed}"

@@ -88,9 +88,9 @@ fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> 
     }
     let projects: BTreeSet<&str> = others.iter().filter_map(|it| it.label(PROJECT)).collect();
     let advice = match projects.is_empty() {
-        true => "start it with `docker compose up -d`".to_string(),
+        true => "use `docker compose up -d` to start it".to_string(),
         false => format!(
-            "start it with `docker compose up -d`, or use one of: {}",
+            "use `docker compose up -d` to start it, or use one of: {}",
             Vec::from_iter(projects).join(", ")
         ),
     };

@@ -95,11 +95,11 @@ impl Flag<'_> {
             }
             Ok(None) => (
                 format!("the server at {address} is not on this host"),
-                "for other hosts, use a target file with `access: ssh` (docs/attach.md)",
+                "use a target file with `access: ssh` for other hosts (docs/attach.md)",
             ),
             Err(error) => (
                 format!("cannot connect to {address}: {error}"),
-                "start the server or correct the address. For other hosts, use a target file with \
+                "check the address and the server. For other hosts, use a target file with \
                  `access: ssh` (docs/attach.md)",
             ),
         };

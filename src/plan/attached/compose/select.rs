@@ -102,7 +102,8 @@ fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
     let candidates = containers.iter().filter(|it| !it.is_proxy() && !it.has_joined(containers));
     let (nodes, others): (Vec<_>, Vec<_>) = candidates.partition(|it| it.listens_on(port));
     let Some(first) = nodes.first() else {
-        let states: Vec<String> = containers.iter().map(Container::describe).collect();
+        let states: Vec<String> =
+            containers.iter().map(|it| format!("{} ({})", it.name, it.status())).collect();
         return Err(vec![Rejection::new(
             format!("no database in `{project}` listens on port {port}: {}", states.join(", ")),
             format!(
@@ -122,15 +123,19 @@ fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
                 "{} and {} both listen on port {port}, but run different programs",
                 first.name, other.name
             ),
-            format!("keep only the database's services in {}", naming(&nodes)),
+            format!("remove all but the database's services from {}", naming(&nodes)),
         )]);
     }
     let missing = others.iter().filter(|it| nodes.iter().any(|node| it.resembles(node)));
     let rejection = |it: &&Container| {
         Rejection::new(
-            format!("{} looks like a node, but does not listen on port {port}", it.describe()),
             format!(
-                "start it, or name the nodes as SERVICE[:PORT], starting from {}",
+                "{} looks like a node, but does not listen on port {port}: {}",
+                it.name,
+                it.status()
+            ),
+            format!(
+                "check its state, or name the nodes as SERVICE[:PORT]. The others are {}",
                 naming(&nodes)
             ),
         )
@@ -145,7 +150,7 @@ fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
 fn no_port(project: &str) -> Rejection {
     Rejection::new(
         "the target has no default client port",
-        format!("name the nodes with their ports: `--compose {project}/SERVICE:PORT,...`"),
+        format!("add the nodes and their ports: `--compose {project}/SERVICE:PORT,...`"),
     )
 }
 
@@ -197,16 +202,15 @@ impl Container {
                 && command == leading_words(&node.command)
     }
 
-    fn describe(&self) -> String {
-        let state = match &self.state {
+    fn status(&self) -> String {
+        match &self.state {
             Ok(running) if running.ports.is_empty() => "no open port".to_string(),
             Ok(running) => {
                 let ports: Vec<String> = running.ports.iter().map(u16::to_string).collect();
-                format!("port {}", ports.join(" and "))
+                format!("open: {}", ports.join(" and "))
             }
             Err(why) => why.clone(),
-        };
-        format!("{} ({state})", self.name)
+        }
     }
 }
 

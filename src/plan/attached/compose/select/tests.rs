@@ -83,6 +83,6 @@ fn all_errors_of_a_selection_are_reported() {
     let error = select(Some("etcd-1:x,ectd-2"), Vec::new()).unwrap_err();
     assert!(error.contains("invalid port") && error.contains("no service `ectd-2`"), "{error}");
     let errors = nodes("kv", None, Some(5432), vec![etcd("etcd-1")]).unwrap_err();
-    assert!(errors[0].message.ends_with("5432: kv-etcd-1-1 (port 2379 and 2380)"), "{errors:?}");
+    assert!(errors[0].message.ends_with("5432: kv-etcd-1-1 (open: 2379 and 2380)"), "{errors:?}");
     assert_eq!(nodes("kv", None, None, vec![etcd("etcd-1")]), Err(vec![no_port("kv")]));
 }
