@@ -195,7 +195,9 @@ impl Client for MongodbClient {
         let registers = self.view.registers(&server);
         let name = &*request.key;
         match &request.f {
-            Function::Read | Function::ReplicaRead => read(&registers, name).await,
+            Function::Read | Function::ReplicaRead => {
+                read(&registers, name, request.f == Function::ReplicaRead).await
+            }
             Function::Write => match value_text(&request.value) {
                 Some(value) => write(&registers, name, &value).await,
                 None => unsendable("mongodb", &request.value),
@@ -222,8 +224,13 @@ async fn delete(view: &View, key: &Name) -> Result<(), String> {
     deleted.map(drop).map_err(|error| error.kind.to_string())
 }
 
-async fn read(registers: &Collection<Document>, name: &str) -> Reply {
-    match registers.find_one(doc! { "_id": name }).await {
+async fn read(registers: &Collection<Document>, name: &str, is_replica_read: bool) -> Reply {
+    let mut find = registers.find_one(doc! { "_id": name });
+    // A secondary rejects linearizable reads.
+    if is_replica_read && registers.read_concern() == Some(&ReadConcern::linearizable()) {
+        find = find.read_concern(ReadConcern::majority());
+    }
+    match find.await {
         Ok(None) => Reply::Ok(Value::Nil),
         Ok(Some(found)) => match found.get_str("value") {
             Ok(text) => Reply::Ok(text_value(text)),

@@ -31,6 +31,8 @@ async fn mongodb_itself() {
     let mut running = start("mongodb", &[]).await;
     check_register(&running).await;
     check_concurrent_cas(&running).await;
+    let settings = BTreeMap::from([("read-concern".to_string(), "linearizable".to_string())]);
+    running.driver = make_driver("mongodb", &serde_json::Value::Null, &settings).unwrap();
     check_copies(&running).await;
     let settings = BTreeMap::from([("cas".to_string(), "transaction".to_string())]);
     running.driver = make_driver("mongodb", &serde_json::Value::Null, &settings).unwrap();
