@@ -15,7 +15,11 @@ claim:
   says: "availability, as a cache"
   vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: CP, vendor-default: true, audit: true, note: "single primary, no failover" }
+  - expect: CP
+    vendor-default: true
+    audit: true
+    note: "single primary, no failover"
+    counterexample: lost writes when the primary restarts
   - { set: { read: replica }, expect: mixed }
 needs:
   - { program: redis-server, debian: redis-server }
