@@ -96,7 +96,8 @@ fn check_overlap(access: Access) {
             { partition: { isolate: n3, mode: reject }, from: 1s, for: 2s }] }",
         "healthy: 2s",
     ];
-    let run = world.scene_of(&light(&phases)).run(&[]);
+    let scene = world.scene_of(&light(&phases));
+    let run = scene.run(&[]);
     assert_eq!(run.exit, 0, "{}{:#?}", run.story(), run.faults());
     run.assert_cuts(2);
     assert_eq!(run.faults().iter().filter(|fault| fault["fault"] == "link").count(), 3);

@@ -113,8 +113,10 @@ impl AttachedNemesis {
         old: &mut Installed,
         is_replaced: bool,
     ) -> anyhow::Result<Findings> {
-        // Two changes may be due within moments. The ruleset between them still has to be tested.
-        if is_replaced || old.closed_before.is_some() {
+        // Two changes may be due within moments. The ruleset between them still has to be tested. So
+        // has one under a link fault, which audit schedules end right after the failover.
+        let is_impaired = !self.rounds.impaired_since(old.active.applied).is_empty();
+        if is_replaced || is_impaired || old.closed_before.is_some() {
             let deadline = self.clock.now() + TEST_LIMIT;
             while !self.is_tested(old.active.applied).await?
                 && !old.testing.is_finished()
