@@ -2,11 +2,14 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
+use splitbrain::backend::access::namespace::NamespaceMachine;
+use splitbrain::backend::attach::keeper::{Keeper, Rules};
 
 use crate::access::on_loopback;
 use crate::foreign::{Access, Foreign};
@@ -203,6 +206,25 @@ fn a_host_without_nfqueue_is_rejected_before_the_run() {
     assert_eq!(run.exit, 254, "{}", run.story());
     assert!(run.stderr.contains("link faults require NFQUEUE"), "{}", run.stderr);
     assert!(!Footprint::of(&namespace, &[]).is_held());
+}
+
+/// Each connection that predates a run on local processes has its own rules.
+#[tokio::test]
+async fn rules_may_exceed_the_size_limit_of_an_argument() {
+    let namespace = Namespace::new();
+    let machine = Arc::new(NamespaceMachine::new("n1".into(), namespace.process()));
+    let keeper = Keeper::claim(machine, "test").await.unwrap();
+    let rule = |port: u16| {
+        format!("-A SPLITBRAIN -i lo -p tcp -s 127.0.0.1 -d 127.0.0.1 --sport {port} -j DROP\n")
+    };
+    let rules: String = (40_000..42_000).map(rule).collect();
+    let ipv4 = format!("*filter\n:SPLITBRAIN - [0:0]\n{rules}COMMIT\n");
+    assert!(ipv4.len() > 128 << 10);
+    let applied = keeper.apply(&Rules { ipv4, ipv6: String::new() }).await;
+    let saved = succeed(&mut namespace.command("iptables-save"));
+    keeper.release().await.unwrap();
+    applied.unwrap();
+    assert_eq!(saved.matches("-j DROP").count(), 2_000);
 }
 
 /// The result of each schedule of `audit --only network`, and the audit's exit code.

@@ -146,8 +146,7 @@ impl Keeper {
         }
         take(&*machine, &self.owner).await?;
         for rules in rules {
-            let rules = [&*rules.ipv4, &*rules.ipv6];
-            call(&*machine, "apply", &self.owner, &rules, b"").await?;
+            apply(&*machine, &self.owner, rules).await?;
         }
         call(&*machine, "beat", &self.owner, &[], b"").await?;
         self.stay(machine);
@@ -211,7 +210,7 @@ impl Keeper {
     /// # Errors
     /// If they are refused; some may be in effect then.
     pub async fn apply(&self, rules: &Rules) -> Result<(), KeeperError> {
-        self.call("apply", &[&rules.ipv4, &rules.ipv6], b"").await.map(drop)
+        apply(&*self.machine(), &self.owner, rules).await
     }
 
     /// What our rules have dropped so far, by link; one without a rule is absent.
@@ -343,6 +342,12 @@ pub(super) async fn sockets(machine: &dyn Machine) -> Result<Vec<Socket>, Keeper
         verb: sockets::COMMAND.join(" "),
         complaint,
     })
+}
+
+async fn apply(machine: &dyn Machine, owner: &str, rules: &Rules) -> Result<(), KeeperError> {
+    let arguments: &[&str] = if rules.ipv6.is_empty() { &[] } else { &["ipv6"] };
+    let input = format!("{}\n#ipv6\n{}", rules.ipv4, rules.ipv6);
+    call(machine, "apply", owner, arguments, input.as_bytes()).await.map(drop)
 }
 
 /// Takes a machine for this owner. Returns the firewalls that it has.

@@ -278,13 +278,15 @@ go-on)
     while is_held; do sleep 0.01; done
     rm "$here/holder-$1"
     ;;
-# IPV4-RULES IPV6-RULES: passes them to iptables-restore and ip6tables-restore.
+# [ipv6]: reads rules for iptables-restore, a line `#ipv6`, and rules for ip6tables-restore. With many
+# connections they would exceed the size limit of an argument.
 apply)
     as_owner
     refused() { fail 5 "$1-restore rejected the rules"; }
-    if [ -n "$2" ]; then printf '%s' "$2" | ip6tables-restore --noflush -w & fi
-    printf '%s' "$1" | iptables-restore --noflush -w || refused iptables
-    [ -z "$2" ] || wait $! || refused ip6tables
+    timeout 20 cat >"$here/rules" || fail 5 "cannot write to $here"
+    if [ $# -gt 0 ]; then sed -n '/^#ipv6$/,$p' "$here/rules" | ip6tables-restore --noflush -w & fi
+    sed '/^#ipv6$/,$d' "$here/rules" | iptables-restore --noflush -w || refused iptables
+    [ $# -eq 0 ] || wait $! || refused ip6tables
     ;;
 # Prints our rules with their counters.
 counters)
