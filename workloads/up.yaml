@@ -3,7 +3,7 @@
 type: register
 operations: { read: 5, write: 3, cas: 2 }
 keys: 5
-writes-per-key: 50
+writes-per-key: auto
 clients: 2
 rate: 20/s
 timeout: 1s
