@@ -137,6 +137,15 @@ fn the_manual_works_and_a_stopped_node_is_rejected() {
     let podman = Podman::start();
     let shell = podman.shell();
     shell.follow(section("## Docker Compose"));
+    // The exporter shares the network of n3, and is now the older of the two.
+    shell.succeed(
+        "pid() { podman inspect --format '{{.State.Pid}}' kv-etcd-3-1; }
+         old=$(pid); kill -KILL $old
+         for _ in $(seq 20); do
+             sleep 1; [ $(pid) != $old ] && splitbrain doctor -t etcd --compose kv >doctor && break
+         done
+         grep kv-etcd-3-1 doctor",
+    );
     shell.rejects("plan register --target etcd --compose vk", "or use one of: kv");
     shell.rejects("plan register --target zookeeper --compose kv", "listens on port 2181");
     shell.rejects(

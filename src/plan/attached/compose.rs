@@ -40,15 +40,19 @@ pub fn nodes(
 ) -> Result<Vec<(String, u16)>, Vec<Rejection>> {
     let (project, services) = split(selection);
     let listed = list(project, socket).map_err(|error| vec![error])?;
-    let container = |listed: Listed| Container {
-        name: listed.name().into(),
-        service: listed.label(SERVICE).unwrap_or(listed.name()).into(),
-        state: (registry.find_container)(socket, listed.name())
-            .map(|(process, _)| running(process)),
-        image: listed.image,
-        command: listed.command,
+    let container = |listed: Listed| {
+        let name = listed.name();
+        Ok(Container {
+            name: name.into(),
+            service: listed.label(SERVICE).unwrap_or(name).into(),
+            state: (registry.find_container)(socket, name).map(|(process, _)| running(process)),
+            has_joined: query(socket, async |engine| engine.joins_network(name).await)?,
+            image: listed.image.clone(),
+            command: listed.command.clone(),
+        })
     };
-    let containers = listed.into_iter().map(container).collect();
+    let containers: Result<Vec<Container>, Rejection> = listed.into_iter().map(container).collect();
+    let containers = containers.map_err(|error| vec![error])?;
     select::nodes(project, services, port, containers)
 }
 
@@ -73,15 +77,26 @@ fn split(selection: &str) -> (&str, Option<&str>) {
     selection.split_once('/').map_or((selection, None), |(project, rest)| (project, Some(rest)))
 }
 
-/// The project's containers, running or not.
-fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> {
+fn query<T>(
+    socket: Option<&Path>,
+    request: impl AsyncFnOnce(&Engine<'_>) -> Result<T, String>,
+) -> Result<T, Rejection> {
     let socket = socket.map_or_else(default_socket, Path::to_path_buf);
-    let failed = |why| Rejection::new(why, "check that `docker ps` works for this user");
+    let failed = |why: String| Rejection::new(why, "check that `docker ps` works for this user");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(format!("cannot start a runtime: {error}")))?;
-    let all = runtime.block_on(async { Engine::new(&socket)?.list(true).await });
+    let response = runtime.block_on(async {
+        let engine = Engine::new(&socket)?;
+        request(&engine).await
+    });
+    response.map_err(failed)
+}
+
+/// The project's containers, running or not.
+fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> {
+    let all = query(socket, async |engine| engine.list(true).await)?;
     let (mut own, others): (Vec<_>, Vec<_>) =
-        all.map_err(failed)?.into_iter().partition(|it| it.label(PROJECT) == Some(project));
+        all.into_iter().partition(|it| it.label(PROJECT) == Some(project));
     own.retain(|it| !it.label(ONE_OFF).is_some_and(|value| value.eq_ignore_ascii_case("true")));
     if !own.is_empty() {
         return Ok(own);
@@ -94,6 +109,7 @@ fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> 
             Vec::from_iter(projects).join(", ")
         ),
     };
+    let socket = socket.map_or_else(default_socket, Path::to_path_buf);
     let message = format!("the engine at {} has no Compose project `{project}`", socket.display());
     Err(Rejection::new(message, advice))
 }
@@ -102,8 +118,6 @@ fn running(process: u32) -> Running {
     let arguments = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
     Running {
         ports: tcp::listening_ports(process),
-        namespace: tcp::namespace(process).unwrap_or_default(),
-        started: tcp::start_time(process).unwrap_or_default(),
         arguments: String::from_utf8_lossy(&arguments).replace('\0', " "),
     }
 }

@@ -26,12 +26,12 @@ pub fn listening_ports(process: u32) -> BTreeSet<u16> {
 
 /// A number that is equal for the processes of one network namespace. Unlike `/proc/PID/ns/net`, it
 /// needs no privileges.
-pub fn namespace(process: u32) -> Option<u64> {
+fn namespace(process: u32) -> Option<u64> {
     fs::metadata(format!("/proc/{process}/net/tcp")).ok().map(|file| file.ino())
 }
 
 /// When a process started, in clock ticks since boot.
-pub fn start_time(process: u32) -> Option<u64> {
+fn start_time(process: u32) -> Option<u64> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
     // Field 22. The name in parentheses is field 2, and may contain anything.
     stat.rsplit_once(')')?.1.split_whitespace().nth(19)?.parse().ok()

@@ -40,6 +40,8 @@ pub struct Container {
     pub image: String,
     /// As configured, with the entrypoint.
     pub command: String,
+    /// Whether it runs in the network namespace of another container (`network_mode: service:NAME`).
+    pub has_joined: bool,
     /// On `Err`, why it cannot be a node.
     pub state: Result<Running, String>,
 }
@@ -48,8 +50,6 @@ pub struct Container {
 pub struct Running {
     /// The ports on which its network namespace listens.
     pub ports: BTreeSet<u16>,
-    pub namespace: u64,
-    pub started: u64,
     /// The command line of its first process.
     pub arguments: String,
 }
@@ -99,7 +99,7 @@ fn named(project: &str, services: &str, port: Option<u16>, containers: &[Contain
 }
 
 fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
-    let candidates = containers.iter().filter(|it| !it.is_proxy() && !it.has_joined(containers));
+    let candidates = containers.iter().filter(|it| !it.is_proxy() && !it.has_joined);
     let (nodes, others): (Vec<_>, Vec<_>) = candidates.partition(|it| it.listens_on(port));
     let Some(first) = nodes.first() else {
         let states: Vec<String> =
@@ -179,13 +179,6 @@ impl Container {
     fn is_proxy(&self) -> bool {
         let mut names = self.program().into_iter().take(2).chain([self.stem(), self.repository()]);
         names.any(|name| PROXIES.contains(&name))
-    }
-
-    /// Whether it runs in the network namespace of another container (`network_mode: service:NAME`).
-    fn has_joined(&self, all: &[Container]) -> bool {
-        let Ok(own) = &self.state else { return false };
-        let mut others = all.iter().filter_map(|it| it.state.as_ref().ok());
-        others.any(|other| other.namespace == own.namespace && other.started < own.started)
     }
 
     fn runs_the_same_as(&self, other: &Container) -> bool {

@@ -1,20 +1,17 @@
-use std::hash::{DefaultHasher, Hash, Hasher};
-
 use super::*;
 
 const PORT: u16 = 2379;
 
 /// A running container with a network namespace of its own.
 fn container(service: &str, image: &str, command: &str, ports: &[u16]) -> Container {
-    let mut hasher = DefaultHasher::new();
-    service.hash(&mut hasher);
     let (ports, arguments) = (ports.iter().copied().collect(), command.to_string());
     Container {
         name: format!("kv-{service}-1"),
         service: service.into(),
         image: image.into(),
         command: command.into(),
-        state: Ok(Running { ports, namespace: hasher.finish(), started: 1, arguments }),
+        has_joined: false,
+        state: Ok(Running { ports, arguments }),
     }
 }
 
@@ -36,11 +33,9 @@ fn select(services: Option<&str>, more: Vec<Container>) -> Result<Vec<String>, S
 
 #[test]
 fn sidecars_are_not_nodes() {
-    let mut exporter = container("exporter", "exporter", "exporter", &[PORT, 9100]);
-    let running = exporter.state.as_mut().unwrap();
-    (running.namespace, running.started) = (etcd("etcd-1").state.unwrap().namespace, 2);
+    let exporter = container("exporter", "exporter", "exporter", &[PORT, 9100]);
     let sidecars = vec![
-        exporter,
+        Container { has_joined: true, ..exporter },
         container("web", "shop", "node server.js", &[80]),
         container("shell", "etcd", "sleep infinity", &[]),
         stopped(container("etcd-init", "etcd", "sh -c 'etcdctl put a b'", &[])),
