@@ -14,8 +14,11 @@ claim:
   says: "CP: a majority orders every transaction"
   vendor: "secondaries can lag unless consistency is BEFORE or AFTER"
 matrix:
-  - { expect: neither, workload: failover, vendor-default: true }
-  - { set: { consistency: BEFORE }, expect: CP, workload: failover, audit: true }
+  # An isolated primary turns read-only and keeps serving reads.
+  - { expect: mixed, workload: failover, vendor-default: true }
+  - { set: { consistency: BEFORE }, expect: CP, workload: failover }
+  # With local reads, a node responds only once it has rejoined, which the audit waits for.
+  - { set: { consistency: BEFORE, read: local }, expect: CP, workload: failover, audit: true }
 # MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
 needs:
   - program: ibd2sdi
