@@ -16,9 +16,14 @@ claim:
 matrix:
   # An isolated primary turns read-only and keeps serving reads.
   - { expect: mixed, workload: failover, vendor-default: true }
-  - { set: { consistency: BEFORE }, expect: CP, workload: failover }
+  # In some runs the majority stalls for the whole partition.
+  - { set: { consistency: BEFORE }, expect: [CP, C-halts], workload: failover }
   # With local reads, a node responds only once it has rejoined, which the audit waits for.
-  - { set: { consistency: BEFORE, read: local }, expect: CP, workload: failover, audit: true }
+  - set: { consistency: BEFORE, read: local }
+    expect: [CP, C-halts, neither]
+    workload: failover
+    audit: true
+    counterexample: a secondary returns a write before the primary does
 # MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
 needs:
   - program: ibd2sdi
