@@ -32,6 +32,18 @@ const ROLES: [&str; 12] = [
     "redirect",
     "moved",
 ];
+/// What only a follower says.
+const FOLLOWS: [&str; 8] = [
+    "not leader",
+    "not the leader",
+    "not primary",
+    "not the primary",
+    "standby",
+    "readonly",
+    "read-only",
+    "read only",
+];
+const REDIRECTS: [&str; 5] = ["301 ", "302 ", "307 ", "308 ", "421 "];
 /// The request did not reach a working server, whatever else the text says.
 const NO_RESPONSE: [&str; 11] = [
     "timed out",
@@ -144,14 +156,32 @@ fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
 /// Whether an error is a conflict or a follower's refusal. A node is a follower only if another one
 /// serves these operations, and if it names a role, redirects, or serves reads but not writes.
 fn is_response(error: &str, another_serves: bool, serves_reads: bool) -> bool {
+    is_conflict(error) || another_serves && is_refusal(error, serves_reads)
+}
+
+pub(crate) fn is_conflict(error: &str) -> bool {
+    mentions(error, &CONFLICTS) || has_status(error, &["409 ", "412 "])
+}
+
+/// Whether an error can be a follower's refusal. `serves_reads`: it is that of a write at a node that
+/// serves reads.
+pub(crate) fn is_refusal(error: &str, serves_reads: bool) -> bool {
+    !mentions(error, &NO_RESPONSE)
+        && (mentions(error, &ROLES) || has_status(error, &REDIRECTS) || serves_reads)
+}
+
+/// Whether an error says outright that the node is a follower.
+pub(crate) fn claims_to_follow(error: &str) -> bool {
+    is_refusal(error, false) && (mentions(error, &FOLLOWS) || has_status(error, &REDIRECTS))
+}
+
+fn mentions(error: &str, words: &[&str]) -> bool {
     let error = error.to_lowercase();
-    let mentions = |words: &[&str]| words.iter().any(|word| error.contains(word));
-    let has_status = |codes: &[&str]| codes.iter().any(|code| error.starts_with(code));
-    if mentions(&CONFLICTS) || has_status(&["409 ", "412 "]) {
-        return true;
-    }
-    let redirects = has_status(&["301 ", "302 ", "307 ", "308 ", "421 "]);
-    another_serves && !mentions(&NO_RESPONSE) && (mentions(&ROLES) || redirects || serves_reads)
+    words.iter().any(|word| error.contains(word))
+}
+
+fn has_status(error: &str, codes: &[&str]) -> bool {
+    codes.iter().any(|code| error.starts_with(code))
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ pub mod limits;
 mod little;
 mod logs;
 mod outcome;
+mod recovery;
 mod regions;
 mod spread;
 mod stale;
@@ -71,6 +72,7 @@ pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
+pub use recovery::RECOVERS;
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};
@@ -120,6 +122,11 @@ pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Sum
     let logs = Logs::open(&folder.nodes(), &folder.log_times());
     let errors = logs::search(target, &exits, &logs);
     judged.findings.extend(crashes::check(target, &exits, &logs));
+    if let Some(recovery) = folder.recovery().context("recovery.json")? {
+        let damage = recovery::damage(&exits, &recorded.faults);
+        let operations = &recorded.reading.history.operations;
+        judged.findings.extend(recovery::check(&recovery, damage, operations));
+    }
     judged.findings.extend(errors.finding().map(|it| weaken(it, judged.incomplete.as_deref())));
     let command = CommandRun::read(folder, &recorded.plan)?;
     let of_command = command.as_ref().map(|command| command.check(&judged.windows));

@@ -15,12 +15,12 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::crashes::CRASH_FREE;
 use super::logs::ERROR_FREE;
-use super::{COMMAND, Held, Purpose, RunData, baseline, regions};
+use super::{COMMAND, Held, Purpose, RECOVERS, RunData, baseline, regions};
 use crate::plan::{Check, expect};
 use crate::support::exit::Exit;
 
 /// Checks on the health of the servers, which no expected verdict excuses.
-const SERVER_CHECKS: [&str; 2] = [CRASH_FREE, ERROR_FREE];
+const SERVER_CHECKS: [&str; 3] = [CRASH_FREE, RECOVERS, ERROR_FREE];
 
 /// Ordered by precedence: one failure outweighs any unknown, and unknown never passes.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -80,7 +80,7 @@ pub struct Reason {
 }
 
 impl Reason {
-    /// Whether it is about a crash or an error in a log.
+    /// Whether it is about a crash, a failure to recover or an error in a log.
     pub fn is_of_server(&self) -> bool {
         self.source == Source::Check && SERVER_CHECKS.contains(&self.name.as_str())
     }
@@ -177,11 +177,13 @@ pub(super) fn by_severity(data: &RunData) -> Vec<&Finding> {
         _ if data.plan.workload.promise.is_some() && is_model(finding) => 0,
         "durable" => 1,
         "convergent" if headline::lost_writes(data, finding).is_some() => 2,
-        "convergent" => 4,
-        "available" => 7,
-        ERROR_FREE => 6,
+        // Replicas that hang do not converge either.
+        RECOVERS => 4,
+        "convergent" => 5,
+        "available" => 8,
+        ERROR_FREE => 7,
         _ if is_model(finding) => 3,
-        _ => 5,
+        _ => 6,
     };
     let mut findings: Vec<&Finding> = data.findings.iter().collect();
     findings.sort_by_key(|finding| rank(finding));

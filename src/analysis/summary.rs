@@ -83,7 +83,7 @@ impl Summary {
         }
     }
 
-    /// The crash or the error in a log that failed the run, whatever was expected of it.
+    /// The crash, the failure to recover or the error in a log that failed the run, whatever was expected of it.
     pub fn server_failure(&self) -> Option<&str> {
         let mut reasons = self.outcome.as_ref()?.reasons.iter();
         let reason =

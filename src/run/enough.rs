@@ -14,6 +14,7 @@ use splitbrain_checkers::availability::{Answered, Class, baseline, bound};
 use splitbrain_checkers::history::{Kind, MISMATCH, Name, Time};
 
 use super::record::Entry;
+use super::recovery::Services;
 
 /// Operations are counted in slices of this length, by the time when they were due.
 const SLICE: Duration = Duration::from_millis(100);
@@ -22,7 +23,10 @@ const SLOW: Duration = Duration::from_millis(200);
 
 /// What the clients of all nodes have seen so far.
 #[derive(Debug, Default)]
-pub struct Seen(Mutex<Counts>);
+pub struct Seen {
+    counts: Mutex<Counts>,
+    pub(super) services: Services,
+}
 
 #[derive(Debug, Default)]
 struct Counts {
@@ -43,9 +47,6 @@ struct Cell {
     slices: Vec<Answered>,
     /// Answers since somebody asked last, and how many of them were slow.
     recent: (usize, usize),
-    /// When the latest operation with a response was due, and the latest without one.
-    last_answered: Option<Time>,
-    last_failed: Option<Time>,
 }
 
 /// What is known of a cut when it has begun.
@@ -77,14 +78,6 @@ impl Seen {
             baseline::at_last(cell.first(slices).iter().enumerate().map(|(i, &n)| (due(i), n)))
         };
         !counts.cells.iter().any(|cell| baseline::is_shaky(at_last(cell)))
-    }
-
-    /// Whether every node serves again what it has ever served: its latest operation of each class was
-    /// due after `healed` and got a response.
-    pub fn has_recovered(&self, healed: Time) -> bool {
-        self.counts().cells.iter().all(|cell| {
-            cell.last_answered.is_none_or(|due| due >= healed && Some(due) > cell.last_failed)
-        })
     }
 
     /// A cut has begun: from here on only what can be judged in it counts.
@@ -131,7 +124,7 @@ impl Seen {
     }
 
     fn counts(&self) -> MutexGuard<'_, Counts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -141,13 +134,9 @@ impl Counts {
         let place = self.cells.iter().position(|cell| cell.class == class && cell.node == *node);
         let place = place.unwrap_or_else(|| {
             let (slices, recent) = (Vec::new(), (0, 0));
-            let (node, last_answered, last_failed) = (node.clone(), None, None);
-            self.cells.push(Cell { node, class, slices, recent, last_answered, last_failed });
+            self.cells.push(Cell { node: node.clone(), class, slices, recent });
             self.cells.len() - 1
         });
-        let cell = &mut self.cells[place];
-        let last = if answer.is_some() { &mut cell.last_answered } else { &mut cell.last_failed };
-        *last = (*last).max(Some(due));
         if let Some(took) = answer {
             let (answers, slow) = &mut self.cells[place].recent;
             *answers += 1;

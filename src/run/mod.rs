@@ -17,7 +17,7 @@ mod log_follower;
 mod pace;
 pub mod record;
 pub(crate) mod recording;
-mod restarts;
+mod recovery;
 #[cfg(test)]
 mod sabotage;
 mod schedule;
@@ -43,10 +43,10 @@ use crate::backend::cluster::monitor::Monitor;
 use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
 use crate::faults::TriggerEvent;
-use crate::plan::{Plan, drivers};
+use crate::plan::{Phase, Plan, drivers};
 use crate::sandbox::{Inside, NodeEntry};
 use crate::store::node_logs::LogFile;
-use crate::store::{Ending, MESSAGES, RunFolder};
+use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
@@ -187,7 +187,6 @@ impl Run<'_> {
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
-        let played = played.and_then(|played| self.record_messages().map(|()| played));
         let closed = backend.close(clock, played.is_ok()).await;
         if inside.is_none() {
             self.sweep(closed.is_ok()).await;
@@ -195,11 +194,6 @@ impl Run<'_> {
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;
         closed.map(|()| ending)
-    }
-
-    fn record_messages(&self) -> Result<(), HarnessFault> {
-        let write = |counts| self.folder.write_json(MESSAGES, &counts);
-        self.driver.messages().map_or(Ok(()), write).map_err(HarnessFault::unwritten)
     }
 
     /// Awaits a step before the timeline. `None` if the run is stopped first.
@@ -231,6 +225,9 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
+            if self.console.is_some() || self.plan.workload.phases.iter().any(Phase::is_fault) {
+                recovery::observe_baseline(self.plan, &session).await;
+            }
             let feed = session.shared.recorder.feed();
             let _sampler = LeaderSampler::start(self.plan, self.folder, Arc::clone(feed), clock)
                 .map_err(no_thread)?;

@@ -13,18 +13,16 @@ use super::enough::Seen;
 use super::final_reads::final_reads;
 use super::pace::Pace;
 use super::schedule::Schedule;
-use super::session::Session;
-use super::{restarts, stopped};
-use crate::plan::{Phase, Plan, Workload};
-use crate::store::Ending;
+use super::session::{Session, is_missing_leader};
+use super::{recovery, stopped};
+use crate::plan::{Phase, Plan, Target, Workload};
+use crate::store::{Ending, MESSAGES};
 use crate::support::duration;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);
-/// How long an audit waits for recovery after an episode, beyond twice the failover allowance.
-const RECOVERED_WITHIN: Duration = Duration::from_secs(30);
 /// How often the pace of the clients is set.
 const PACE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -36,6 +34,7 @@ const LIGHT: f64 = 20.0;
 pub struct Timeline<'a> {
     phases: Vec<Phase>,
     total: Duration,
+    target: &'a Target,
     session: &'a Session,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
@@ -55,14 +54,15 @@ struct Stretch {
 }
 
 impl<'a> Timeline<'a> {
-    pub fn new(plan: &Plan, session: &'a Session) -> Timeline<'a> {
+    pub fn new(plan: &'a Plan, session: &'a Session) -> Timeline<'a> {
         Timeline {
             phases: plan.workload.phases.clone(),
             total: plan.workload.phases.iter().map(Phase::length).sum(),
+            target: &plan.target,
             session,
             began: Instant::now(),
             recovery: match plan.is_audit_schedule() {
-                true => 2 * plan.target.failover_allowance + RECOVERED_WITHIN,
+                true => recovery::allowance(&plan.target),
                 false => Duration::ZERO,
             },
             pace: (Pace::default(), Time::default()),
@@ -92,16 +92,20 @@ impl<'a> Timeline<'a> {
                     };
                     let stretch = Stretch { name: "healthy", least: *length, most: *length + more };
                     let timeout = self.session.shared.workload.timeout;
-                    let healed = self.session.shared.clock.now();
                     let is_well = |seen: &Seen, now| match is_after_fault {
-                        true => seen.has_recovered(healed),
+                        true => seen.services.has_recovered(),
                         false => seen.is_well(timeout, now),
                     };
                     self.wait(stretch, is_well, progress, &stop).await?;
                 }
                 Phase::Faults { .. } => {
                     self.resume();
-                    self.faults((number, phase), progress, &stop).await?;
+                    match self.faults((number, phase), progress, &stop).await {
+                        Err(error) if is_missing_leader(&error) && first_cut < Some(number) => {
+                            return self.end_without_leader(error, progress, &stop).await;
+                        }
+                        played => played?,
+                    }
                 }
                 Phase::Settle { limit } => {
                     self.finish_command(progress, &stop).await?;
@@ -114,24 +118,55 @@ impl<'a> Timeline<'a> {
         }
         self.finish_command(progress, &stop).await?;
         self.end().await?;
-        if *stop.borrow() {
-            return Ok(Ending::Interrupted);
-        }
-        self.report("waiting for restarted nodes", progress);
-        tokio::select! {
-            biased;
-            () = restarts::confirm(self.session) => {}
-            // Every phase has run, whatever the node does now.
-            () = self.session.monitor.crashed() => {}
-            () = stopped(&stop) => return Ok(Ending::Interrupted),
-        }
-        Ok(Ending::Complete)
+        let confirmed = self.confirm_recovery(progress, &stop).await?;
+        Ok(confirmed.map_or(Ending::Interrupted, |_| Ending::Complete))
     }
 
-    /// Waits for the operations in flight and closes the history.
+    /// Waits for the operations in flight and closes the history. Later probes add no messages to its count.
     pub async fn end(&self) -> Result<(), HarnessFault> {
         self.pause().await;
-        self.session.mark("end", Value::Nil)
+        self.session.mark("end", Value::Nil)?;
+        let write = |counts| self.session.folder.write_json(MESSAGES, &counts);
+        let messages = self.session.shared.registers.messages();
+        messages.map_or(Ok(()), write).map_err(HarnessFault::unwritten)
+    }
+
+    /// Whether an outage remains after the wait for recovery. `None` if the run is stopped first.
+    async fn confirm_recovery(
+        &self,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Option<bool>, HarnessFault> {
+        if *stop.borrow() {
+            return Ok(None);
+        }
+        self.report("waiting for recovery", progress);
+        tokio::select! {
+            biased;
+            has_outage = recovery::confirm(self.target, self.session) => has_outage.map(Some),
+            // The history is complete, whatever the node does now.
+            () = self.session.monitor.crashed() => Ok(Some(false)),
+            () = stopped(stop) => Ok(None),
+        }
+    }
+
+    /// Ends a run whose next fault needs a leader. That is a finding if the cluster has not recovered
+    /// from the earlier faults, and otherwise an error.
+    async fn end_without_leader(
+        &self,
+        error: HarnessFault,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Ending, HarnessFault> {
+        self.end().await?;
+        match self.confirm_recovery(progress, stop).await? {
+            Some(true) => {
+                let message = "the next fault needs a leader, but the cluster had none".into();
+                Ok(Ending::Fault { message, log: None })
+            }
+            Some(false) if self.session.monitor.first_crash().is_none() => Err(error),
+            _ => Ok(Ending::Interrupted),
+        }
     }
 
     /// Prolongs the schedule until the command has ended. If `stop` turns true, terminates it.

@@ -7,6 +7,7 @@
 //!   happened
 //! - `triggers.jsonl`: whether and when each `when` and `until` fired
 //! - `exits.json`: crashes and other exits that were not commanded
+//! - `recovery.json`: outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
 //! - `leaders.jsonl`: samples of who leads
 //! - `log-times.jsonl`: when the logs of the nodes grew
@@ -25,6 +26,7 @@ pub(crate) mod command;
 pub(crate) mod exits;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
+pub(crate) mod recovery;
 
 use std::fs;
 use std::io::{self, Write};
@@ -39,6 +41,7 @@ use splitbrain_checkers::partition::Partition;
 use crate::faults::{FaultRecord, TriggerRecord};
 use crate::plan::{Plan, stored};
 use crate::store::exits::Exits;
+use crate::store::recovery::Recovery;
 
 /// The file with a run's plan.
 pub const PLAN: &str = "plan.yaml";
@@ -57,6 +60,7 @@ pub(crate) const AUDIT: &str = "audit.json";
 /// The errors that the server found in a workload's SQL.
 pub(crate) const SQL_ERRORS: &str = "sql-errors.json";
 const EXITS: &str = "exits.json";
+const RECOVERY: &str = "recovery.json";
 const LEADERS: &str = "leaders.jsonl";
 
 /// One request for the leader: a line of `leaders.jsonl`.
@@ -230,6 +234,17 @@ impl RunFolder {
         match self.read_json(EXITS) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Exits::default()),
             read => read,
+        }
+    }
+
+    pub(crate) fn write_recovery(&self, recovery: &Recovery) -> io::Result<()> {
+        self.write_json(RECOVERY, recovery)
+    }
+
+    pub(crate) fn recovery(&self) -> io::Result<Option<Recovery>> {
+        match self.read_json(RECOVERY) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            read => read.map(Some),
         }
     }
 

@@ -48,11 +48,13 @@ pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
 pub(crate) use objects::WARM_UP_BASE;
+pub(crate) use on_cas::MISSING;
 use on_cas::{Built, OnCas};
 #[cfg(test)]
 pub(crate) use on_cas::{Caller, Effect};
 pub use register::REGISTER;
 pub use rehearse::rehearse;
+pub(crate) use steps::is_read_only_transaction;
 
 /// Every data type, in the order of `splitbrain list types`.
 pub static TYPES: &[&DataType] = &[

@@ -27,6 +27,10 @@ pub fn parse(transaction: &Value) -> impl Iterator<Item = Step<'_>> {
     })
 }
 
+pub fn is_read_only_transaction(request: &Request) -> bool {
+    request.f.as_str() == "txn" && parse(&request.value).all(|step| step.is_read)
+}
+
 /// A transaction names its keys in its steps and has none itself.
 fn transaction(steps: Vec<Value>) -> Request {
     Request { f: Function::from_name("txn"), key: Name::default(), value: Value::list(steps) }

@@ -1,6 +1,7 @@
 //! When the cluster, its recipe or the machine fails: no verdict, and a message that says where.
 
 mod crashes;
+mod hangs;
 
 use serde_json::Value;
 

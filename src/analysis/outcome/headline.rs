@@ -5,7 +5,7 @@ use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{ERROR_FREE, Excused, Reason, SERVER_CHECKS, Source, Status, is_model};
-use crate::analysis::{COMMAND, Purpose, RunData};
+use crate::analysis::{COMMAND, Purpose, RECOVERS, RunData};
 use crate::plan::Check;
 use crate::support::text;
 
@@ -74,6 +74,7 @@ fn label(data: &RunData, finding: &Finding) -> String {
     match finding.check.as_str() {
         _ if lost_writes(data, finding).is_some() => "writes lost".into(),
         ERROR_FREE => "error in log".into(),
+        RECOVERS => "no recovery".into(),
         COMMAND => "command failed".into(),
         check if SERVER_CHECKS.contains(&check) => "crash".into(),
         check if is_adjective(data, check) => format!("not {check}"),

@@ -63,11 +63,11 @@ fn verdicts_and_expectations() {
 #[test]
 fn only_an_inconsistent_verdict_excuses_checks_and_none_excuses_a_server() {
     for kind in Kind::ALL {
-        for check in ["convergent", "durable", "set-full", "crash-free", "error-free"] {
+        for check in ["convergent", "durable", "set-full", "crash-free", "recovers", "error-free"] {
             let mut data = expecting(synthetic::consistent(), kind, &[kind]);
             data.findings.push(violated(check));
-            let is_excused =
-                [Kind::AP, Kind::Mixed, Kind::Neither].contains(&kind) && !check.ends_with("-free");
+            let is_excused = [Kind::AP, Kind::Mixed, Kind::Neither].contains(&kind)
+                && !SERVER_CHECKS.contains(&check);
             assert_eq!(status(&data), if is_excused { Pass } else { Fail }, "{kind}, {check}");
         }
     }

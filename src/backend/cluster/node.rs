@@ -19,7 +19,7 @@ use super::{command, files};
 use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
 use crate::plan::Configuration;
-use crate::plan::{Ready, Server};
+use crate::plan::{Ready, ReadyProbe, Server};
 use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
 use crate::store::node_logs::LogFile;
@@ -225,8 +225,21 @@ impl RunningNode {
 
     /// Whether it has a ready check that passes now.
     pub async fn is_ready(&self) -> bool {
-        let Some(ready) = self.recipe().ready else { return false };
-        super::ready::wait(&Ready { within: Duration::ZERO, ..ready }, self).await.is_ok()
+        self.ready_within().is_some() && self.probe_ready().await.is_ok()
+    }
+
+    /// Runs its ready check once, if it has one. The error says why it failed.
+    pub(crate) async fn probe_ready(&self) -> Result<(), String> {
+        let Some(ready) = self.recipe().ready else { return Ok(()) };
+        let probed = super::ready::wait(&Ready { within: Duration::ZERO, ..ready }, self).await;
+        probed.map_err(|error| match error {
+            HarnessFault::NeverReady { reason, .. } => reason,
+            other => other.to_string(),
+        })
+    }
+
+    pub(crate) fn has_ready_command(&self) -> bool {
+        self.recipe().ready.is_some_and(|ready| matches!(ready.probe, ReadyProbe::Command(_)))
     }
 
     /// The bytes of the server's log since it last started.

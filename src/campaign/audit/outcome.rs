@@ -108,7 +108,7 @@ fn reasons_of(result: &ScheduleResult) -> Vec<Reason> {
     of_run().filter(|reason| reason.source != Source::Verdict).cloned().chain(gap).collect()
 }
 
-/// No expected verdict excuses a crash, a logged error, a violation of `durable`, a limit or an
+/// No expected verdict excuses a crash, a failure to recover, a logged error, a violation of `durable`, a limit or an
 /// unverified fault.
 fn excuses(expected: Kind, observed: Kind, reason: &Reason) -> bool {
     let implies_it = match expected {

@@ -10,7 +10,7 @@ use splitbrain_checkers::finding::Validity;
 
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use crate::analysis::{
-    CRASH_FREE, Held, LeaderSpan, Outcome, Reason, RunData, Source, Status, faults_of,
+    CRASH_FREE, Held, LeaderSpan, Outcome, RECOVERS, Reason, RunData, Source, Status, faults_of,
 };
 use crate::support::text;
 
@@ -65,6 +65,7 @@ pub enum Anomaly {
     InvariantViolated,
     NotConvergent,
     Crash,
+    NoRecovery,
     LoggedError,
 }
 
@@ -77,6 +78,7 @@ impl Anomaly {
             Anomaly::InvariantViolated => "a violated invariant",
             Anomaly::NotConvergent => "not convergent",
             Anomaly::Crash => "a crash",
+            Anomaly::NoRecovery => "no recovery",
             Anomaly::LoggedError => "a logged error",
         }
     }
@@ -295,6 +297,7 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
     let staleness = data.promises.as_ref().and_then(|promises| promises.measured());
     match reason.name.as_str() {
         CRASH_FREE => Anomaly::Crash,
+        RECOVERS => Anomaly::NoRecovery,
         _ if reason.is_of_server() => Anomaly::LoggedError,
         "linearizable" if staleness.is_some_and(|reads| reads.stale > 0) => Anomaly::StaleReads,
         "linearizable" => Anomaly::NotLinearizable,

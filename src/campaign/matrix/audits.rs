@@ -110,7 +110,9 @@ impl Row {
         let may_violate = self.labels.counterexample.is_some()
             || !self.expected.iter().all(|expected| is_consistent(*expected));
         self.audits.iter().any(|audit| {
-            audit.anomalies().any(|it| matches!(it, Anomaly::Crash | Anomaly::LoggedError))
+            audit
+                .anomalies()
+                .any(|it| matches!(it, Anomaly::Crash | Anomaly::NoRecovery | Anomaly::LoggedError))
                 || audit.cap().is_some_and(|cap| !self.expected.contains(&cap.into()))
                 || audit.has_violation() && !may_violate
         })

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures::future::join_all;
 use splitbrain_checkers::history::{Kind, Time};
 use splitbrain_targets::driver::Node;
 use tokio::runtime::{Builder, LocalOptions};
@@ -129,6 +130,9 @@ impl Beside {
                 }
                 Command::KeepsKeysApart(reply) => {
                     let _ = reply.send(self.keeps_keys_apart().await);
+                }
+                Command::Probe(probes, reply) => {
+                    let _ = reply.send(join_all(probes.into_iter().map(|it| self.probe(it))).await);
                 }
                 Command::Ask(requests, reply) => {
                     let _ = reply.send(self.ask_each(requests).await);

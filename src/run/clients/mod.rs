@@ -4,10 +4,12 @@
 //! - `beside`: the thread beside the node, on which they run
 //! - `probe`: readiness checks before the workload
 //! - `process`: one logical process, from its invocation to its completion
+//! - `service`: probes for recovery after the workload
 
 mod beside;
 mod probe;
 mod process;
+mod service;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,9 +21,11 @@ use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome,
 use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
 
+pub(super) use self::service::Probe;
 use super::enough::Seen;
 use super::pace::Pace;
 use super::record::Recorder;
+use super::recovery::Response;
 use crate::plan::Workload;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -91,6 +95,8 @@ enum Command {
     Drain(oneshot::Sender<()>),
     /// Look for warm-up data under a key that was never written.
     KeepsKeysApart(oneshot::Sender<Result<(), String>>),
+    /// Send these at once, unrecorded.
+    Probe(Vec<Probe>, oneshot::Sender<Vec<Response>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
 }
@@ -144,6 +150,13 @@ impl NodeClients {
     /// Call after the warm-up. Fails if the target stores all keys in one object.
     pub(super) async fn keeps_keys_apart(&self) -> Result<(), String> {
         self.call(Command::KeepsKeysApart).await?
+    }
+
+    /// Returns the responses in the order of the probes.
+    pub(super) async fn probe(&self, probes: Vec<Probe>) -> Vec<Response> {
+        let count = probes.len();
+        let responses = self.call(|reply| Command::Probe(probes, reply)).await;
+        responses.unwrap_or_else(|error| vec![Response::Failed(error); count])
     }
 
     async fn call<T>(

@@ -17,6 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::beside::Beside;
 use crate::run::record::Entry;
+use crate::run::recovery::{Response, service_of};
 use crate::support::error::HarnessFault;
 
 /// Final reads in flight at a time, per node.
@@ -65,8 +66,12 @@ impl Beside {
         if recorded {
             self.record(entry.clone());
         }
+        let start = self.shared.clock.now();
         let reply = self.ask(&self.shared.driver, process, request).await;
         let (mut kind, value, error) = completion(request, reply);
+        let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
+        let (services, during) = (&self.shared.tally.seen.services, start..self.shared.clock.now());
+        services.observe(&self.node.name, service_of(request), during, response);
         if kind == Kind::Fail && self.shared.workload.data_type.lapses.contains(&request.f.as_str())
         {
             kind = Kind::Info;

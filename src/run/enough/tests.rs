@@ -172,14 +172,3 @@ fn answers_are_slow_if_more_than_a_tenth_of_them_is_at_one_node() {
     assert!(run.seen.take_slowness());
     assert!(!run.seen.take_slowness());
 }
-
-#[test]
-fn a_cluster_has_recovered_when_every_node_responds_after_the_heal() {
-    let mut run = Run::default();
-    run.load((0, 1000), |_, _| Some(1));
-    assert!(!run.seen.has_recovered(ms(1000)));
-    run.load((1000, 2000), |node, at| (node == "n1" || at < 1500).then_some(1));
-    assert!(!run.seen.has_recovered(ms(1000)));
-    run.load((2000, 2100), |_, _| Some(1));
-    assert!(run.seen.has_recovered(ms(1000)));
-}

@@ -35,6 +35,7 @@ use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
 use order::Steps;
+pub(super) use roles::is_missing_leader;
 
 pub(crate) struct Session {
     pub folder: RunFolder,
@@ -152,6 +153,7 @@ impl Session {
         // The fault strikes at some point during the injection, so keys retire on both sides.
         self.shared.objects.seal();
         let commanded = self.shared.clock.now();
+        self.shared.tally.seen.services.faults_changed(commanded);
         let ongoing = kind.inject(context).await.map_err(|error| failed(&name, error))?;
         // A one-off command has its effect while it runs.
         let is_one_off = kind.is_command() && kind.is_brief(&options);
@@ -254,6 +256,7 @@ impl Session {
         let (evidence, effect) =
             ongoing.heal().await.map_err(|error| self.not_healed(kind, &record, error))?;
         self.monitor.healed(injection);
+        self.shared.tally.seen.services.faults_changed(self.shared.clock.now());
         if !has_own_record {
             return Ok(());
         }

@@ -15,6 +15,12 @@ const PRIMARY_WITHIN: Duration = Duration::from_secs(10);
 /// The same when the leader is only recorded.
 const LEADER_WITHIN: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(100);
+const NO_PRIMARY: &str = "a fault targets the primary or a replica, but no primary was found";
+
+/// Whether this is the error of [`Session::primary`].
+pub fn is_missing_leader(error: &HarnessFault) -> bool {
+    matches!(error, HarnessFault::Sandbox(message) if message.starts_with(NO_PRIMARY))
+}
 
 impl Session {
     /// The current leader.
@@ -31,8 +37,7 @@ impl Session {
             };
             if Instant::now() >= deadline {
                 return Err(HarnessFault::Sandbox(format!(
-                    "a fault targets the primary or a replica, but no primary was found \
-                     within {PRIMARY_WITHIN:?}: {reason}"
+                    "{NO_PRIMARY} within {PRIMARY_WITHIN:?}: {reason}"
                 )));
             }
             sleep(RETRY).await;

@@ -1,4 +1,4 @@
-//! After the last phase: did every node that a fault brought down come back?
+//! Did every node that a fault brought down come back?
 
 use std::time::Duration;
 
@@ -6,17 +6,15 @@ use futures::future::join_all;
 use splitbrain_checkers::history::{Name, Time};
 use tokio::time::{sleep, sleep_until};
 
-use super::clients::NodeClients;
-use super::session::Session;
+use super::{BACK_WITHIN, PAUSE};
 use crate::backend::cluster::monitor::{Monitor, Restart, damaged};
+use crate::run::clients::NodeClients;
+use crate::run::session::Session;
 use crate::store::exits::{Cause, Exit, Reason};
 use crate::support::text;
 
-/// How long after the last heal a node has to be back, unless its ready check allows more.
-const BACK_WITHIN: Duration = Duration::from_secs(30);
 /// The run does not end sooner after a restart, so that a crash on startup is seen.
 const SHORTEST_UPTIME: Duration = Duration::from_secs(2);
-const PAUSE: Duration = Duration::from_millis(250);
 
 /// Waits for the nodes at which no client has had a response since their restart, and records
 /// those that do not come back.
@@ -59,9 +57,15 @@ fn cause(damage: Option<Reason>, has_lost_nodes: bool, is_overloaded: bool) -> C
 }
 
 /// Whether its failure is on record already.
-fn is_given_up(monitor: &Monitor, node: &Name) -> bool {
+pub fn is_given_up(monitor: &Monitor, node: &Name) -> bool {
     let is_final = |exit: &Exit| exit.node == *node && matches!(exit.cause, Cause::Unclear(_));
     monitor.exits().exits.iter().any(is_final)
+}
+
+/// Whether it stays down after an injected corruption, as a correct server may.
+pub fn is_lost(monitor: &Monitor, node: &Name) -> bool {
+    let has_exited = || monitor.exits().exits.iter().any(|exit| exit.node == *node);
+    is_corrupted(monitor, node) && (has_exited() || monitor.unconfirmed_restart(node).is_some())
 }
 
 fn is_corrupted(monitor: &Monitor, node: &Name) -> bool {

@@ -1,0 +1,95 @@
+use std::time::Duration;
+
+use splitbrain_checkers::history::Time;
+use splitbrain_checkers::notation;
+use splitbrain_checkers::partition::Pulse;
+
+use super::Extent::{Cluster, Node, Refusal};
+use super::Service::{Reads, Ready, ReplicaReads, Writes};
+use super::*;
+use crate::store::exits::Excuse;
+
+fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {
+    let at = |seconds: u64| Time(seconds * 1_000_000_000);
+    let outage = |&(node, service, extent): &(&str, Service, Extent)| Outage {
+        node: node.into(),
+        service,
+        last_served: at(3),
+        since: at(10),
+        asked: Duration::from_millis(41_300),
+        failures: 60,
+        error: "timed out".into(),
+        extent,
+    };
+    Recovery {
+        healed: at(10),
+        ended: at(52),
+        pulse: Pulse { wanted: 4_200, kept: 4_190, idle_percent: Some(80) },
+        new_client_was_served: false,
+        outages: outages.iter().map(outage).collect(),
+    }
+}
+
+#[test]
+fn the_counterexample_names_the_node_the_service_and_the_evidence() {
+    let hung = recovery(&[("n2", Reads, Node), ("n2", Writes, Node), ("n2", Ready, Node)]);
+    let mut operations =
+        notation::history("0 read 1 0..1 \n 0 read 1 2..3 \n 0 read 1 4..").operations;
+    operations.iter_mut().for_each(|operation| operation.node = Some("n2".into()));
+    let finding = check(&hung, None, &operations).unwrap();
+    assert_eq!(finding.summary, "n2 stopped serving reads and writes and did not recover");
+    let witness = finding.validity.witness().unwrap();
+    assert_eq!(
+        witness.sentence,
+        "n2 stopped serving reads and writes. The last success was at 3.000 s and the last heal at \
+         10.000 s. After both, 120 requests failed in 41.3 s (most common error: timed out)"
+    );
+    assert_eq!(witness.operations, operations[1..]);
+}
+
+#[test]
+fn the_widest_outage_is_named() {
+    let named = |outages: &[(&str, Service, Extent)]| {
+        let finding = check(&recovery(outages), None, &[]).unwrap();
+        assert!(finding.validity.is_invalid(), "{finding:?}");
+        finding.summary.replace(" and did not recover", "")
+    };
+    let writes = [("n1", Writes, Cluster), ("n2", Reads, Node), ("n2", Writes, Cluster)];
+    assert_eq!(named(&writes), "the cluster stopped serving writes");
+    let followers = [("n2", ReplicaReads, Node), ("n3", ReplicaReads, Node)];
+    assert_eq!(named(&followers), "n2 and n3 stopped serving replica reads");
+    let probe = [("n1", Writes, Refusal), ("n3", Ready, Node)];
+    assert_eq!(named(&probe), "n3 stopped passing ready probes");
+    assert_eq!(check(&recovery(&[]), None, &[]), None);
+}
+
+#[test]
+fn an_outage_with_another_explanation_is_unknown() {
+    let hung = recovery(&[("n2", Writes, Node)]);
+    let busy = Pulse { idle_percent: Some(0), ..hung.pulse };
+    let late = Pulse { kept: 2_000, ..hung.pulse };
+    for (recovery, damage, explanation) in [
+        (Recovery { pulse: busy, ..hung.clone() }, None, "overloaded"),
+        (Recovery { pulse: late, ..hung.clone() }, None, "overloaded"),
+        (Recovery { new_client_was_served: true, ..hung.clone() }, None, "A new client"),
+        (recovery(&[("n2", Writes, Refusal)]), None, "as a follower"),
+        (hung.clone(), Some(Reason::Wipe), "an operator after a wipe"),
+    ] {
+        let finding = check(&recovery, damage, &[]).unwrap();
+        let Validity::Unknown { reason } = finding.validity else { panic!("{explanation}") };
+        assert!(reason.starts_with("n2 stopped serving writes. "), "{reason}");
+        assert!(reason.contains(explanation), "{reason}");
+    }
+}
+
+#[test]
+fn only_faults_beyond_the_fault_model_are_damage() {
+    let damage_by = |reason| {
+        let excuse = Excuse { node: "n1".into(), reason, from: Time(0), to: Some(Time(1)) };
+        damage(&Exits { excuses: vec![excuse], ..Exits::default() }, &[])
+    };
+    for reason in [Reason::DiskError, Reason::Corruption, Reason::Command] {
+        assert_eq!(damage_by(reason), Some(reason));
+    }
+    assert_eq!([Reason::MemoryShortage, Reason::Removal].map(damage_by), [None, None]);
+}

@@ -1,0 +1,252 @@
+//! After the last phase: did every node come back, and does it serve what it served before the faults?
+//!
+//! - `restarts`: the wait for restarted nodes, for `crash-free`
+//! - `services`: which node serves what, according to clients and probes
+//! - `ready`: when a failing `ready` probe shows an outage
+//! - `separate`: the driver for the last probes
+//!
+//! The probes follow the end of the history, so no checker sees them. Outages that remain go to
+//! `recovery.json`, where `recovers` judges them.
+
+mod ready;
+mod restarts;
+mod separate;
+mod services;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::Driver;
+use tokio::time::{Instant, sleep};
+
+pub use self::services::{Response, Services, service_of};
+use super::clients::{NodeClients, Probe};
+use super::session::Session;
+use crate::backend::cluster::RunningNode;
+use crate::plan::{Phase, Plan, Target};
+use crate::store::recovery::{Outage, Recovery, Service};
+use crate::support::error::HarnessFault;
+use separate::Separate;
+
+/// How long a node has at least to come back after the last heal.
+const BACK_WITHIN: Duration = Duration::from_secs(30);
+/// The pause between two probes of a node.
+const PAUSE: Duration = Duration::from_millis(250);
+/// For how long, and how often at least, a separate driver repeats the probes after the deadline.
+const LAST_PROBES: (Duration, usize) = (Duration::from_secs(5), 3);
+
+/// How long a cluster may take to serve again after a heal.
+pub fn allowance(target: &Target) -> Duration {
+    2 * target.failover_allowance + BACK_WITHIN
+}
+
+/// Probes the services that the workload does not use. Clients that are routed to the leader cannot see a
+/// follower that never rejoins. Call before the first fault.
+pub async fn observe_baseline(plan: &Plan, session: &Session) {
+    let (workload, watch) = (&plan.workload, Watch { target: &plan.target, session });
+    if plan.target.is_attached() {
+        return;
+    }
+    let now = session.shared.clock.now();
+    for node in session.nodes.iter().filter(|node| watch.ready_within(node).is_some()) {
+        // The run has started, so the probe has passed.
+        watch.services().observe(node, Service::Ready, now..now, Response::Served);
+    }
+    // An external driver needs to know replica reads only for `settle`.
+    let is_supported =
+        plan.target.driver != "external" || workload.phases.iter().any(Phase::is_settle);
+    if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
+        let each = session.nodes.iter().map(|node| (node.clone(), Service::ReplicaReads));
+        watch.probe(each.collect(), &[], None).await;
+    }
+}
+
+/// Waits until every node has recovered or the deadline has passed. Returns whether it recorded an outage.
+///
+/// # Errors
+/// If the record cannot be written.
+pub async fn confirm(target: &Target, session: &Session) -> Result<bool, HarnessFault> {
+    restarts::confirm(session).await;
+    let watch = Watch { target, session };
+    let is_decided = session.monitor.first_crash().is_some()
+        || session.nodes.iter().any(|node| restarts::is_given_up(&session.monitor, node));
+    if target.is_attached() || !watch.services().had_fault() || is_decided {
+        return Ok(false);
+    }
+    let Some(recovery) = watch.unrecovered().await else { return Ok(false) };
+    session.folder.write_recovery(&recovery).map_err(HarnessFault::unwritten)?;
+    Ok(true)
+}
+
+struct Watch<'a> {
+    target: &'a Target,
+    session: &'a Session,
+}
+
+impl Watch<'_> {
+    async fn unrecovered(&self) -> Option<Recovery> {
+        let Session { shared, heart, monitor, .. } = self.session;
+        let mut overdue = self.outages();
+        overdue.retain(|outage| self.is_overdue(outage));
+        let mut remaining = self.wait().await;
+        if !remaining.is_empty() {
+            overdue = remaining;
+            remaining = self.probe_separately().await;
+        }
+        let new_client_was_served = remaining.is_empty();
+        let outages = if new_client_was_served { overdue } else { remaining };
+        let (since, ended) = (outages.iter().map(|outage| outage.since).min()?, shared.clock.now());
+        let (healed, pulse) = (monitor.last_heal(), heart.between(since, ended));
+        Some(Recovery { healed, ended, pulse, new_client_was_served, outages })
+    }
+
+    /// Probes until there is no outage or all are overdue, and returns them.
+    async fn wait(&self) -> Vec<Outage> {
+        // A node may hang while the run waits for another, so a wait is followed by a second pass.
+        for _ in 0..2 {
+            self.services().start_epoch(self.session.shared.clock.now());
+            let (mut outages, mut has_waited) = (self.outages(), false);
+            while !outages.is_empty() {
+                outages = self.probe_again(&outages, None).await;
+                if !outages.is_empty() {
+                    if outages.iter().all(|outage| self.is_overdue(outage)) {
+                        return outages;
+                    }
+                    has_waited = true;
+                    sleep(PAUSE).await;
+                }
+            }
+            if !has_waited {
+                break;
+            }
+        }
+        Vec::new()
+    }
+
+    /// Returns the overdue outages that a separate driver sees too.
+    async fn probe_separately(&self) -> Vec<Outage> {
+        let driver = Separate::start(self.target, &self.session.shared.cluster);
+        let (end, mut rounds) = (Instant::now() + LAST_PROBES.0, 0);
+        let mut outages = self.outages();
+        while !outages.is_empty() && (Instant::now() < end || rounds < LAST_PROBES.1) {
+            sleep(PAUSE).await;
+            outages = self.probe_again(&outages, driver.as_ref()).await;
+            rounds += 1;
+        }
+        outages.retain(|outage| self.is_overdue(outage));
+        outages
+    }
+
+    /// Probes the outages once, and returns those that remain.
+    async fn probe_again(
+        &self,
+        outages: &[Outage],
+        driver: Option<&Arc<dyn Driver>>,
+    ) -> Vec<Outage> {
+        let mut probes = BTreeSet::new();
+        let failing: Vec<&Outage> = outages.iter().filter(|outage| outage.failures > 0).collect();
+        // A former follower may have taken over.
+        for service in failing.iter().map(|outage| outage.service) {
+            probes.extend(self.services().lacking(service).into_iter().map(|node| (node, service)));
+        }
+        probes.extend(outages.iter().map(|outage| (outage.node.clone(), outage.service)));
+        self.probe(probes, &failing, driver).await;
+        self.outages()
+    }
+
+    /// Sends all probes at once and records their responses.
+    async fn probe(
+        &self,
+        probes: BTreeSet<(Name, Service)>,
+        failing: &[&Outage],
+        driver: Option<&Arc<dyn Driver>>,
+    ) {
+        let (clock, probes) = (self.session.shared.clock, &probes);
+        // An outage may be limited to the workload's keys. The warm-up of SQL only reads.
+        let spares_data = !failing.iter().any(|outage| outage.service == Service::Writes)
+            && !self.target.warm_up.is_zero()
+            && self.target.extras().sql.is_none();
+        let probe = |service| Probe { service, spares_data, driver: driver.cloned() };
+        let of_node = async |clients: &NodeClients| {
+            let wanted = probes.iter().filter(|(node, _)| *node == clients.node);
+            let (ready, others): (Vec<Service>, Vec<Service>) =
+                wanted.map(|(_, service)| *service).partition(|it| *it == Service::Ready);
+            let (of_ready, of_others) = tokio::join!(
+                join_all(ready.iter().map(|_| self.probe_ready(&clients.node))),
+                clients.probe(others.iter().copied().map(probe).collect()),
+            );
+            let services = ready.into_iter().chain(others);
+            services.zip(of_ready.into_iter().chain(of_others)).collect::<Vec<_>>()
+        };
+        let start = clock.now();
+        let responses = join_all(self.session.clients.iter().map(|it| of_node(it))).await;
+        let end = clock.now();
+        for (clients, responses) in self.session.clients.iter().zip(responses) {
+            for (service, response) in responses {
+                self.services().observe(&clients.node, service, start..end, response);
+            }
+        }
+    }
+
+    async fn probe_ready(&self, node: &Name) -> Response {
+        match self.node(node) {
+            Some(node) => {
+                node.probe_ready().await.map_or_else(Response::Failed, |()| Response::Served)
+            }
+            None => Response::NoEffect,
+        }
+    }
+
+    /// The outages, without those that an injected corruption or a change of roles explains.
+    fn outages(&self) -> Vec<Outage> {
+        let Session { monitor, nodes, .. } = self.session;
+        let mut outages = self.services().outages();
+        let is_failing_probe = |it: &Outage| it.service == Service::Ready && it.failures > 0;
+        let failing = outages.iter().filter(|outage| is_failing_probe(outage)).count();
+        if failing > 0 {
+            let probes = ready::Probes {
+                nodes: nodes.iter().filter(|node| self.ready_within(node).is_some()).count(),
+                failing,
+                leaders: &self.leaders(),
+                first_node: &nodes[0],
+            };
+            outages.retain(|outage| {
+                let is_command = self.node(&outage.node).is_some_and(|it| it.has_ready_command());
+                !is_failing_probe(outage) || probes.show_outage_of(&outage.node, is_command)
+            });
+        }
+        // The probes of other nodes may count the one that is down.
+        let lost: Vec<&Name> = nodes.iter().filter(|it| restarts::is_lost(monitor, it)).collect();
+        outages.retain(|outage| {
+            lost.is_empty() || outage.service != Service::Ready && !lost.contains(&&outage.node)
+        });
+        outages
+    }
+
+    /// The nodes that have led, in the order in which they first did.
+    fn leaders(&self) -> Vec<Name> {
+        let (samples, mut seen) = (self.session.folder.leaders(), BTreeSet::new());
+        let leaders = samples.unwrap_or_default().into_iter().filter_map(|sample| sample.leader);
+        leaders.filter(|leader| seen.insert(leader.clone())).collect()
+    }
+
+    fn is_overdue(&self, outage: &Outage) -> bool {
+        let ready_within = self.ready_within(&outage.node).unwrap_or_default();
+        outage.asked >= allowance(self.target).max(ready_within)
+    }
+
+    fn ready_within(&self, node: &Name) -> Option<Duration> {
+        self.node(node)?.ready_within()
+    }
+
+    fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {
+        self.session.handles.node(name)
+    }
+
+    fn services(&self) -> &Services {
+        &self.session.shared.tally.seen.services
+    }
+}

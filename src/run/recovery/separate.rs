@@ -1,0 +1,52 @@
+//! A second instance of the target's driver. Clients of one instance may share a connection pool or an
+//! external process, so a new client is not enough to rule out a stuck one.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
+
+use crate::plan::{Target, drivers};
+
+pub struct Separate {
+    driver: Arc<dyn Driver>,
+    /// With its own directory for logs, which would otherwise replace those of the first instance.
+    cluster: Cluster,
+}
+
+impl Separate {
+    /// `None` for SQL, whose clients share nothing, and for Maelstrom, whose client IDs must be unique.
+    pub fn start(target: &Target, cluster: &Cluster) -> Option<Arc<dyn Driver>> {
+        if target.extras().sql.is_some() || target.is_maelstrom() {
+            return None;
+        }
+        let mut cluster = cluster.clone();
+        cluster.surroundings.logs = cluster.surroundings.logs.map(|logs| logs.join("recovery"));
+        Some(Arc::new(Separate { driver: drivers::driver(target).ok()?, cluster }))
+    }
+}
+
+#[async_trait]
+impl Driver for Separate {
+    async fn connect(&self, _: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
+        self.driver.connect(&self.cluster, node).await
+    }
+
+    async fn connect_for(
+        &self,
+        data_type: &str,
+        _: &Cluster,
+        node: &Node,
+    ) -> Result<Box<dyn Client>, String> {
+        self.driver.connect_for(data_type, &self.cluster, node).await
+    }
+
+    async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
+        self.driver.primary(&self.cluster).await
+    }
+
+    fn types(&self) -> Vec<&str> {
+        self.driver.types()
+    }
+}

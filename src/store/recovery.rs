@@ -1,0 +1,78 @@
+//! `recovery.json`: the outages that outlasted the deadline after the last heal.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::Pulse;
+
+/// The content of the file. A run in which every node recovered has none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recovery {
+    /// The last heal.
+    pub healed: Time,
+    /// When the probes stopped.
+    pub ended: Time,
+    /// The load on the machine from the first failure after the heal until `ended`.
+    pub pulse: Pulse,
+    /// Whether all the outages ended after the deadline, once a new client sent requests.
+    pub new_client_was_served: bool,
+    pub outages: Vec<Outage>,
+}
+
+/// A service that a node provided before the faults, and not since `last_served`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outage {
+    pub node: Name,
+    pub service: Service,
+    pub last_served: Time,
+    /// The first failure after both `last_served` and the last heal.
+    pub since: Time,
+    /// For how long requests were sent since then. A pause of the clients does not count.
+    pub asked: Duration,
+    pub failures: usize,
+    /// The most common error.
+    pub error: String,
+    pub extent: Extent,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Service {
+    Reads,
+    Writes,
+    ReplicaReads,
+    /// The recipe's `ready` probe.
+    Ready,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Extent {
+    /// No node provides the service.
+    Cluster,
+    /// Another node provides it.
+    Node,
+    /// Another node provides it, and this one refuses as a follower. No node did so before the faults.
+    Refusal,
+}
+
+impl Service {
+    /// Whether the workload's clients use it.
+    pub fn is_of_clients(self) -> bool {
+        matches!(self, Service::Reads | Service::Writes)
+    }
+}
+
+/// In the plural: `reads`, `ready probes`.
+impl fmt::Display for Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Service::Reads => "reads",
+            Service::Writes => "writes",
+            Service::ReplicaReads => "replica reads",
+            Service::Ready => "ready probes",
+        })
+    }
+}

@@ -1,0 +1,112 @@
+//! A node or a cluster that never serves again is a finding. One that recovers late or fails over is not.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::scene::{Scene, Started, text};
+use crate::support::splitbrain;
+
+const PAUSE: &str = "{ pause: n2, for: 500ms }";
+
+/// Runs the store of hangs.py with this bug. `phases` follow a healthy second.
+fn run(scene: &Scene, bug: &str, phases: &[&str]) -> Started {
+    let (script, data) =
+        (scene.file("hangs.py", include_str!("hangs.py")), scene.path().join("data"));
+    fs::create_dir(&data).unwrap();
+    let target = format!(
+        r#"driver: http
+nodes: 3
+failover-allowance: 100ms
+warm-up: 200ms
+start: exec python3 {script} {{ip}} {data} {bug}
+ready: {{ http: "http://{{ip}}:8000/ready", contains: ready, within: 30s }}
+http:
+  port: 8000
+  read: {{ method: GET, url: "http://{{address}}/{{key}}", missing: 404 }}
+  write: {{ method: PUT, url: "http://{{address}}/{{key}}", body: "{{value}}", fail: [503] }}
+  primary: {{ method: GET, url: "http://{{address}}/leader", pointer: /leader }}
+"#,
+        data = data.display()
+    );
+    let workload = format!(
+        "type: register\noperations: {{ read: 1, write: 1 }}\nclients: 1\nrate: 20/s\ntimeout: 1s\n\
+         check: [linearizable]\nphases: [healthy: 1s, {}]\n",
+        phases.join(", ")
+    );
+    let files = [scene.file("short.yaml", &workload), scene.file("mine.yaml", &target)];
+    scene.start(&["run", &files[0], "--target", &files[1]])
+}
+
+#[test]
+fn a_late_recovery_and_a_failover_pass() {
+    for bug in ["late", "failover"] {
+        let scene = Scene::new();
+        let mut run = run(&scene, bug, &[PAUSE, "healthy: 500ms"]);
+        assert_eq!(run.end(), 0, "{bug}: {}{}", run.stdout(), run.stderr());
+        assert!(!run.run().join("recovery.json").exists() && !run.stdout().contains("recovers"));
+    }
+}
+
+/// The stored load of the machine decides between violated and unknown, so the test sets it.
+#[track_caller]
+fn assert_is_found(bug: &str, phases: &[&str], outage: &str) {
+    let scene = Scene::new();
+    let mut run = run(&scene, bug, phases);
+    let (exit, folder, said) = (run.end(), run.run(), run.stdout());
+    assert_eq!(exit, if said.contains("overloaded") { 2 } else { 1 }, "{said}{}", run.stderr());
+    scene.assert_nothing_is_left();
+    let report = || splitbrain().arg("report").arg(&folder).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&report().stdout), said);
+    let file = folder.join("recovery.json");
+    let mut recovery: Value = serde_json::from_str(&text(&file)).unwrap();
+    for (idle, exit) in [(0, 2), (90, 1)] {
+        recovery["pulse"] = json!({ "wanted": 100, "kept": 100, "idle_percent": idle });
+        fs::write(&file, recovery.to_string()).unwrap();
+        assert_eq!(report().status.code(), Some(exit), "{said}");
+    }
+    for file in ["summary.json", "findings.json", "junit.xml", "report.html"] {
+        assert!(text(&folder.join(file)).contains(outage), "{file}: {said}");
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_node_that_hangs_at_the_last_heal_is_found() {
+    assert_is_found("hang", &[PAUSE], "n2 stopped serving reads and writes");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_node_that_serves_briefly_and_then_hangs_is_found() {
+    assert_is_found("relapse", &[PAUSE, "healthy: 2s"], "n2 stopped serving reads and writes");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_cluster_that_serves_only_reads_is_found() {
+    assert_is_found("no-writes", &[PAUSE, "healthy: 1s"], "the cluster stopped serving writes");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_follower_that_only_its_ready_probe_shows_is_found() {
+    assert_is_found("unready", &[PAUSE, "healthy: 1s"], "n2 stopped passing ready probes");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_cluster_without_a_leader_for_the_next_fault_is_found() {
+    let phases = [PAUSE, "healthy: 1s", "{ pause: primary, for: 1s }"];
+    assert_is_found("leaderless", &phases, "the cluster stopped serving writes");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_hang_after_a_custom_fault_is_unknown() {
+    let scene = Scene::new();
+    let custom = "{ run: \"true\", undo: \"true\", node: n1, for: 200ms }";
+    let mut run = run(&scene, "hang", &[custom, PAUSE]);
+    assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
+    assert!(text(&run.run().join("findings.json")).contains("may need an operator"));
+}
