@@ -328,6 +328,9 @@ impl fmt::Display for Operation {
             {
                 write!(f, "poll -> {:#}", self.output)
             }
+            (other, _, _) if crate::watch::returns_revision(self) => {
+                write!(f, "{other}({:#}) -> {:#}", self.input, self.output)
+            }
             (other, _, _) if self.input != Value::Nil => write!(f, "{other}({:#})", self.input),
             (other, _, _) if self.output != Value::Nil => write!(f, "{other} -> {:#}", self.output),
             (other, _, _) => write!(f, "{other}"),

@@ -44,8 +44,8 @@
 //!
 //! - [`ladder`]: the consistency hierarchy: sequential, causal, PRAM, session guarantees, eventual
 //! - [`transactions`]: isolation levels from read uncommitted to strict serializable
-//! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`]:
-//!   invariants of specific workloads
+//! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`],
+//!   [`watch`]: invariants of specific workloads
 //! - [`invariants`]: an application's own invariants, as queries that must return no rows
 //!
 //! # Behaviour under network partitions
@@ -98,4 +98,5 @@ pub mod transactions;
 mod two_states;
 pub mod unique_ids;
 pub mod verdict;
+pub mod watch;
 mod words;

@@ -108,6 +108,12 @@ impl Class {
             Function::Other(name) if matches!(&**name, "contains" | "poll" | "invariant") => {
                 Some(Class::Read)
             }
+            // A watcher mostly reads its own buffer, which says nothing about the node.
+            Function::Other(name)
+                if matches!(&**name, "watch" | "receive" | "progress" | "unwatch") =>
+            {
+                None
+            }
             Function::Write | Function::Cas | Function::Other(_) => Some(Class::Write),
             Function::ReplicaRead => None,
         }

@@ -37,4 +37,5 @@ mod transactions_named;
 mod transactions_oracle;
 mod transactions_support;
 mod transactions_witness;
+mod watch_oracle;
 mod written_lines;

@@ -128,6 +128,15 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
         "1 poll@x 0 -> [[1 b]]",
     ),
     (
+        "watch",
+        "nil",
+        "0 batch@x [[a 1] [b 1] [c 1] [d 1] [e 1] [f 1] [g 1] [h 1] [i 1]] -> [2 []]; \
+         0 put@x [[a 2]] -> [3 []]; 1 watch@x 2 -> 3",
+        "1 receive@x -> [[events [[2 a 1] [2 b 1] [2 c 1] [2 d 1] [2 e 1] [2 f 1] [2 g 1] [2 h 1] \
+         [2 i 1] [3 a 2]]]]",
+        "1 receive@x -> [[events [[3 a 2]]]]",
+    ),
+    (
         "invariants",
         "nil",
         "0 invariant@funded -> [0 []]; 1 transaction@pay [[id 7]] -> [1 []]",

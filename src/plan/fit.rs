@@ -16,7 +16,11 @@ use super::expect;
 use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use crate::workload::sql::SQL;
+use crate::workload::watch::WATCH;
 use crate::workload::{HOLD, REGISTER};
+
+/// The most `keys` of `type: watch`.
+const MOST_PREFIXES: usize = 50;
 
 /// Describes the phases that [`cap_phases`] selects.
 pub const CAP_PHASE: &str = "a phase with only partitions (without `port`, `clients` or timing \
@@ -173,6 +177,14 @@ fn numbers(workload: &Workload, problems: &mut Problems) {
         let message = format!("`type: {}` does not support `hold`", workload.data_type.name);
         problems.add(Subject::Hold, message, "remove it: only `type: lock` does");
     }
+    if *workload.data_type == WATCH && workload.writes_per_key.is_some() {
+        let message = "`type: watch` does not support `writes-per-key`";
+        problems.add(Subject::WritesPerKey, message, "remove it");
+    }
+    if *workload.data_type == WATCH && workload.keys > MOST_PREFIXES {
+        let message = "too many `keys` for `type: watch`: each has two watchers at every node";
+        problems.add(Subject::Keys, message, format!("at most `{MOST_PREFIXES}`"));
+    }
     if workload.timeout.is_zero() {
         let message = "`timeout` must not be zero";
         problems.add(Subject::Timeout, message, "a duration such as `1s`");
@@ -190,6 +202,12 @@ fn operations(workload: &Workload, unclear: Unclear, cluster: &Cluster, problems
         let (who, kind) = (&cluster.description, data_type.name);
         match data_type.on_cas {
             _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
+            None if *data_type == WATCH => {
+                let message = format!("{who} does not support `type: watch`");
+                let accepted = "a target with watches: etcd, reference, or an external driver with \
+                                `types: [watch]`";
+                problems.add(Subject::Type, message, accepted);
+            }
             None if *data_type == SQL => {
                 let message = format!("{who} does not support `type: sql`");
                 let accepted =

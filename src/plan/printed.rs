@@ -12,6 +12,7 @@ use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
 use crate::support::text;
 use crate::workload::sql::{SQL, Script};
+use crate::workload::watch::{Role, WATCH};
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
 
 /// Column of values beside a label.
@@ -90,6 +91,9 @@ fn phases(page: &mut Page, workload: &Workload, rules: &dyn Fn(&Phase) -> String
             Phase::Healthy { .. } => "healthy".to_string(),
             Phase::Settle { .. } if *workload.data_type == SQL => {
                 "settle: final check of every invariant".to_string()
+            }
+            Phase::Settle { .. } if *workload.data_type == WATCH => {
+                "settle: watchers catch up with the last write".to_string()
             }
             Phase::Settle { .. } => {
                 "settle: final reads of every key until all nodes agree".to_string()
@@ -181,6 +185,11 @@ fn clients(page: &mut Page, workload: &Workload, target: &Target) {
     };
     match target.extras().sql {
         Some(script) => sql(page, &script),
+        None if *workload.data_type == WATCH => {
+            let prefixes = crate::support::text::count(workload.keys, "prefix", "prefixes");
+            let watchers = Role::ALL.len();
+            line(page, "keys", &format!("{prefixes} with {watchers} watchers each per node"));
+        }
         None => line(page, "keys", &format!("{} active{retire}", workload.keys)),
     }
     let data = target.extras().data;

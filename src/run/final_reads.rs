@@ -13,6 +13,7 @@ use crate::analysis::check;
 use crate::support::error::HarnessFault;
 use crate::workload::DataType;
 use crate::workload::audit::{self, Trail};
+use crate::workload::watch::WATCH;
 
 /// The pause after a round over all nodes. It doubles up to the longest.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -35,6 +36,8 @@ pub async fn final_reads(
     let data_type = shared.workload.data_type;
     if let Some(checks) = shared.objects.final_checks() {
         super::sql::final_checks(clients, &checks, limit).await;
+    } else if *data_type == WATCH {
+        super::watches::drain(clients, shared, limit).await;
     } else if data_type.copies.is_some() {
         let expected = match Expected::applies_to(&shared.workload) {
             true => Expected::of(data_type, &recorded(history).await?),

@@ -29,6 +29,7 @@ mod startup;
 mod tests;
 mod timeline;
 mod triggers;
+mod watches;
 
 use std::fs::File;
 use std::sync::Arc;

@@ -30,6 +30,7 @@ mod steps;
 mod stock;
 #[cfg(test)]
 mod tests;
+pub(crate) mod watch;
 
 use std::fmt;
 use std::sync::Arc;
@@ -66,6 +67,7 @@ pub static TYPES: &[&DataType] = &[
     &queue::QUEUE,
     &priority_queue::PRIORITY_QUEUE,
     &log::LOG,
+    &watch::WATCH,
     &lock::LOCK,
     &ids::IDS,
     &names::NAMES,
@@ -240,9 +242,15 @@ impl DataType {
     }
 
     /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased,
-    /// and only the invariants of a SQL workload know what its tables must hold.
+    /// only the invariants of a SQL workload know what its tables must hold, and watchers see a lost
+    /// write as a gap.
     pub fn stores_data(&self) -> bool {
-        !self.is_held() && *self != sql::SQL
+        !self.is_held() && !self.needs_settle()
+    }
+
+    /// Whether its own check cannot pass without a `settle` phase.
+    pub(crate) fn needs_settle(&self) -> bool {
+        [&sql::SQL, &watch::WATCH].contains(&self)
     }
 
     /// Whether a write replaces the value before it.

@@ -8,6 +8,7 @@ use splitbrain_checkers::history::{Function, Kind, Name, Value};
 use splitbrain_targets::driver::Request;
 
 use super::sql::{Requests, SQL};
+use super::watch::Acknowledged;
 use super::{Asked, DataType, HOLD, Keys, Transaction};
 
 /// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
@@ -48,6 +49,11 @@ impl Objects {
     /// The final checks, if these are the tables of a SQL workload.
     pub(crate) fn final_checks(&self) -> Option<Vec<Request>> {
         self.sql.as_ref().map(Requests::final_checks)
+    }
+
+    /// For `type: watch`, the revisions of the writes to the prefix in this slot.
+    pub(crate) fn acknowledged(&self, slot: usize) -> Option<Acknowledged> {
+        Acknowledged::of(&self.lock(), slot)
     }
 
     /// Locks that are kept for so long.

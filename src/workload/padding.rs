@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 
-use super::{DataType, log, queue, rw_registers};
+use super::{DataType, log, queue, rw_registers, watch};
 
 /// Needs no escaping in JSON, URLs or SQL.
 const ALPHABET: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
@@ -17,7 +17,7 @@ impl DataType {
     /// Whether its values are opaque to the database, so that they can be padded.
     pub(crate) fn can_be_padded(&self) -> bool {
         self.is_of_registers()
-            || [&rw_registers::RW_REGISTER, &queue::QUEUE, &log::LOG].contains(&self)
+            || [&rw_registers::RW_REGISTER, &queue::QUEUE, &log::LOG, &watch::WATCH].contains(&self)
     }
 }
 
@@ -61,7 +61,7 @@ fn stripped(value: &Value, size: usize) -> Value {
     Value::Text(format!("corrupt {number}: {damage}").into())
 }
 
-/// Converts the last element of a list: the value of a transaction step or of a log entry.
+/// Converts the last element of a list: the value of a transaction step, a log entry or an event.
 fn last_of(entry: &Value, convert: impl Fn(&Value) -> Value) -> Value {
     let Value::List(parts) = entry else { return entry.clone() };
     let Some((last, others)) = parts.split_last() else { return entry.clone() };
@@ -83,7 +83,7 @@ fn pad_request(request: &Request, size: usize) -> Request {
     let value = match request.f.as_str() {
         "write" | "enqueue" | "send" => pad(&request.value),
         "cas" => each_of(&request.value, pad),
-        "txn" => each_of(&request.value, |step| last_of(step, pad)),
+        "txn" | "put" | "delete" | "batch" => each_of(&request.value, |step| last_of(step, pad)),
         _ => request.value.clone(),
     };
     Request { f: request.f.clone(), key: request.key.clone(), value }
@@ -94,6 +94,9 @@ fn strip_response(request: &Request, response: Value, size: usize) -> Value {
     match (request.f.as_str(), &response) {
         ("read" | "replica-read" | "dequeue", _) | ("enqueue", Value::Text(_)) => strip(&response),
         ("txn" | "poll", _) => each_of(&response, |entry| last_of(entry, strip)),
+        ("receive", _) => each_of(&response, |message| {
+            last_of(message, |events| each_of(events, |event| last_of(event, strip)))
+        }),
         ("send", _) => last_of(&response, strip),
         _ => response,
     }
@@ -186,6 +189,14 @@ mod tests {
             ("dequeue", none.clone(), none.clone(), none.clone(), none.clone()),
             ("send", json!(7), json!(seven), json!([3, seven]), json!([3, 7])),
             ("poll", json!(3), json!(3), json!([[3, seven]]), json!([[3, 7]])),
+            ("put", json!([["a", 7]]), json!([["a", seven]]), json!([3, []]), json!([3, []])),
+            (
+                "receive",
+                none.clone(),
+                none.clone(),
+                json!([["events", [[3, "a", seven], [4, "a", null]]], ["progress", 4]]),
+                json!([["events", [[3, "a", 7], [4, "a", null]]], ["progress", 4]]),
+            ),
             (
                 "txn",
                 json!([["w", "k1", 7], ["r", "k2", null]]),

@@ -106,10 +106,10 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     draft.sql = Some(script);
 }
 
-/// Appends a `settle` phase if there is none, because the final checks run in it.
+/// Appends a `settle` phase if there is none and the type's final checks run in it.
 pub fn add_final_checks(draft: &mut Draft) {
     let phases = &mut draft.workload.phases;
-    if *draft.workload.data_type == SQL
+    if draft.workload.data_type.needs_settle()
         && !phases.iter().any(Phase::is_settle)
         && !phases.is_empty()
     {

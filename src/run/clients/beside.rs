@@ -10,7 +10,6 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -21,6 +20,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use super::process::{LogicalProcess, Task};
+use super::watchers::RunningWatcher;
 use super::{Command, Mode, Shared, Told};
 use crate::run::generator::Generator;
 use crate::run::pace::Pace;
@@ -73,6 +73,7 @@ pub(super) struct Beside {
     is_capped: bool,
     pace: watch::Receiver<Pace>,
     pub ended: Notify,
+    pub watchers: Vec<RunningWatcher>,
 }
 
 impl Beside {
@@ -84,10 +85,11 @@ impl Beside {
             (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
         });
         let wanted = workload.clients.max(by_rate as usize);
-        let limit = shared
-            .cluster
-            .connection_limit()
-            .map_or(wanted, |it| it.operations_per_node.min(wanted));
+        let watchers = RunningWatcher::all(&shared, &node);
+        let limit = shared.cluster.connection_limit().map_or(wanted, |it| {
+            // Each watcher keeps a connection.
+            it.operations_per_node.saturating_sub(watchers.len()).max(1).min(wanted)
+        });
         Rc::new(Beside {
             shared,
             node,
@@ -97,6 +99,7 @@ impl Beside {
             is_capped: limit < wanted,
             pace,
             ended: Notify::new(),
+            watchers,
         })
     }
 
@@ -109,6 +112,9 @@ impl Beside {
         for client in 0..clients {
             let number = ((self.node.index - 1) * clients + client) as u64;
             tokio::task::spawn_local(self.clone().client(number, mode.clone()));
+        }
+        for number in 0..self.watchers.len() {
+            tokio::task::spawn_local(self.clone().watch(number, mode.clone()));
         }
         while let Some(command) = commands.recv().await {
             match command {
@@ -126,6 +132,13 @@ impl Beside {
                     while self.in_flight.get() > 0 {
                         self.ended.notified().await;
                     }
+                    for watcher in &self.watchers {
+                        watcher.idle().await;
+                    }
+                    let _ = reply.send(());
+                }
+                Command::CatchUp(deadline, reply) => {
+                    self.catch_up(deadline).await;
                     let _ = reply.send(());
                 }
                 Command::KeepsKeysApart(reply) => {
@@ -223,7 +236,6 @@ impl Beside {
     }
 
     pub fn fresh(&self) -> LogicalProcess {
-        let number = self.shared.next_process.fetch_add(1, Ordering::Relaxed);
-        LogicalProcess { number, client: None }
+        LogicalProcess::new(&self.shared)
     }
 }

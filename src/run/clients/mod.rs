@@ -4,12 +4,14 @@
 //! - `beside`: the thread beside the node, on which they run
 //! - `probe`: readiness checks before the workload
 //! - `process`: one logical process, from its invocation to its completion
+//! - `watchers`: the watchers of `type: watch`
 //! - `service`: probes for recovery after the workload
 
 mod beside;
 mod probe;
 mod process;
 mod service;
+mod watchers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,6 +22,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
 use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 pub(super) use self::service::Probe;
 use super::enough::Seen;
@@ -99,6 +102,8 @@ enum Command {
     Probe(Vec<Probe>, oneshot::Sender<Vec<Response>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
+    /// Run the watchers until they have caught up, or until this deadline.
+    CatchUp(Instant, oneshot::Sender<()>),
 }
 
 /// Where the clients of a node hear what the timeline tells them.
@@ -194,6 +199,12 @@ impl NodeClients {
     pub async fn drained(&self) {
         // An error means that the thread has ended, and with it every operation.
         let _ = self.call(Command::Drain).await;
+    }
+
+    /// Waits until every watcher here has caught up with the last acknowledged write, or until the deadline.
+    pub(super) async fn catch_up(&self, deadline: Instant) {
+        // If the thread has ended, the checker finds that its watchers are behind.
+        let _ = self.call(|reply| Command::CatchUp(deadline, reply)).await;
     }
 
     /// Reads every key once: with [`Function::Read`] as clients do, or with [`Function::ReplicaRead`] from

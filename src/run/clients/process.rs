@@ -15,6 +15,7 @@ use splitbrain_checkers::history::{
 use splitbrain_targets::driver::{Client, Driver, Reply, Request};
 use tokio::time::{Instant, timeout_at};
 
+use super::Shared;
 use super::beside::Beside;
 use crate::run::record::Entry;
 use crate::run::recovery::{Response, service_of};
@@ -35,6 +36,12 @@ pub(super) struct Task {
 pub(super) struct LogicalProcess {
     pub number: u64,
     pub client: Option<Box<dyn Client>>,
+}
+
+impl LogicalProcess {
+    pub fn new(shared: &Shared) -> LogicalProcess {
+        LogicalProcess { number: shared.next_process.fetch_add(1, Ordering::Relaxed), client: None }
+    }
 }
 
 impl Beside {
@@ -205,10 +212,22 @@ impl Beside {
 
     async fn ask_one(&self, request: Request) -> Operation {
         let mut process = self.idle.borrow_mut().pop().unwrap_or_else(|| self.fresh());
+        let operation = self.ask_recorded(&mut process, request).await;
+        let is_lost = operation.outcome == Outcome::Info;
+        self.idle.borrow_mut().push(if is_lost { self.fresh() } else { process });
+        operation
+    }
+
+    /// Sends and records a request that does not count as load.
+    pub(super) async fn ask_recorded(
+        &self,
+        process: &mut LogicalProcess,
+        request: Request,
+    ) -> Operation {
         let (number, invoke) = (process.number, self.shared.clock.now());
         let entry = self.invocation(number, &request, None);
         self.record(entry.clone());
-        let reply = self.ask(&self.shared.driver, &mut process, &request).await;
+        let reply = self.ask(&self.shared.driver, process, &request).await;
         let (kind, output, error) = completion(&request, reply);
         self.record(Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() });
         let outcome = match kind {
@@ -216,7 +235,6 @@ impl Beside {
             Kind::Fail => Outcome::Fail,
             _ => Outcome::Info,
         };
-        self.idle.borrow_mut().push(if kind == Kind::Info { self.fresh() } else { process });
         Operation {
             // Only the recorder knows the index.
             index: u64::MAX,

@@ -231,8 +231,8 @@ async fn assert_all(cells: impl IntoIterator<Item = impl Future<Output = Option<
 
 #[tokio::test]
 async fn no_sabotage_passes_unless_the_type_allows_it() {
-    // The store has no SQL.
-    let types = TYPES.iter().filter(|data_type| data_type.name != "sql");
+    // The store has neither SQL nor watches.
+    let types = TYPES.iter().filter(|data_type| !["sql", "watch"].contains(&data_type.name));
     let plans: Vec<Plan> = types.map(|data_type| plan(data_type, "")).collect();
     let cells = plans.iter().flat_map(|plan| ALL.map(|it| cell(plan, plan.workload.data_type, it)));
     assert_all(cells).await;
