@@ -5,7 +5,7 @@
 //! | Module | Faults | Mechanism |
 //! | --- | --- | --- |
 //! | [`links`] | packet delay, jitter, loss, duplication, reordering, corruption, rate limits, holds, TCP resets, lost responses | NFQUEUE |
-//! | [`disk`] | power cuts, slow I/O, a full disk, I/O errors, bit flips | FUSE |
+//! | [`disk`] | power cuts, slow I/O, a full disk, I/O errors, bit flips, breakpoints on calls | FUSE |
 //! | [`clock`] | wall-clock jumps, strobing and drift | seccomp, ptrace and a patched vDSO |
 //!
 //! The caller must be in a user namespace, with its own network namespaces for [`links`] and its own mount

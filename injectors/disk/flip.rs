@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::draw;
 use super::entry::files;
+use super::pattern::matches_file;
 
 /// A flipped bit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,7 +32,7 @@ pub struct Flip {
 pub fn flip(root: &Path, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
     let mut written = Vec::new();
     for file in files(root, Path::new(""))? {
-        if is_meant(pattern, &file) {
+        if matches_file(pattern, &file) {
             for (from, to) in extents(&File::open(root.join(&file))?)? {
                 written.push((file.clone(), from, to));
             }
@@ -79,41 +80,5 @@ fn extents(file: &File) -> io::Result<Vec<(u64, u64)>> {
         };
         at = lseek(file, from, Whence::SeekHole)?;
         extents.push((from as u64, at as u64));
-    }
-}
-
-/// A pattern with a slash is for the path from the data folder, another one for the name.
-fn is_meant(pattern: &str, file: &Path) -> bool {
-    let text = if pattern.contains('/') { Some(file.as_os_str()) } else { file.file_name() };
-    text.is_some_and(|text| matches(pattern.as_bytes(), text.as_encoded_bytes()))
-}
-
-/// `*` stands for any text, `?` for any byte.
-fn matches(pattern: &[u8], text: &[u8]) -> bool {
-    match (pattern, text) {
-        ([], []) => true,
-        ([b'*', rest @ ..], _) => {
-            matches(rest, text)
-                || text.split_first().is_some_and(|(_, text)| matches(pattern, text))
-        }
-        ([b'?', pattern @ ..], [_, text @ ..]) => matches(pattern, text),
-        ([this, pattern @ ..], [that, text @ ..]) => this == that && matches(pattern, text),
-        _ => false,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn patterns_are_for_names_or_for_paths() {
-        let file = Path::new("member/wal/0-0.wal");
-        for pattern in ["*.wal", "0-0.wal", "?-?.*", "member/*", "*/wal/*"] {
-            assert!(is_meant(pattern, file), "{pattern}");
-        }
-        for pattern in ["*.snap", "wal", "wal/*", "?.wal", ""] {
-            assert!(!is_meant(pattern, file), "{pattern}");
-        }
     }
 }

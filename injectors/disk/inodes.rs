@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 use std::ffi::{CStr, OsStr};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,6 +15,7 @@ use nix::libc;
 use nix::unistd::{Gid, Uid, fchownat};
 
 use super::entry::{Entry, hold, path_of};
+use super::gate::Gate;
 use super::store::Store;
 use super::trouble::{Call, Troubles};
 
@@ -25,11 +26,14 @@ pub type OnFailure = Box<dyn Fn(&io::Error) + Send + Sync>;
 pub struct Shared {
     pub store: Store,
     pub troubles: Troubles,
+    pub gate: Gate,
     /// Whether the power is off: what is written is ignored, and nothing is synced.
     pub is_off: AtomicBool,
     /// See [`Damage::was_written`](super::Damage::was_written).
     pub was_written: AtomicBool,
     on_failure: OnFailure,
+    /// The backing directory of the mount point.
+    root_path: PathBuf,
     inodes: Mutex<HashMap<u64, Inode>>,
 }
 
@@ -44,11 +48,13 @@ struct Inode {
 }
 
 impl Shared {
-    pub fn new(store: Store, on_failure: OnFailure) -> Shared {
+    pub fn new(store: Store, on_failure: OnFailure) -> io::Result<Shared> {
         let root = Inode { held: Arc::clone(&store.root), is_open: false, lookups: 1 };
         let inodes = Mutex::new(HashMap::from([(INodeNo::ROOT.0, root)]));
         let (is_off, was_written) = (AtomicBool::new(false), AtomicBool::new(false));
-        Shared { store, troubles: Troubles::default(), is_off, was_written, on_failure, inodes }
+        let root_path = fs::read_link(path_of(&store.root))?;
+        let (troubles, gate) = Default::default();
+        Ok(Shared { store, troubles, gate, is_off, was_written, on_failure, root_path, inodes })
     }
 
     /// Every inode that the kernel may remember something of.
@@ -97,6 +103,15 @@ impl Shared {
 
     pub fn entry(&self, folder: INodeNo, name: &OsStr) -> io::Result<Entry> {
         Ok(Entry::new(&self.held(folder)?, name))
+    }
+
+    /// The path of an inode, or of a name in it, from the mount point, which is `.` itself. `None` for a
+    /// file that was removed.
+    pub fn path(&self, inode: INodeNo, name: Option<&OsStr>) -> Option<PathBuf> {
+        let backing = fs::read_link(path_of(&*self.held(inode).ok()?)).ok()?;
+        let mut path = backing.strip_prefix(&self.root_path).ok()?.to_path_buf();
+        path.extend(name);
+        Some(if path.as_os_str().is_empty() { ".".into() } else { path })
     }
 
     /// Tells the kernel of what has that name.

@@ -34,8 +34,8 @@ pub struct Damage {
     pub lost: Lost,
     /// The files that lost data, except those that had been removed for good.
     pub files: Vec<LostFile>,
-    /// Whether any program has written a file or created an entry since the mount or the last
-    /// [`Disk::sync`](super::Disk::sync). If none has, the power cut could not discard anything.
+    /// Whether any program has written a file, created an entry or hit a breakpoint since the mount or the
+    /// last [`Disk::sync`](super::Disk::sync). If none has, the power cut could not discard anything.
     pub was_written: bool,
 }
 

@@ -1,5 +1,5 @@
 //! A simulated disk for fault injection: power cuts that discard unsynced data, slow I/O, a full disk,
-//! I/O errors and bit flips.
+//! I/O errors, bit flips, and breakpoints that stop a program at an exact file system call.
 //!
 //! ```no_run
 //! # use std::path::Path;
@@ -36,13 +36,17 @@
 //! - Permissions, owners and timestamps are not rolled back by a power cut.
 //! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
 
+mod breakpoint;
 mod changed;
 mod entry;
 mod flip;
+mod gate;
 mod inodes;
 mod loss;
 mod memory;
 mod mounted;
+mod pattern;
+mod reply;
 mod store;
 mod trouble;
 
@@ -60,7 +64,9 @@ use memory::Memory;
 use mounted::Mounted;
 use store::Store;
 
+pub use breakpoint::{ArmedBreakpoint, At, Breakpoint, FileCall};
 pub use flip::Flip;
+pub use gate::CallCounts;
 pub use loss::{Damage, Lost, LostFile, Survivors};
 pub use trouble::{Call, Trouble};
 
@@ -104,7 +110,7 @@ impl Disk {
     ) -> io::Result<Disk> {
         is_allowed()?;
         let memory = Memory::mount(behind)?;
-        let shared = Arc::new(Shared::new(Store::new(behind)?, Box::new(on_failure)));
+        let shared = Arc::new(Shared::new(Store::new(behind)?, Box::new(on_failure))?);
         let mut config = Config::default();
         config.acl = SessionACL::All;
         config.n_threads = Some(THREADS);
@@ -191,6 +197,39 @@ impl Disk {
         let flips = flip::flip(&path_of(&self.shared.store.root), pattern, bits, seed)?;
         self.forget_contents();
         Ok(flips)
+    }
+
+    /// Arms a breakpoint. When it is hit, `on_hit` gets the matching path, relative to the mount point,
+    /// and must not use the disk. That call and all later changes are then held until the breakpoint is
+    /// dropped or [fails them](ArmedBreakpoint::fail_calls). Reads, timestamps and the writeback of mapped
+    /// memory are not held.
+    ///
+    /// A held write can lock a page, so [`Disk::power_on`], [`Disk::begin`] and [`Disk::flip`] may block
+    /// until its release.
+    pub fn arm(
+        &self,
+        breakpoint: Breakpoint,
+        on_hit: impl FnOnce(&Path) + Send + 'static,
+    ) -> ArmedBreakpoint {
+        let shared = Arc::clone(&self.shared);
+        let on_hit = move |path: &Path| {
+            shared.was_written.store(true, Ordering::Relaxed);
+            on_hit(path);
+        };
+        let id = self.shared.gate.arm(breakpoint, Box::new(on_hit));
+        ArmedBreakpoint { shared: Arc::clone(&self.shared), id }
+    }
+
+    /// The calls since the mount or the last use of this method. Numbers, hex IDs and random suffixes in
+    /// their paths are replaced by `*`, and a rename counts under its new path. Only the first 100
+    /// patterns of each kind of call are counted.
+    pub fn take_call_counts(&self) -> CallCounts {
+        self.shared.gate.take_counts()
+    }
+
+    /// While set, calls are not counted and hit no breakpoint.
+    pub fn ignore_calls(&self, is_ignoring: bool) {
+        self.shared.gate.ignore(is_ignoring);
     }
 
     fn apply_room(&self) -> io::Result<()> {

@@ -25,8 +25,10 @@ use nix::sys::statvfs::fstatvfs;
 use nix::sys::time::TimeSpec;
 use nix::unistd::{Whence, linkat, lseek};
 
+use super::breakpoint::FileCall;
 use super::entry::path_of;
 use super::inodes::{Shared, own};
+use super::reply::{answer, change};
 use super::trouble::Call;
 
 /// For how long the kernel may remember what it was told: nobody else changes anything, and a power cut
@@ -68,7 +70,7 @@ impl Mounted {
     }
 
     /// Responds after the delay of a slow disk, without blocking other requests.
-    fn wait_for_disk(&self, answer: impl FnOnce(&Shared) + Send + 'static) {
+    fn wait_for_disk(&self, answer: impl FnOnce(&Arc<Shared>) + Send + 'static) {
         let Some(delay) = self.shared.troubles.delay() else { return answer(&self.shared) };
         let shared = Arc::clone(&self.shared);
         thread::spawn(move || {
@@ -76,16 +78,21 @@ impl Mounted {
             answer(&shared);
         });
     }
-}
 
-/// Answers with the value, or with the error.
-macro_rules! answer {
-    ($shared:expr, $reply:ident, $result:expr, $value:pat => $answer:expr) => {
-        match $result {
-            Ok($value) => $answer,
-            Err(error) => $reply.error($shared.failed(error)),
-        }
-    };
+    /// Creates an entry other than an open file.
+    fn make(
+        &self,
+        (folder, name): (INodeNo, &OsStr),
+        owner: Owner,
+        make: impl FnOnce(&Path) -> io::Result<()> + Send + 'static,
+        reply: ReplyEntry,
+    ) {
+        let (paths, name) = (self.shared.path(folder, Some(name)), name.to_owned());
+        let make = move |shared: &Shared| shared.make((folder, &*name), owner, make);
+        change!(&self.shared, reply, (FileCall::Create, paths), make, made => {
+            reply.entry(&VALID, &made, Generation(0));
+        });
+    }
 }
 
 impl Filesystem for Mounted {
@@ -129,8 +136,8 @@ impl Filesystem for Mounted {
         _: bool,
         reply: ReplyAttr,
     ) {
-        let set = || {
-            let held = self.shared.held(inode)?;
+        let set = move |shared: &Shared| {
+            let held = shared.held(inode)?;
             if let Some(mode) = mode {
                 fs::set_permissions(path_of(&held), fs::Permissions::from_mode(mode & 0o7777))?;
             }
@@ -138,16 +145,21 @@ impl Filesystem for Mounted {
                 own(&held, uid, gid)?;
             }
             if let Some(size) = size {
-                self.shared.set_length(inode, size)?;
+                shared.set_length(inode, size)?;
             }
             if accessed.is_some() || modified.is_some() {
                 let (accessed, modified) = (time(accessed), time(modified));
                 let follow = UtimensatFlags::FollowSymlink;
                 utimensat(AT_FDCWD, &path_of(&held), &accessed, &modified, follow)?;
             }
-            self.shared.attributes(inode)
+            shared.attributes(inode)
         };
-        answer!(self.shared, reply, set(), found => reply.attr(&VALID, &found));
+        // Writeback also sets timestamps, and must not fail.
+        if size.is_none() && mode.or(uid).or(gid).is_none() {
+            return answer!(self.shared, reply, set(&self.shared), found => reply.attr(&VALID, &found));
+        }
+        let (call, paths) = (size.map(|_| FileCall::Truncate), self.shared.path(inode, None));
+        change!(&self.shared, reply, (call, paths), set, found => reply.attr(&VALID, &found));
     }
 
     fn readlink(&self, _: &Request, inode: INodeNo, reply: ReplyData) {
@@ -171,9 +183,9 @@ impl Filesystem for Mounted {
     ) {
         let (kind, mode) =
             (SFlag::from_bits_truncate(mode), Mode::from_bits_truncate(mode & !umask));
-        let make = |path: &Path| mknod(path, kind, mode, device.into()).map_err(io::Error::from);
-        let made = self.shared.make((folder, name), owner, make);
-        answer!(self.shared, reply, made, made => reply.entry(&VALID, &made, Generation(0)));
+        let make =
+            move |path: &Path| mknod(path, kind, mode, device.into()).map_err(io::Error::from);
+        self.make((folder, name), owner, make, reply);
     }
 
     fn mkdir(
@@ -186,12 +198,11 @@ impl Filesystem for Mounted {
         owner: Owner,
         reply: ReplyEntry,
     ) {
-        let make = |path: &Path| {
+        let make = move |path: &Path| {
             fs::create_dir(path)?;
             fs::set_permissions(path, fs::Permissions::from_mode(mode & !umask))
         };
-        let made = self.shared.make((folder, name), owner, make);
-        answer!(self.shared, reply, made, made => reply.entry(&VALID, &made, Generation(0)));
+        self.make((folder, name), owner, make, reply);
     }
 
     fn symlink(
@@ -203,27 +214,30 @@ impl Filesystem for Mounted {
         owner: Owner,
         reply: ReplyEntry,
     ) {
-        let make = |path: &Path| std::os::unix::fs::symlink(target, path);
-        let made = self.shared.make((folder, name), owner, make);
-        answer!(self.shared, reply, made, made => reply.entry(&VALID, &made, Generation(0)));
+        let target = target.to_owned();
+        let make = move |path: &Path| std::os::unix::fs::symlink(target, path);
+        self.make((folder, name), owner, make, reply);
     }
 
     fn link(&self, _: &Request, inode: INodeNo, folder: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        let link = || {
-            let (held, entry) = (self.shared.held(inode)?, self.shared.entry(folder, name)?);
-            self.shared.store.make(entry.clone(), |path| {
+        let (paths, name) = (self.shared.path(folder, Some(name)), name.to_owned());
+        let link = move |shared: &Shared| {
+            let (held, entry) = (shared.held(inode)?, shared.entry(folder, &name)?);
+            shared.store.make(entry.clone(), |path| {
                 let follow = AtFlags::AT_SYMLINK_FOLLOW;
                 linkat(AT_FDCWD, &path_of(&held), AT_FDCWD, path, follow).map_err(io::Error::from)
             })?;
-            self.shared.look(&entry)
+            shared.look(&entry)
         };
-        answer!(self.shared, reply, link(), made => reply.entry(&VALID, &made, Generation(0)));
+        change!(&self.shared, reply, (FileCall::Create, paths), link, made => {
+            reply.entry(&VALID, &made, Generation(0));
+        });
     }
 
     fn unlink(&self, _: &Request, folder: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        let entry = self.shared.entry(folder, name);
-        let removed = entry.and_then(|entry| self.shared.store.remove(entry));
-        answer!(self.shared, reply, removed, () => reply.ok());
+        let (paths, name) = (self.shared.path(folder, Some(name)), name.to_owned());
+        let remove = move |shared: &Shared| shared.store.remove(shared.entry(folder, &name)?);
+        change!(&self.shared, reply, (FileCall::Unlink, paths), remove, () => reply.ok());
     }
 
     fn rmdir(&self, request: &Request, folder: INodeNo, name: &OsStr, reply: ReplyEmpty) {
@@ -241,16 +255,17 @@ impl Filesystem for Mounted {
         _: Option<Owner>,
         reply: ReplyEmpty,
     ) {
-        let rename = || {
-            // The kernel has seen to it that nothing is replaced where that was asked for.
-            if !(flags - RenameFlags::RENAME_NOREPLACE).is_empty() {
-                return Err(nix::errno::Errno::EINVAL.into());
-            }
-            let (from, to) =
-                (self.shared.entry(folder, name)?, self.shared.entry(new_folder, new_name)?);
-            self.shared.store.rename(from, to)
+        // The kernel has seen to it that nothing is replaced where that was asked for.
+        if !(flags - RenameFlags::RENAME_NOREPLACE).is_empty() {
+            return reply.error(fuser::Errno::EINVAL);
+        }
+        let new_path = self.shared.path(new_folder, Some(new_name));
+        let paths = new_path.into_iter().chain(self.shared.path(folder, Some(name)));
+        let (name, new_name) = (name.to_owned(), new_name.to_owned());
+        let rename = move |shared: &Shared| {
+            shared.store.rename(shared.entry(folder, &name)?, shared.entry(new_folder, &new_name)?)
         };
-        answer!(self.shared, reply, rename(), () => reply.ok());
+        change!(&self.shared, reply, (FileCall::Rename, paths), rename, () => reply.ok());
     }
 
     fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
@@ -271,13 +286,14 @@ impl Filesystem for Mounted {
         owner: Owner,
         reply: ReplyCreate,
     ) {
-        let make = |path: &Path| {
+        let make = move |path: &Path| {
             File::create_new(path)?;
             fs::set_permissions(path, fs::Permissions::from_mode(mode & !umask))
         };
-        let made = self.shared.make((folder, name), owner, make);
+        let (paths, name) = (self.shared.path(folder, Some(name)), name.to_owned());
+        let create = move |shared: &Shared| shared.make((folder, &*name), owner, make);
         let keep = FopenFlags::FOPEN_KEEP_CACHE;
-        answer!(self.shared, reply, made, made => {
+        change!(&self.shared, reply, (FileCall::Create, paths), create, made => {
             reply.created(&VALID, &made, Generation(0), FileHandle(0), keep);
         });
     }
@@ -312,19 +328,26 @@ impl Filesystem for Mounted {
         _: FileHandle,
         from: u64,
         bytes: &[u8],
-        _: WriteFlags,
+        write_flags: WriteFlags,
         flags: OpenFlags,
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        let written = self.shared.write(inode, from, bytes).and_then(|count| {
+        // Stores to mapped memory survive a kill, so their writeback is never held or failed.
+        if write_flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
+            let written = self.shared.write(inode, from, bytes);
+            return answer!(self.shared, reply, written, count => reply.written(count as u32));
+        }
+        let (paths, bytes) = (self.shared.path(inode, None), bytes.to_vec());
+        let write = move |shared: &Shared| {
+            let count = shared.write(inode, from, &bytes)?;
             // Newer kernels also send an fsync request. Older ones only set this flag.
-            if flags.0 & libc::O_DSYNC != 0 && !self.shared.is_off.load(Ordering::SeqCst) {
-                self.shared.store.sync(Some(inode.0))?;
+            if flags.0 & libc::O_DSYNC != 0 && !shared.is_off.load(Ordering::SeqCst) {
+                shared.store.sync(Some(inode.0))?;
             }
-            Ok(count)
-        });
-        answer!(self.shared, reply, written, count => reply.written(count as u32));
+            Ok(count as u32)
+        };
+        change!(&self.shared, reply, (FileCall::Write, paths), write, count => reply.written(count));
     }
 
     fn flush(&self, _: &Request, _: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
@@ -333,13 +356,15 @@ impl Filesystem for Mounted {
 
     fn fsync(&self, _: &Request, inode: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
         self.wait_for_disk(move |shared| {
-            answer!(shared, reply, shared.sync(Some(inode)), () => reply.ok());
+            let (paths, sync) = (shared.path(inode, None), move |it: &Shared| it.sync(Some(inode)));
+            change!(shared, reply, (FileCall::Fsync, paths), sync, () => reply.ok());
         });
     }
 
-    fn fsyncdir(&self, _: &Request, _: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
+    fn fsyncdir(&self, _: &Request, folder: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
         self.wait_for_disk(move |shared| {
-            answer!(shared, reply, shared.sync(None), () => reply.ok());
+            let (paths, sync) = (shared.path(folder, None), |it: &Shared| it.sync(None));
+            change!(shared, reply, (FileCall::Fsync, paths), sync, () => reply.ok());
         });
     }
 
@@ -353,13 +378,14 @@ impl Filesystem for Mounted {
         mode: i32,
         reply: ReplyEmpty,
     ) {
-        let allocate = || {
-            self.shared.troubles.check(Call::Write)?;
+        let allocate = move |shared: &Shared| {
+            shared.troubles.check(Call::Write)?;
             let (contents, mode) =
-                (self.shared.contents(inode)?, FallocateFlags::from_bits_retain(mode));
-            self.shared.store.allocate(inode.0, &contents, mode, (from, length))
+                (shared.contents(inode)?, FallocateFlags::from_bits_retain(mode));
+            shared.store.allocate(inode.0, &contents, mode, (from, length))
         };
-        answer!(self.shared, reply, allocate(), () => reply.ok());
+        let paths = self.shared.path(inode, None);
+        change!(&self.shared, reply, (FileCall::Truncate, paths), allocate, () => reply.ok());
     }
 
     fn lseek(

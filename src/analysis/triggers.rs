@@ -4,7 +4,7 @@ use splitbrain_checkers::history::Time;
 
 use super::Recorded;
 use crate::faults::{Edge, Firing, TriggerRecord};
-use crate::store::Ending;
+use crate::store::{CRASH_POINTS, Ending};
 use crate::support::text;
 
 /// A line for the fault window that contains `time`.
@@ -25,8 +25,10 @@ pub fn notes(triggers: &[TriggerRecord]) -> Vec<TriggerNote> {
         let (time, result) = match (&record.fired, edge) {
             (None, Edge::When) => return None,
             (None, Edge::Until) => (*armed, "not within the limit".into()),
-            (Some(Firing { time, node }), _) => {
-                let result = format!("{node} after {}", text::duration(time.since(*armed)));
+            (Some(Firing { time, node, file }), _) => {
+                let file = file.as_ref().map(|file| format!(" ({})", text::plain(file)));
+                let waited = text::duration(time.since(*armed));
+                let result = format!("{node}{} after {waited}", file.unwrap_or_default());
                 (if *edge == Edge::When { *time + trigger.plus } else { *armed }, result)
             }
         };
@@ -43,9 +45,13 @@ pub fn never_fired(recorded: &Recorded) -> Vec<String> {
         for (index, fault) in planned.faults().iter().enumerate() {
             if is_complete && fault.timing.when.is_some() && !has_fired(recorded, phase, index) {
                 let number = phase + 1;
-                sentences.push(format!(
+                let mut sentence = format!(
                     "the trigger of \"{fault}\" never fired in phase {number}, so it was not tested"
-                ));
+                );
+                if fault.timing.when.iter().any(|when| when.event.breakpoint().is_some()) {
+                    sentence += &format!(" ({CRASH_POINTS} lists the calls of this run)");
+                }
+                sentences.push(sentence);
             }
         }
     }

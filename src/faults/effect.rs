@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::{Call, Damage, Trouble};
 
+use super::FileEvent;
 use crate::support::text;
 
 /// How many damaged files are recorded for one power cut, and how many of them are printed.
@@ -24,6 +25,9 @@ pub struct Effect {
     pub(super) unverified: Option<Unverified>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) dropped: Option<Dropped>,
+    /// The call that fired the fault's `when`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) trigger: Option<FileEvent>,
 }
 
 /// Why a fault that was injected without an error had no observable effect.
@@ -62,7 +66,7 @@ struct DroppedFile {
 
 impl Effect {
     pub(super) fn unverified(unverified: Option<Unverified>) -> Effect {
-        Effect { unverified, dropped: None }
+        Effect { unverified, ..Effect::default() }
     }
 }
 

@@ -82,7 +82,7 @@ impl Ongoing for PoweredOff {
         let is_unused = damage.iter().all(|damage| !damage.was_written);
         let unverified = is_unused.then_some(Unverified::NoDiskWrite);
         let dropped = Dropped::of(&context.names().zip(damage).collect::<Vec<_>>());
-        Ok((evidence(&lost).into(), Effect { unverified, dropped }))
+        Ok((evidence(&lost).into(), Effect { unverified, dropped, trigger: None }))
     }
 }
 

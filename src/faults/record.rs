@@ -114,7 +114,7 @@ impl FaultRecord {
     }
 }
 
-static NO_EFFECT: Effect = Effect { unverified: None, dropped: None };
+static NO_EFFECT: Effect = Effect { unverified: None, dropped: None, trigger: None };
 
 /// Writes `options` and `effect` as two keys of the record, each only if it is not empty.
 mod options_and_effect {

@@ -100,7 +100,8 @@ impl FaultSpec {
             _ => {}
         }
         for trigger in spec.timing.when.iter_mut().chain(&mut spec.timing.until) {
-            if let TriggerEvent::Log { node: Some(node), .. } = &mut trigger.event
+            if let TriggerEvent::Log { node: Some(node), .. }
+            | TriggerEvent::File { node: Some(node), .. } = &mut trigger.event
                 && let [one] = &map(node)[..]
             {
                 *node = one.clone();

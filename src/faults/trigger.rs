@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
+use splitbrain_injectors::disk::Breakpoint;
 
+use super::{At, Call};
 use crate::support::{duration, text};
 
 /// The value of `when` or `until`.
@@ -36,6 +38,33 @@ pub enum TriggerEvent {
     WriteElsewhere,
     /// Every fault of the phase that has an end of its own has ended. Only for `until`.
     OthersEnd,
+    /// A node makes its `nth` such call on a file that matches the pattern.
+    File {
+        pattern: String,
+        call: Call,
+        at: At,
+        /// From 1, counted per node since the trigger was armed.
+        nth: u64,
+        /// `None`: for `when` the nodes that the fault can select, for `until` all.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<Name>,
+    },
+}
+
+impl TriggerEvent {
+    /// The only node that it watches, if it names one.
+    pub fn node(&self) -> Option<&Name> {
+        match self {
+            TriggerEvent::Log { node, .. } | TriggerEvent::File { node, .. } => node.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// The breakpoint of a `file` trigger.
+    pub(crate) fn breakpoint(&self) -> Option<Breakpoint> {
+        let TriggerEvent::File { pattern, call, at, nth, .. } = self else { return None };
+        Some(Breakpoint { pattern: pattern.clone(), call: *call, at: *at, nth: *nth })
+    }
 }
 
 /// `a new leader is elected, plus 1s`.
@@ -49,6 +78,11 @@ impl fmt::Display for Trigger {
                     node.as_deref().unwrap_or("a node"),
                     text::plain(pattern)
                 )
+            }
+            TriggerEvent::File { pattern, call, at, nth, node } => {
+                let (node, pattern) = (node.as_deref().unwrap_or("a node"), text::plain(pattern));
+                let number = if *nth == 1 { String::new() } else { format!(" #{nth}") };
+                write!(f, "{node} is just {at} {call}{number} of \"{pattern}\"")
             }
             TriggerEvent::NewLeader => f.write_str("a new leader is elected"),
             TriggerEvent::WriteElsewhere => f.write_str("another node acknowledges a write"),
@@ -86,6 +120,9 @@ pub(crate) struct TriggerRecord {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Firing {
     pub time: Time,
-    /// The node that logged the line, leads now, or acknowledged the write.
+    /// The node that logged the line, leads now, acknowledged the write or made the call.
     pub node: Name,
+    /// The path that matched a `file` trigger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
 }

@@ -48,12 +48,13 @@ const FROM: (&str, &str) = ("from", "Delay from the start of the phase until the
 const ROLLING: (&str, &str) = ("rolling", "Hit the nodes one at a time, at this interval.");
 const WHEN: (&str, &str) = (
     "when",
-    "Start the fault at an event: new-leader, write-elsewhere or `{ log: TEXT }`. The run cannot pass \
-     if it never occurs.",
+    "Start the fault at an event: new-leader, write-elsewhere, `{ log: TEXT }` or \
+     `{ file: PATTERN, call: rename }`. The run cannot pass if it never occurs.",
 );
 const UNTIL: (&str, &str) = (
     "until",
-    "End the fault at an event: new-leader, write-elsewhere, others-end or `{ log: TEXT }`.",
+    "End the fault at an event: new-leader, write-elsewhere, others-end, `{ log: TEXT }` or \
+     `{ file: PATTERN, call: rename }`.",
 );
 
 pub const PHASE: Descriptions = &[

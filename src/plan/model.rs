@@ -129,10 +129,11 @@ impl Workload {
         self.faults().filter_map(|fault| fault.kind()).any(|kind| kind.leaves == NodeState::Ended)
     }
 
-    /// What its faults need before the nodes start.
+    /// What its faults and triggers need before the nodes start.
     pub fn needs(&self) -> Needs {
         let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
-        needs.fold(Needs::default(), |all, one| Needs {
+        let disk = self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
+        needs.fold(Needs { disk, ..Needs::default() }, |all, one| Needs {
             clock: all.clock || one.clock,
             disk: all.disk || one.disk,
             links: all.links || one.links,

@@ -3,10 +3,12 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use splitbrain_checkers::history::Name;
+
 use super::document::{Entry, Kind};
 use super::fields::{Field, Fields, Reader, Schema};
 use super::shape::{self, Shape};
-use crate::faults::{Timing, Trigger, TriggerEvent};
+use crate::faults::{At, Call, Timing, Trigger, TriggerEvent};
 
 pub const FIELDS: [Field; 4] = [
     ("from", "2s", Shape::Text),
@@ -22,6 +24,8 @@ pub const EVENTS: [(&str, &TriggerEvent); 3] = [
     ("others-end", &TriggerEvent::OthersEnd),
 ];
 
+const MOST_NTH: u64 = 1_000_000_000;
+
 const EVENT: Shape = Shape::Word(|| shape::names(&EVENTS));
 const TRIGGER: Shape = Shape::Either(&[EVENT, Shape::Fields(&LONG_FORM)]);
 const LONG_FORM: Schema = Schema {
@@ -29,6 +33,10 @@ const LONG_FORM: Schema = Schema {
     fields: &[
         ("event", "new-leader", EVENT),
         ("log", "receiving snapshot", Shape::Text),
+        ("file", "\"*.snap\"", Shape::Text),
+        ("call", "rename", Shape::Word(|| shape::names(&Call::WORDS))),
+        ("at", "after", Shape::Word(|| shape::names(&At::WORDS))),
+        ("nth", "3", Shape::Count),
         ("node", "n2", Shape::Text),
         ("plus", "1s", Shape::Text),
     ],
@@ -70,24 +78,54 @@ fn trigger(reader: &Reader, entry: &Entry) -> Option<Trigger> {
         reader.refuse(bytes, message, accepted);
         None
     };
-    let event = match (fields.get("event"), fields.get("log"), fields.get("node")) {
-        (Some(event), None, None) => word(event),
-        (None, Some(log), None) => Some(TriggerEvent::Log { pattern: text(log)?, node: None }),
-        (None, Some(log), Some(node)) => {
-            let (pattern, node) = (text(log), text(node));
-            Some(TriggerEvent::Log { pattern: pattern?, node: Some(node?.into()) })
-        }
-        (Some(_), Some(log), _) => {
-            let message = "a trigger cannot have both `event` and `log`";
-            reject(&log.key_bytes, message, "remove one of the two")
-        }
-        (Some(_), None, Some(node)) => {
-            reject(&node.key_bytes, "only a `log` trigger supports `node`", "remove it")
-        }
-        (None, None, _) => {
-            let accepted = "add `log: TEXT` or `event: new-leader`";
+    let node = fields.get("node").map_or(Some(None), |node| text(node).map(|it| Some(it.into())));
+    let mut kinds = ["event", "log", "file"].into_iter().filter_map(|name| fields.get(name));
+    let event = match (kinds.next(), kinds.next()) {
+        (None, _) => {
+            let accepted = "add `log: TEXT`, `file: PATTERN` or `event: new-leader`";
             reject(&entry.value.bytes, "the trigger has no event", accepted)
+        }
+        (Some(one), Some(other)) => {
+            let message = format!("a trigger cannot have both `{}` and `{}`", one.key, other.key);
+            reject(&other.key_bytes, &message, "remove one of the two")
+        }
+        (Some(file), None) if file.key == "file" => file_event(reader, &fields, text(file), node),
+        (Some(kind), None) => {
+            for field in ["call", "at", "nth"].into_iter().filter_map(|name| fields.get(name)) {
+                let message = format!("only a `file` trigger supports `{}`", field.key);
+                reader.refuse(&field.key_bytes, message, "remove it");
+            }
+            match fields.get("node") {
+                _ if kind.key == "log" => {
+                    text(kind).zip(node).map(|(pattern, node)| TriggerEvent::Log { pattern, node })
+                }
+                Some(node) => {
+                    let message = "only `log` and `file` triggers support `node`";
+                    reject(&node.key_bytes, message, "remove it")
+                }
+                None => word(kind),
+            }
         }
     };
     Some(Trigger { event: event?, plus: plus? })
+}
+
+/// `pattern` and `node` are `None` if they are invalid.
+fn file_event(
+    reader: &Reader,
+    fields: &Fields,
+    pattern: Option<String>,
+    node: Option<Option<Name>>,
+) -> Option<TriggerEvent> {
+    let call = fields.require("call").and_then(|it| reader.word(&it.value, "call", &Call::WORDS));
+    let side = |entry: &Entry| reader.word(&entry.value, "value of `at`", &At::WORDS);
+    let at = fields.get("at").map_or(Some(At::default()), side);
+    let nth = fields.get("nth").map_or(Some(1), |entry| {
+        let nth = reader.count(&entry.value, "`nth`", MOST_NTH, fields.example("nth"))?;
+        if nth == 0 {
+            reader.refuse(&entry.value.bytes, "`nth` must not be zero", "`1` for the first call");
+        }
+        (nth > 0).then_some(nth)
+    });
+    Some(TriggerEvent::File { pattern: pattern?, call: call?, at: at?, nth: nth?, node: node? })
 }

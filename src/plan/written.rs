@@ -169,15 +169,18 @@ fn written_fault(fault: &FaultSpec) -> String {
 
 fn trigger(Trigger { event, plus }: &Trigger) -> String {
     let mut fields = Vec::new();
-    if let TriggerEvent::Log { pattern, node } = event {
+    if let TriggerEvent::Log { pattern, .. } = event {
         fields.push(format!("log: {}", in_yaml(pattern)));
-        fields.extend(node.iter().map(|node| format!("node: {}", in_yaml(node))));
+    } else if let TriggerEvent::File { pattern, call, at, nth, .. } = event {
+        fields.push(format!("file: {}, call: {call}, at: {at}", in_yaml(pattern)));
+        fields.extend((*nth != 1).then(|| format!("nth: {nth}")));
     } else if let Some((word, _)) = EVENTS.into_iter().find(|(_, known)| *known == event) {
         if plus.is_zero() {
             return word.into();
         }
         fields.push(format!("event: {word}"));
     }
+    fields.extend(event.node().map(|node| format!("node: {}", in_yaml(node))));
     if !plus.is_zero() {
         fields.push(format!("plus: {}", time(*plus)));
     }

@@ -9,6 +9,7 @@ pub(crate) mod console;
 pub(crate) mod driver_test;
 mod enough;
 mod feed;
+mod file_trigger;
 mod final_reads;
 pub mod generator;
 mod leaders;
@@ -237,6 +238,8 @@ impl Run<'_> {
             let mut timeline = Timeline::new(self.plan, &session);
             timeline.command =
                 RunningCommand::start(self.plan, &session, command_entry, &self.fail_fast).await?;
+            // Discards the calls of the startup, which no trigger can reach.
+            session.take_crash_points().await?;
             let played = match self.console {
                 Some(console) => console.play(self, &session).await,
                 None => timeline.play(self.progress, self.stop.clone()).await,
@@ -244,7 +247,8 @@ impl Run<'_> {
             if played.is_err() && self.monitor.first_crash().is_some() {
                 timeline.end().await?;
             }
-            played
+            let recorded = session.record_crash_points().await;
+            played.and_then(|ending| recorded.map(|()| ending))
         };
         let reported = tokio::select! {
             biased;

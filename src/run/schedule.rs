@@ -10,7 +10,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::feed::Events;
-use super::session::Session;
+use super::file_trigger;
+use super::session::{Hit, Session};
 use super::stopped;
 use super::triggers::Armed;
 use crate::faults::{
@@ -166,11 +167,12 @@ impl<'a> Schedule<'a> {
         }
         let timing = |roles: &Roles| fault.with_roles(&self.session.nodes, roles).timing;
         let when = timing(&roles).when;
+        let mut hit = None;
         if let Some(when) = &when {
-            let Some(current) = self.wait_to_start(index, when, roles).await? else {
+            let Some(started) = self.wait_to_start(index, when, roles).await? else {
                 return Ok(());
             };
-            roles = current;
+            (roles, hit) = started;
             if lacks_leader(&roles) {
                 return self.skip(fault, NO_LEADER);
             }
@@ -193,7 +195,7 @@ impl<'a> Schedule<'a> {
             let is_current = number == 0 && !fault.timing.fixed_roles;
             let leader = self.leader(&roles, is_current);
             let until = until.as_ref().map(|until| (until, self.session.events()));
-            let id = self.session.inject(fault, &roles, number).await?;
+            let id = self.session.inject_at(hit.take(), fault, &roles, number).await?;
             if number == 0 && opens(fault) {
                 self.state.send_modify(|state| state.opening -= 1);
             }
@@ -244,38 +246,53 @@ impl<'a> Schedule<'a> {
         roles.primary.clone().filter(|_| is_current).or(sampled).or(roles.primary.clone())
     }
 
-    /// Waits for `when`, and returns the roles at that time. `None` if the phase ends first.
+    /// Waits for `when`. Returns the roles at that time, and the hit of a `file` trigger. `None` if the
+    /// phase ends first.
     async fn wait_to_start(
         &self,
         index: usize,
         when: &Trigger,
         mut roles: Roles,
-    ) -> Result<Option<Roles>, HarnessFault> {
-        let (fault, since) = (&self.faults[index], self.session.shared.clock.now());
+    ) -> Result<Option<(Roles, Option<Hit>)>, HarnessFault> {
+        let (session, fault) = (self.session, &self.faults[index]);
+        let since = session.shared.clock.now();
         let armed =
             Armed::new(&when.event, since, self.leader(&roles, !fault.timing.fixed_roles), &[]);
-        let events = self.session.events();
+        let events = session.events();
+        let follows_leader = !fault.timing.fixed_roles && fault.needs_primary(&session.nodes);
         let fired = async {
-            let firing = armed.fired(events).await;
+            let (firing, mut hit) = match when.event.breakpoint() {
+                Some(breakpoint) => {
+                    let events = follows_leader.then_some(events);
+                    let hit = file_trigger::when(session, fault, breakpoint, &mut roles, events);
+                    let hit = hit.await?;
+                    (hit.firing(), Some(hit))
+                }
+                None => (armed.fired(events).await, None),
+            };
             if !when.plus.is_zero() {
+                hit.iter_mut().for_each(Hit::release);
                 sleep(when.plus).await;
             }
-            if !fault.timing.fixed_roles && fault.needs_primary(&self.session.nodes) {
+            // A node whose call is held may be unable to say who leads.
+            if follows_leader && fault.held_call().is_none() {
                 roles.primary = match when.event {
                     TriggerEvent::NewLeader => Some(firing.node.clone()),
-                    _ => self.session.primary().await.ok(),
+                    _ => session.primary().await.ok(),
                 };
             }
-            firing
+            Ok::<_, HarnessFault>((firing, hit))
         };
         let fired = tokio::select! {
             biased;
             () = self.reached(|state| state.is_closed) => None,
-            firing = fired => Some(firing),
+            fired = fired => Some(fired?),
         };
-        self.record(index, (Edge::When, when), since, fired.clone())?;
+        let firing = fired.as_ref().map(|(firing, _)| firing.clone());
+        self.record(index, (Edge::When, when), since, firing)?;
         let Roles { primary, preferred } = roles;
-        Ok(fired.map(|firing| Roles { primary, preferred: preferred.or(Some(firing.node)) }))
+        let roles = |firing: Firing| Roles { primary, preferred: preferred.or(Some(firing.node)) };
+        Ok(fired.map(|(firing, hit)| (roles(firing), hit)))
     }
 
     /// Waits for `until` or for the fault's limit.
@@ -295,15 +312,20 @@ impl<'a> Schedule<'a> {
             if until.event == TriggerEvent::OthersEnd {
                 drop(events);
                 self.reached(|state| state.bounded == 0).await;
+            } else if let Some(breakpoint) = until.event.breakpoint() {
+                drop(events);
+                let node = until.event.node();
+                fired = Some(file_trigger::until(self.session, breakpoint, node).await?);
             } else {
                 let armed = Armed::new(&until.event, since, leader, &nodes);
                 fired = Some(armed.fired(events).await);
             }
             sleep(until.plus).await;
+            Ok::<(), HarnessFault>(())
         };
         tokio::select! {
             () = limit => {}
-            () = event => {}
+            waited = event => waited?,
         }
         match until.event {
             TriggerEvent::OthersEnd => Ok(()),

@@ -74,7 +74,7 @@ impl<'a> Armed<'a> {
             }
             _ => return None,
         };
-        Some(Firing { time, node: node.clone() })
+        Some(Firing { time, node: node.clone(), file: None })
     }
 }
 

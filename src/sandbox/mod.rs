@@ -30,6 +30,7 @@ mod topology;
 mod user;
 
 pub use clock::{NodeClock, Reading};
+pub(crate) use disk::NodeBreakpoint;
 pub use disk::{NodeDisk, serve_disk};
 pub use enter::{Inside, Side, enter, throwaway};
 pub use links::{LinkSeen, QualityError, SandboxLinks, Worse, try_links};

@@ -6,6 +6,7 @@
 //! - `history.jsonl`, `links.jsonl`, `partitions.jsonl`, `faults.jsonl`: what happened, written as it
 //!   happened
 //! - `triggers.jsonl`: whether and when each `when` and `until` fired
+//! - `crash-points.jsonl`: the calls that the simulated disks saw
 //! - `exits.json`: crashes and other exits that were not commanded
 //! - `recovery.json`: outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
@@ -23,6 +24,7 @@
 //! are inside that directory, in the same layout.
 
 pub(crate) mod command;
+mod crash_points;
 pub(crate) mod exits;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
@@ -42,6 +44,10 @@ use crate::faults::{FaultRecord, TriggerRecord};
 use crate::plan::{Plan, stored};
 use crate::store::exits::Exits;
 use crate::store::recovery::Recovery;
+
+pub use crate::faults::Call;
+pub(crate) use crash_points::CRASH_POINTS;
+pub use crash_points::CrashPoint;
 
 /// The file with a run's plan.
 pub const PLAN: &str = "plan.yaml";

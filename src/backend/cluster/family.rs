@@ -7,6 +7,9 @@ use std::io;
 
 use nix::unistd::Pid;
 
+/// The states of a thread that has exited.
+const EXITED: [char; 2] = ['Z', 'X'];
+
 /// What the system says of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Status {
@@ -37,6 +40,14 @@ pub fn threads(process: i32) -> Vec<Pid> {
     tasks.filter_map(number).map(Pid::from_raw).collect()
 }
 
+/// Whether all threads of a process have exited. Its main thread may be a zombie long before.
+pub fn has_exited(process: i32) -> bool {
+    threads(process).into_iter().all(|thread| {
+        let stat = fs::read_to_string(format!("/proc/{process}/task/{thread}/stat"));
+        parse(&stat.unwrap_or_default()).is_none_or(|status| EXITED.contains(&status.state))
+    })
+}
+
 /// `4711 (name (of it)) S 1 4711 ...`.
 fn parse(stat: &str) -> Option<Status> {
     let mut words = stat.rsplit_once(')')?.1.split_whitespace();
@@ -58,7 +69,7 @@ fn descend(all: &BTreeMap<i32, Status>, groups: &[Pid]) -> BTreeMap<i32, char> {
             .map(|(process, status)| (*process, status.state))
             .collect();
         if more.is_empty() {
-            found.retain(|_, state| !['Z', 'X'].contains(state));
+            found.retain(|_, state| !EXITED.contains(state));
             return found;
         }
         found.extend(more);

@@ -29,6 +29,7 @@ use crate::support::error::HarnessFault;
 
 pub use node::RunningNode;
 pub use process::Reporting;
+pub use signals::ProcessSet;
 
 /// What `prepare` said, beside the folder of the nodes.
 const PREPARE_LOG: &str = "prepare.log";

@@ -76,7 +76,47 @@ impl Server for ProcessSet {
     }
 }
 
+/// Processes that were sent SIGKILL.
+pub struct Killed(Vec<i32>);
+
+impl Killed {
+    /// Returns when all their threads have exited.
+    pub async fn exited(self) -> io::Result<()> {
+        let deadline = Instant::now() + REACTS_WITHIN;
+        while !self.0.iter().copied().all(family::has_exited) {
+            if Instant::now() >= deadline {
+                let message =
+                    format!("a process did not react to SIGKILL within {REACTS_WITHIN:?}");
+                return Err(io::Error::other(message));
+            }
+            sleep(POLL).await;
+        }
+        Ok(())
+    }
+}
+
 impl ProcessSet {
+    /// Like [`kill`](Server::kill), but does not wait for any signal to take effect. A process whose call
+    /// is held at a breakpoint can neither stop nor exit.
+    pub fn send_kill(&self) -> io::Result<Killed> {
+        self.0.iter().for_each(RunningProcess::keep_down);
+        let mut signalled: Vec<i32> = Vec::new();
+        // Stopped first, so that none sees another exit. The next scan finds new children.
+        for signal in [Signal::SIGSTOP, Signal::SIGKILL] {
+            signalled.iter().for_each(|process| send(*process, signal));
+            loop {
+                let mut found = self.family()?;
+                found.retain(|process, _| !signalled.contains(process));
+                if found.is_empty() {
+                    break;
+                }
+                found.keys().for_each(|process| send(*process, signal));
+                signalled.extend(found.into_keys());
+            }
+        }
+        Ok(Killed(signalled))
+    }
+
     fn set_paused(&self, is_paused: bool) {
         self.0.iter().for_each(|process| process.set_paused(is_paused));
     }

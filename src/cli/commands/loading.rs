@@ -207,9 +207,9 @@ pub fn host_rejection(plan: &Plan) -> Option<String> {
     }
     let error = needs.disk.then(disk::is_allowed)?.err()?;
     Some(format!(
-        "power cuts and disk faults require /dev/fuse, which this user cannot open: {error}\nRun \
-         `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the container with `--device \
-         /dev/fuse`"
+        "power cuts, disk faults and `file` triggers require /dev/fuse, which this user cannot open: \
+         {error}\nRun `sudo modprobe fuse && sudo chmod a+rw /dev/fuse`, or start the container with \
+         `--device /dev/fuse`"
     ))
 }
 

@@ -53,6 +53,13 @@ impl Holds {
         Holds(Arc::new(HeldCluster { nodes, recovery: tokio::sync::Mutex::default() }))
     }
 
+    /// Keeps other faults from restarting these nodes, which this fault is about to kill.
+    pub fn claim(&self, fault: FaultId, nodes: &[Name]) {
+        for node in self.0.nodes.iter().filter(|node| nodes.contains(&node.name)) {
+            node.claims().kill(fault, &node.processes);
+        }
+    }
+
     /// The nodes as one fault uses them.
     pub fn servers(&self, fault: FaultId) -> Servers {
         let view = |(position, node): (usize, &HeldNode)| {

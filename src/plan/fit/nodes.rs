@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::faults::invalid_options;
 use super::{Problems, Subject, count, cuts};
-use crate::faults::{Choice, FaultSpec, FaultTarget, Roles, TriggerEvent, is_role};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Roles, is_role};
 use crate::plan::names::instead_of;
 use crate::sandbox::hosts::is_clients;
 
@@ -79,8 +79,7 @@ fn resolved(
         invalid_options(place, kind.validate_for(choice, &fault.options, nodes), &mut problems);
     }
     for (key, trigger) in [("when", &fault.timing.when), ("until", &fault.timing.until)] {
-        if let Some(TriggerEvent::Log { node: Some(node), .. }) =
-            trigger.as_ref().map(|it| &it.event)
+        if let Some(node) = trigger.as_ref().and_then(|it| it.event.node())
             && !nodes.contains(node)
         {
             problems.add(

@@ -7,7 +7,7 @@ use splitbrain_checkers::availability::Class;
 use super::{Cluster, Problems, Subject};
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent, is_role};
 use crate::plan::model::Workload;
-use crate::support::duration;
+use crate::support::{duration, text};
 
 /// `place` is the number of the fault's phase and its position there.
 pub fn check(
@@ -48,6 +48,9 @@ pub fn check(
             problems.add(field(key), message, accepted);
         }
     }
+    if let Some((message, accepted)) = fault.crash_point_rejection() {
+        problems.add(field("when"), message, accepted);
+    }
     let waits_for_others =
         |trigger: &Option<Trigger>| trigger.iter().any(|it| it.event == TriggerEvent::OthersEnd);
     if waits_for_others(&timing.when) {
@@ -74,6 +77,11 @@ fn last_start(fault: &FaultSpec, phase: Duration, cluster: &Cluster) -> Option<D
     drawn.turns(phase).last().map(|turn| turn.from + delay)
 }
 
+/// Whether a pattern has the form of the paths that the disk matches. `.` is the data directory.
+fn is_relative(pattern: &str) -> bool {
+    pattern == "." || pattern.split('/').all(|part| !["", ".", "..", "{data}"].contains(&part))
+}
+
 /// Why a run could never see this event, with a hint.
 fn unobservable(
     event: &TriggerEvent,
@@ -93,6 +101,16 @@ fn unobservable(
         TriggerEvent::Log { pattern, .. } if pattern.contains('\n') => {
             ("a `log` pattern cannot span several lines".into(), "a part of one log line")
         }
+        TriggerEvent::File { .. } if cluster.attached => (
+            "`file` triggers are not supported on an existing cluster: they require the simulated \
+             disk"
+                .into(),
+            "use `from` and `for`, or a target that splitbrain starts",
+        ),
+        TriggerEvent::File { pattern, .. } if !is_relative(pattern) => (
+            format!("the `file` pattern `{}` cannot match any file", text::plain(pattern)),
+            "use a name such as `\"*.wal\"`, or a path in the data directory such as `\"wal/*\"`",
+        ),
         TriggerEvent::NewLeader if cluster.no_primary => (
             format!("{} has no known leader, so `new-leader` never fires", cluster.description),
             "use `write-elsewhere`, or `from` and `for`",

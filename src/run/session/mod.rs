@@ -3,6 +3,7 @@
 //! Any number of calls may be in progress at once. The timeline is one caller.
 
 mod admin;
+mod crash_points;
 mod order;
 mod partitions;
 mod roles;
@@ -25,8 +26,8 @@ use crate::backend::cluster::monitor::{Injection, Monitor};
 use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
-    Fault, FaultContext, FaultId, FaultRecord, FaultSpec, Holds, NodeState, Ongoing, Resolved,
-    Roles,
+    Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState, Ongoing,
+    Resolved, Roles,
 };
 use crate::plan::Plan;
 use crate::store::RunFolder;
@@ -34,6 +35,7 @@ use crate::store::exits::Exit;
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
+pub(super) use crash_points::Hit;
 use order::Steps;
 pub(super) use roles::is_missing_leader;
 
@@ -67,6 +69,7 @@ struct ActiveFault {
     leader: Option<JoinHandle<Option<Name>>>,
     ongoing: Box<dyn Ongoing>,
     injection: Injection,
+    trigger: Option<FileEvent>,
 }
 
 impl Session {
@@ -113,6 +116,17 @@ impl Session {
         roles: &Roles,
         turn: usize,
     ) -> Result<FaultId, HarnessFault> {
+        self.inject_at(None, spec, roles, turn).await
+    }
+
+    /// Like [`inject`](Session::inject), at the call that has fired the fault's `file` trigger, if any.
+    pub(super) async fn inject_at(
+        &self,
+        hit: Option<Hit>,
+        spec: &FaultSpec,
+        roles: &Roles,
+        turn: usize,
+    ) -> Result<FaultId, HarnessFault> {
         let unknown = || HarnessFault::Sandbox(format!("unknown fault `{}`", spec.fault));
         let kind = spec.kind().ok_or_else(unknown)?;
         if let Some(reason) = self.handles.capabilities.rejection(spec, &self.nodes) {
@@ -154,7 +168,12 @@ impl Session {
         self.shared.objects.seal();
         let commanded = self.shared.clock.now();
         self.shared.tally.seen.services.faults_changed(commanded);
-        let ongoing = kind.inject(context).await.map_err(|error| failed(&name, error))?;
+        let trigger = hit.as_ref().map(|hit| hit.event.clone());
+        let ongoing = match hit.zip(spec.held_call()) {
+            Some((hit, held)) => self.strike(hit, held, (id, &nodes), kind.inject(context)).await,
+            None => kind.inject(context).await,
+        };
+        let ongoing = ongoing.map_err(|error| failed(&name, error))?;
         // A one-off command has its effect while it runs.
         let is_one_off = kind.is_command() && kind.is_brief(&options);
         let began = if is_one_off { commanded } else { self.shared.clock.now() };
@@ -174,7 +193,8 @@ impl Session {
             leader: None,
             pulse: Pulse { wanted: 0, kept: 0, idle_percent: None },
         };
-        let fault = ActiveFault { kind, record, has_own_record, leader, ongoing, injection };
+        let fault =
+            ActiveFault { kind, record, has_own_record, leader, ongoing, injection, trigger };
         self.active.borrow_mut().insert(id, fault);
         Ok(id)
     }
@@ -241,7 +261,8 @@ impl Session {
     }
 
     async fn end(&self, fault: ActiveFault) -> Result<(), HarnessFault> {
-        let ActiveFault { kind, mut record, has_own_record, leader, ongoing, injection } = fault;
+        let ActiveFault { kind, mut record, has_own_record, leader, ongoing, injection, trigger } =
+            fault;
         let _undoing = kind.is_command().then(|| self.undoing.start(&record.nodes));
         if kind.leaves == NodeState::Ended {
             self.undoing.finished(&record.nodes).await;
@@ -253,7 +274,7 @@ impl Session {
         }
         record.heal_commanded = self.shared.clock.now();
         self.monitor.healing(&injection);
-        let (evidence, effect) =
+        let (evidence, mut effect) =
             ongoing.heal().await.map_err(|error| self.not_healed(kind, &record, error))?;
         self.monitor.healed(injection);
         self.shared.tally.seen.services.faults_changed(self.shared.clock.now());
@@ -269,6 +290,7 @@ impl Session {
         self.mark("healed", name)?;
         record.seen = evidence.words;
         (record.one_way, record.one_way_at_most) = (evidence.one_way, evidence.one_way_at_most);
+        effect.trigger = trigger;
         record.set_effect(effect);
         record.pulse = self.heart.between(record.began, record.heal_commanded);
         if let Some(lookup) = leader {

@@ -1,0 +1,129 @@
+//! Faults that start at a file system call: which ones can, and which nodes fire them. Pure.
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+
+use super::kill::KILL;
+use super::partition::shape::Partition;
+use super::pause::PAUSE;
+use super::power_cut::POWER_CUT;
+use super::{At, Call, FaultSpec, FaultTarget, Roles, process};
+
+/// The call that fired a `file` trigger.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FileEvent {
+    pub node: Name,
+    /// The path that matched, relative to the data directory.
+    pub file: String,
+    pub call: Call,
+    pub at: At,
+}
+
+/// What a fault does with the call that is held for it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HeldCall {
+    /// The process is killed in the call.
+    Crash,
+    /// The call completes, but returns only when the process resumes.
+    Pause,
+    /// The call proceeds once the fault is in effect.
+    Proceed,
+}
+
+impl FaultSpec {
+    /// `None` unless it starts exactly at a call, and supports that.
+    pub(crate) fn held_call(&self) -> Option<HeldCall> {
+        match &self.fault {
+            _ if !self.starts_at_call() => None,
+            name if name == KILL.name || name == POWER_CUT.name => Some(HeldCall::Crash),
+            name if name == PAUSE.name => Some(HeldCall::Pause),
+            // The others need the node's processes or its disk to respond.
+            _ => (self.shape().is_some() || self.is_link()).then_some(HeldCall::Proceed),
+        }
+    }
+
+    /// Why it cannot start exactly at a call, with a hint, if its `when` asks for that.
+    pub(crate) fn crash_point_rejection(&self) -> Option<(String, &'static str)> {
+        const OTHER_FAULT: &str = "use `kill`, `power-cut`, `pause`, `partition` or `link`, or add \
+                                   `plus: 1ms` to start the fault soon after the call";
+        const OTHER_OPTION: &str =
+            "remove it, or add `plus: 1ms` to start the fault soon after the call";
+        let (subject, hint) = match self.held_call() {
+            _ if !self.starts_at_call() => return None,
+            None => (format!("`{}`", self.fault), OTHER_FAULT),
+            _ if process::of(&self.options).is_some() => {
+                ("a fault with `process`".into(), OTHER_OPTION)
+            }
+            _ if !self.timing.rolling.is_zero() => ("a fault with `rolling`".into(), OTHER_OPTION),
+            _ => return None,
+        };
+        Some((format!("{subject} cannot start exactly at the call of a `file` trigger"), hint))
+    }
+
+    /// The nodes whose calls fire its `when`: the trigger's `node`, or else those that the fault would
+    /// select if they fired it. All nodes for a fault that selects none.
+    pub(crate) fn watched_nodes(&self, cluster: &[Name], roles: &Roles) -> Vec<Name> {
+        let when = self.with_roles(cluster, roles).timing.when;
+        if let Some(node) = when.as_ref().and_then(|when| when.event.node()) {
+            return vec![node.clone()];
+        }
+        let is_selected = |node: &&Name| {
+            let preferred = roles.preferred.clone().or(Some((*node).clone()));
+            let roles = Roles { preferred, ..roles.clone() };
+            let selected = match self.with_roles(cluster, &roles).target {
+                FaultTarget::Nodes(choice) => {
+                    return self.select(&choice, cluster, &roles).contains(node);
+                }
+                FaultTarget::Links(Partition::IsolateNode(node)) => Some(node),
+                FaultTarget::Links(Partition::IsolatePrimary) => roles.primary,
+                FaultTarget::Links(Partition::IsolateReplica) => self.replica(cluster, &roles),
+                FaultTarget::Links(_) => None,
+            };
+            selected.as_ref() == Some(*node)
+        };
+        let nodes: Vec<Name> = cluster.iter().filter(is_selected).cloned().collect();
+        if nodes.is_empty() { cluster.to_vec() } else { nodes }
+    }
+
+    fn starts_at_call(&self) -> bool {
+        self.timing.when.iter().any(|it| it.event.breakpoint().is_some() && it.plus.is_zero())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::faults::{Choice, Trigger, TriggerEvent};
+
+    #[test]
+    fn only_nodes_that_the_fault_can_select_fire_it() {
+        let cluster = ["n1", "n2", "n3"].map(Name::from);
+        let kill = |choice| FaultSpec::on_nodes("kill", choice);
+        let isolate = |node: &str| FaultSpec::partition(Partition::IsolateNode(node.into()));
+        for (mut fault, node, expected) in [
+            (kill(Choice::One), None, "n1 n2 n3"),
+            (kill(Choice::All), None, "n1 n2 n3"),
+            (kill(Choice::Primary), None, "n2"),
+            (kill(Choice::Replica), None, "n1 n3"),
+            (kill(Choice::Minority), None, "n3"),
+            (kill(Choice::Nodes(vec!["n1".into(), "primary".into()])), None, "n1 n2"),
+            (kill(Choice::Replica), Some("primary"), "n2"),
+            (kill(Choice::All), Some("n3"), "n3"),
+            (isolate("n1"), None, "n1"),
+            (isolate("clients"), None, "n1 n2 n3"),
+            (FaultSpec::partition(Partition::IsolatePrimary), None, "n2"),
+            (FaultSpec::partition(Partition::IsolateReplica), None, "n1 n3"),
+            (FaultSpec::partition(Partition::IsolateOne), None, "n1 n2 n3"),
+        ] {
+            let (pattern, node) = ("*".into(), node.map(Name::from));
+            let event =
+                TriggerEvent::File { pattern, call: Call::Write, at: At::After, nth: 1, node };
+            fault.timing.when = Some(Trigger { event, plus: Duration::ZERO });
+            fault.drawn = cluster.iter().rev().cloned().collect();
+            let roles = Roles { primary: Some("n2".into()), preferred: None };
+            assert_eq!(fault.watched_nodes(&cluster, &roles).join(" "), expected, "{fault}");
+        }
+    }
+}

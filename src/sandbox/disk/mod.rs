@@ -1,0 +1,214 @@
+//! A node's simulated disk. It is served by a separate process, because a process that serves a FUSE file
+//! system must not use it.
+
+mod connection;
+mod protocol;
+mod server;
+
+use std::io;
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use nix::libc;
+use serde::de::DeserializeOwned;
+#[cfg(doc)]
+use splitbrain_injectors::disk::Disk;
+use splitbrain_injectors::disk::{Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble};
+use tokio::process::{Child, Command};
+use tokio::sync::{Mutex, watch};
+use tokio::task::JoinHandle;
+
+use connection::Connection;
+use protocol::{BreakpointRequest, DiskRequest, Request};
+pub use server::serve_disk;
+
+/// A disk that is mounted for a node. It disappears with the sandbox.
+pub struct NodeDisk {
+    /// Killed on drop.
+    _server: Child,
+    relay: JoinHandle<()>,
+    connection: Connection,
+    failure: watch::Receiver<Option<String>>,
+    imposed: Mutex<Imposed>,
+    last_breakpoint: AtomicU64,
+    /// Added to every seed, so that no two disks fail alike.
+    number: u64,
+}
+
+/// A breakpoint on a node's disk. Dropping it disarms it, and the calls that it holds proceed.
+pub(crate) struct NodeBreakpoint {
+    connection: Connection,
+    id: u64,
+}
+
+/// The faults that are in effect, so that they can be suspended.
+#[derive(Default)]
+struct Imposed {
+    /// Each with the calls that it hit before it was last suspended.
+    troubles: Vec<(Trouble, u64)>,
+    is_off: bool,
+    /// What the current power cut discarded when it was suspended.
+    damage: Option<Damage>,
+}
+
+impl NodeDisk {
+    /// Mounts an empty disk at `folder`, with its backing files in `behind`. Both are created. `number`
+    /// must differ for each disk of a run.
+    pub async fn mount(folder: &Path, behind: &Path, number: u64) -> io::Result<NodeDisk> {
+        std::fs::create_dir_all(folder)?;
+        std::fs::create_dir_all(behind)?;
+        let mut server = Command::new("/proc/self/exe")
+            .arg("disk")
+            .args([folder, behind])
+            // Keeps Ctrl-C away from it.
+            .process_group(0)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()?;
+        let gone = || io::Error::from_raw_os_error(libc::EPIPE);
+        let stdin = server.stdin.take().ok_or_else(gone)?;
+        let stdout = server.stdout.take().ok_or_else(gone)?;
+        let (fail, failure) = watch::channel(None);
+        let (connection, relay) = Connection::open(stdin, stdout, fail);
+        let (imposed, last_breakpoint) = Default::default();
+        let disk = NodeDisk {
+            _server: server,
+            relay,
+            connection,
+            failure,
+            imposed,
+            last_breakpoint,
+            number,
+        };
+        // The first response comes after the mount, and reports its error.
+        disk.sync().await?;
+        Ok(disk)
+    }
+
+    /// Resolves to the reason when the disk itself fails, or to `None` when it is dropped. After such a
+    /// failure the database gets errors that no fault asked for, so the run must end without a verdict.
+    pub fn failure(&self) -> impl Future<Output = Option<String>> + use<> {
+        let mut failure = self.failure.clone();
+        async move { failure.wait_for(Option::is_some).await.ok()?.clone() }
+    }
+
+    /// See [`Disk::sync`].
+    pub async fn sync(&self) -> io::Result<()> {
+        self.ask(DiskRequest::Sync).await
+    }
+
+    /// See [`Disk::power_off`].
+    pub async fn power_off(&self) -> io::Result<()> {
+        let mut imposed = self.imposed.lock().await;
+        imposed.is_off = true;
+        self.ask(DiskRequest::PowerOff).await
+    }
+
+    /// See [`Disk::power_on`].
+    pub async fn power_on(&self, survivors: Survivors) -> io::Result<Lost> {
+        Ok(self.power_on_with_damage(survivors).await?.lost)
+    }
+
+    /// See [`Disk::power_on_with_damage`].
+    pub async fn power_on_with_damage(&self, survivors: Survivors) -> io::Result<Damage> {
+        let seed = survivors.seed.wrapping_add(self.number);
+        let mut imposed = self.imposed.lock().await;
+        imposed.is_off = false;
+        let damage = self.ask(DiskRequest::PowerOn(Survivors { seed, ..survivors })).await?;
+        Ok(imposed.damage.take().unwrap_or(damage))
+    }
+
+    /// See [`Disk::begin`].
+    pub async fn begin(&self, trouble: Trouble) -> io::Result<()> {
+        let mut imposed = self.imposed.lock().await;
+        imposed.troubles.push((trouble, 0));
+        self.ask(DiskRequest::Begin(trouble)).await
+    }
+
+    /// See [`Disk::end`].
+    pub async fn end(&self, trouble: Trouble) -> io::Result<u64> {
+        let mut imposed = self.imposed.lock().await;
+        let position = imposed.troubles.iter().position(|(other, _)| *other == trouble);
+        let earlier = position.map_or(0, |position| imposed.troubles.remove(position).1);
+        Ok(earlier + self.ask::<u64>(DiskRequest::End(trouble)).await?)
+    }
+
+    /// Suspends all faults and breakpoints while the harness itself uses the disk. The node must be down.
+    pub(crate) async fn without_faults<T>(
+        &self,
+        work: impl Future<Output = io::Result<T>>,
+    ) -> io::Result<T> {
+        let mut imposed = self.imposed.lock().await;
+        for (trouble, hits) in &mut imposed.troubles {
+            *hits += self.ask::<u64>(DiskRequest::End(*trouble)).await?;
+        }
+        if imposed.is_off {
+            let damage = self.ask(DiskRequest::PowerOn(Survivors { share: 0.0, seed: 0 })).await?;
+            imposed.damage.get_or_insert(damage);
+        }
+        self.ask::<()>(DiskRequest::IgnoreCalls(true)).await?;
+        let result = work.await?;
+        self.ask::<()>(DiskRequest::IgnoreCalls(false)).await?;
+        if imposed.is_off {
+            self.ask::<()>(DiskRequest::PowerOff).await?;
+        }
+        for (trouble, _) in &imposed.troubles {
+            self.ask::<()>(DiskRequest::Begin(*trouble)).await?;
+        }
+        Ok(result)
+    }
+
+    /// See [`Disk::flip`].
+    pub async fn flip(&self, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
+        let (pattern, seed) = (pattern.into(), seed.wrapping_add(self.number));
+        self.ask(DiskRequest::Flip { pattern, bits, seed }).await
+    }
+
+    async fn ask<T: DeserializeOwned>(&self, request: DiskRequest) -> io::Result<T> {
+        self.connection.ask(Request::Disk(request)).await
+    }
+
+    /// See [`Disk::take_call_counts`].
+    pub(crate) async fn take_call_counts(&self) -> io::Result<CallCounts> {
+        self.ask(DiskRequest::TakeCallCounts).await
+    }
+
+    /// See [`Disk::arm`]. Also returns a future that resolves to the matching path at the hit.
+    pub(crate) async fn arm(
+        &self,
+        breakpoint: Breakpoint,
+    ) -> io::Result<(NodeBreakpoint, impl Future<Output = io::Result<String>> + use<>)> {
+        let id = self.last_breakpoint.fetch_add(1, Ordering::Relaxed);
+        let armed = NodeBreakpoint { connection: self.connection.clone(), id };
+        let hit = self.connection.ask::<String>(BreakpointRequest::Arm(id, breakpoint).into());
+        self.connection.ask::<()>(BreakpointRequest::Ping.into()).await?;
+        Ok((armed, hit))
+    }
+}
+
+impl Drop for NodeDisk {
+    fn drop(&mut self) {
+        // The server is about to be killed, which is no failure.
+        self.relay.abort();
+    }
+}
+
+impl NodeBreakpoint {
+    /// See [`splitbrain_injectors::disk::ArmedBreakpoint::fail_calls`].
+    pub async fn fail_calls(&self) -> io::Result<()> {
+        self.connection.ask(BreakpointRequest::FailCalls(self.id).into()).await
+    }
+
+    /// Like dropping it, but returns when the disk accepts changes again.
+    pub async fn disarm(self) -> io::Result<()> {
+        self.connection.ask(BreakpointRequest::Disarm(self.id).into()).await
+    }
+}
+
+impl Drop for NodeBreakpoint {
+    fn drop(&mut self) {
+        drop(self.connection.ask::<()>(BreakpointRequest::Disarm(self.id).into()));
+    }
+}
