@@ -50,7 +50,7 @@ files:
 
     for line in sys.stdin:
         threading.Thread(target=serve, args=(json.loads(line),), daemon=True).start()
-start: exec redis-server --bind {ip} --protected-mode no --dir {data} --save ""
+start: exec redis-server --bind {ip} --protected-mode no --dir {data} --save "" --appendonly yes --appendfsync always
 errors: ["crashed by signal", "=== ASSERTION FAILED ==="]
 version: echo 8.2.1
 
