@@ -144,7 +144,7 @@ pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Sum
     Ok((data, summary))
 }
 
-fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
+pub(crate) fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
     let path = folder.history();
     let reading =
         check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;

@@ -21,7 +21,7 @@ impl CommandLine {
     }
 }
 
-fn basic(BasicCommand { command, options }: BasicCommand, verbose: u8) -> Exit {
+fn basic(BasicCommand { command, options, hunt }: BasicCommand, verbose: u8) -> Exit {
     if only_prints(&command) {
         end_with_the_reader();
     }
@@ -34,7 +34,7 @@ fn basic(BasicCommand { command, options }: BasicCommand, verbose: u8) -> Exit {
         Command::Plan(arguments) => commands::plan::plan_with(&arguments, &options),
         Command::Matrix(arguments) => commands::matrix::matrix(&arguments),
         Command::Cost(arguments) => commands::cost::cost(&arguments, verbose),
-        Command::Hunt(arguments) => commands::hunt::hunt(&arguments),
+        Command::Hunt(arguments) => commands::hunt::hunt_with(&arguments, &hunt),
         Command::List(arguments) => commands::list::list(&arguments),
         Command::Schema { kind } => commands::schema::schema(kind),
         Command::Targets { command: TargetsCommand::Install(arguments) } => {

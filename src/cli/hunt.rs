@@ -4,16 +4,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::PossibleValuesParser;
 
 use super::{Planning, duration};
-use crate::campaign::hunt::{MOST_PARTS, Part};
+use crate::campaign::hunt::{FAMILIES, MOST_PARTS, Part};
 
 /// The arguments of `splitbrain hunt`.
 #[derive(Debug, Args)]
 #[command(after_help = EXIT_CODES)]
 pub struct HuntArguments {
-    /// Built-in workload or workload file. With a `random:` phase, each seed gives a different
-    /// fault schedule
+    /// A data type such as `lock`, or a workload file. Each seed draws faults, settings and load,
+    /// unless the workload has its own `phases`
     #[arg(default_value = "hunt")]
     pub workload: String,
     /// Built-in target (see `splitbrain list targets`) or target file
@@ -22,7 +23,7 @@ pub struct HuntArguments {
     /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
-    /// Time limit for the search. Minimising a failure may take as long again
+    /// Time limit for the search. Shrinking the findings may take as long again
     #[arg(long = "for", value_name = "DURATION", default_value = "30m", value_parser = duration)]
     pub length: Duration,
     /// First seed [default: random]
@@ -51,8 +52,29 @@ pub struct HuntArguments {
     pub collect: Vec<PathBuf>,
 }
 
+// More arguments of `hunt`: `HuntArguments` is released, so it cannot gain fields. Not a doc comment,
+// because clap would make it the description of the command.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct HuntOptions {
+    /// Search for the whole time instead of stopping at the first failure, and group duplicates
+    #[arg(long)]
+    pub keep_going: bool,
+    /// Keep each failing schedule as it is
+    #[arg(long)]
+    pub no_shrink: bool,
+    /// Do not draw these faults (repeatable)
+    #[arg(
+        long,
+        value_name = "FAULT",
+        value_delimiter = ',',
+        value_parser = PossibleValuesParser::new(FAMILIES.iter().map(|family| family.name))
+    )]
+    pub exclude: Vec<String>,
+}
+
 const EXIT_CODES: &str = "\
 Exit codes:
   0  no failure was found within the time limit
   1  a failure was found
-  2  the search ended early, or a part is missing";
+  2  the search ended early, no run had a result, or a part is missing";

@@ -25,7 +25,7 @@ use crate::support::duration;
 pub use audit::AuditArguments;
 pub use check::CheckArguments;
 pub use cost::CostArguments;
-pub use hunt::HuntArguments;
+pub use hunt::{HuntArguments, HuntOptions};
 pub(crate) use line::parse;
 pub use line::{AnyCommand, CommandLine};
 pub use planning::Planning;
@@ -56,7 +56,7 @@ pub enum Command {
     /// Adds delay between the nodes in steps while clients read and write at every node. No
     /// partition is injected.
     Cost(CostArguments),
-    /// Inject random faults until a check fails, then minimise the schedule
+    /// Search for a fault schedule that fails, then shrink it
     ///
     /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
     Hunt(HuntArguments),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{ArgMatches, Args, FromArgMatches, Subcommand};
 
-use super::{Command, ExistingCluster, TargetSource};
+use super::{Command, ExistingCluster, HuntOptions, TargetSource};
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -44,13 +44,15 @@ pub struct SuperviseArguments {
 const EXTENDED: [&str; 2] = ["run", "plan"];
 /// The commands that take only [`ExistingCluster`].
 const MAINTENANCE: [&str; 2] = ["doctor", "heal"];
+const HUNT: &str = "hunt";
 
-/// A [`Command`] with its [`RunOptions`], as far as it takes them.
+/// A [`Command`] with its [`RunOptions`] and [`HuntOptions`], as far as it takes them.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct BasicCommand {
     pub command: Command,
     pub options: RunOptions,
+    pub hunt: HuntOptions,
 }
 
 impl FromArgMatches for BasicCommand {
@@ -65,7 +67,11 @@ impl FromArgMatches for BasicCommand {
             }
             _ => RunOptions::default(),
         };
-        Ok(BasicCommand { command: Command::from_arg_matches(matches)?, options })
+        let hunt = match matches.subcommand() {
+            Some((HUNT, matches)) => HuntOptions::from_arg_matches(matches)?,
+            _ => HuntOptions::default(),
+        };
+        Ok(BasicCommand { command: Command::from_arg_matches(matches)?, options, hunt })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
@@ -79,6 +85,7 @@ impl Subcommand for BasicCommand {
         let program = MAINTENANCE.iter().fold(Command::augment_subcommands(program), |it, name| {
             it.mut_subcommand(name, ExistingCluster::augment_args)
         });
+        let program = program.mut_subcommand(HUNT, HuntOptions::augment_args);
         EXTENDED.iter().fold(program, |it, name| it.mut_subcommand(name, RunOptions::augment_args))
     }
 

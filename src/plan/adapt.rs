@@ -60,7 +60,7 @@ pub fn durability(draft: &mut Draft, is_built_in: bool, replaced: bool) {
 
 /// Replaces roles with nodes. A single fault gets a random node. Otherwise `leader` plays the leader, so
 /// that each role is the same node throughout the phase.
-fn without_leader(phase: &mut Phase, leader: &Name, nodes: &[Name]) {
+pub fn without_leader(phase: &mut Phase, leader: &Name, nodes: &[Name]) {
     let roles = Roles { primary: Some(leader.clone()), ..Roles::default() };
     let is_single = faults_needing_leader(phase) == 1;
     phase.change_faults(|fault| {

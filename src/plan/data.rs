@@ -137,6 +137,11 @@ fn preload(reader: &Reader, node: &Node, usual: Option<usize>) -> Option<Preload
 }
 
 impl DataFields {
+    /// Fields that no file has.
+    pub fn of(data: Data) -> DataFields {
+        DataFields { data, ..DataFields::default() }
+    }
+
     /// Rejects what the data type or the target cannot do. `limit` is the target's `max-value-size`.
     pub fn check(
         &self,

@@ -25,6 +25,10 @@ pub const WORKLOAD: Descriptions = &[
     ),
     ("timeout", "Time after which an operation's outcome is indeterminate. Default: 1s."),
     ("phases", "The timeline: healthy periods, faults, and optionally `settle` at the end."),
+    (
+        "await-recovery",
+        "Whether a healthy phase after a fault lasts until every node serves again.",
+    ),
     ("check", "The checks to run. See `splitbrain list checkers`."),
     ("promise", "The invariant that the checks stand for, in the application's words."),
     ("expect", "Expected CAP verdicts (any may match) and limits on metrics (all must hold)."),
@@ -107,6 +111,7 @@ pub const TARGET: Descriptions = &[
 
 /// Fields of a target that splitbrain starts.
 pub const RECIPE: Descriptions = &[
+    ("hunt", "Stress settings that `splitbrain hunt` draws, and faults that it leaves out."),
     ("nodes", "Number of nodes."),
     ("settings", "The values that `--set` can choose for each setting. The first is the default."),
     ("when", "Overrides that apply to certain settings. Later entries win."),

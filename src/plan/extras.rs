@@ -22,6 +22,8 @@ pub(crate) struct Extras {
     pub admin: Commands,
     #[serde(skip_serializing_if = "super::site::is_false")]
     pub fail_fast: bool,
+    #[serde(skip_serializing_if = "super::site::is_false")]
+    pub await_recovery: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<UserCommand>,
     #[serde(skip_serializing_if = "Data::is_default")]
@@ -34,7 +36,8 @@ impl Extras {
     /// The fields of a workload file that [`written`](super::written()) cannot know.
     pub fn written(&self) -> String {
         let data = self.data.fields().into_iter().map(|(name, value)| format!("{name}: {value}\n"));
-        data.chain(self.sql.as_ref().map(super::sql::written)).collect()
+        let recovery = self.await_recovery.then(|| "await-recovery: true\n".to_string());
+        data.chain(recovery).chain(self.sql.as_ref().map(super::sql::written)).collect()
     }
 }
 

@@ -21,7 +21,7 @@ use super::request::Request;
 use super::target_ref::TargetRef;
 use super::{
     adapt, admin, audit, draw, enough, expect, fitting, gentle, node_options, other_faults, scale,
-    workload,
+    search_space, workload,
 };
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
@@ -35,6 +35,33 @@ pub(crate) fn load_with_command(
     registry: &Registry,
     command: Option<UserCommand>,
 ) -> Result<Plan, Mistakes> {
+    load_for(request, registry, Purpose::Run(command)).map(|loaded| loaded.plan)
+}
+
+pub(super) enum Purpose {
+    Run(Option<UserCommand>),
+    /// The workload may be [open](search_space::is_open).
+    Hunt,
+}
+
+/// A plan and what it was made from.
+pub(super) struct Loaded {
+    pub plan: Plan,
+    pub cluster: Cluster,
+    pub recipe: Recipe,
+    /// Of an open workload: the parts that the user wrote.
+    pub written: Option<BTreeSet<Subject>>,
+}
+
+pub(super) fn load_for(
+    request: &Request,
+    registry: &Registry,
+    purpose: Purpose,
+) -> Result<Loaded, Mistakes> {
+    let (command, is_hunt) = match purpose {
+        Purpose::Run(command) => (command, false),
+        Purpose::Hunt => (None, true),
+    };
     let arguments = Arguments::new(request);
     let line = Reader::new(&arguments.source);
     let mut mistakes = Vec::new();
@@ -57,7 +84,15 @@ pub(crate) fn load_with_command(
     let workload = workload.filter(|file| file.is(Kind::Workload, &line, &arguments.workload));
     let is_built_in = workload.as_ref().is_some_and(Opened::is_built_in);
     let seed = request.seed.unwrap_or_else(|| rand::random::<u32>().into());
-    let read = |reader: &Reader, root: &Node, name: &str| workload::read(reader, root, name, seed);
+    let mut written = None;
+    let read = |reader: &Reader, root: &Node, name: &str| {
+        if !is_hunt || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
+            return workload::read(reader, root, name, seed);
+        }
+        let draft = search_space::read(reader, root, name, seed);
+        written = Some(search_space::written(&draft, is_built_in));
+        draft
+    };
     let mut draft = workload.map(|file| file.read(read));
     let mut request = request.clone();
     let own = draft.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
@@ -113,6 +148,7 @@ pub(crate) fn load_with_command(
         admin::fill_in_nodes(&mut draft.workload, &cluster);
         if is_built_in && request.workload.starts_with(audit::AUDIT_PREFIX) {
             audit::fit_phases(&mut draft.workload, &cluster);
+            draft.await_recovery = true;
         }
         program.iter().for_each(|fitting| fitting.select_episode(&mut draft.workload));
         let written_phases = draft.workload.phases.clone();
@@ -179,20 +215,24 @@ pub(crate) fn load_with_command(
             draft.sql.iter().for_each(|script| super::sql::check(&reader, script, &target.driver));
             extras.sql = draft.sql;
             extras.command = command;
+            extras.await_recovery = draft.await_recovery;
             target.set_extras(&extras);
         }
         workload = Some(draft.workload);
         mistakes.extend(reader.into_mistakes());
     }
-    mistakes.extend(recipe.into_iter().flat_map(|read| read.reader.into_mistakes()));
+    let recipe = recipe.map(|Read { value: (_, recipe), reader }| {
+        mistakes.extend(reader.into_mistakes());
+        recipe
+    });
     mistakes.extend(line.into_mistakes());
-    match (workload, target) {
-        (Some(mut workload), Some(mut target)) if mistakes.is_empty() => {
-            if !workload.needs().members {
+    match (workload, target, recipe) {
+        (Some(mut workload), Some(mut target), Some(recipe)) if mistakes.is_empty() => {
+            if !workload.needs().members && written.is_none() {
                 target.forget_members();
             }
             draw::draw(&mut workload.phases, &target.node_names(), seed);
-            Ok(Plan { request, seed, workload, target })
+            Ok(Loaded { plan: Plan { request, seed, workload, target }, cluster, recipe, written })
         }
         _ => Err(Mistakes::new(mistakes)),
     }

@@ -62,6 +62,7 @@ mod render;
 mod repeat;
 mod request;
 mod scale;
+pub(crate) mod search_space;
 mod shape;
 mod site;
 mod source;

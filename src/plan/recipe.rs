@@ -4,6 +4,7 @@
 //! `targets/README.md`.
 
 mod driver;
+mod hunt;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -31,7 +32,7 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 13] = [
+pub const OTHERS: [Field; 14] = [
     ("driver", "http", Shape::Text),
     ("about", "one-line description of the target", Shape::Text),
     ("access", "sandbox", Shape::Text),
@@ -58,6 +59,7 @@ pub const OTHERS: [Field; 13] = [
         "[{ set: { read: serializable }, expect: mixed }]",
         Shape::List(&Shape::Fields(&matrix::ROW)),
     ),
+    hunt::FIELD,
     login::FIELDS[0],
     login::FIELDS[1],
     login::FIELDS[2],
@@ -101,6 +103,7 @@ pub struct Recipe {
     /// What `splitbrain matrix` measures.
     pub matrix: Vec<Row>,
     pub labels: Labels,
+    pub hunt: hunt::HuntSection,
     /// The nodes of a cluster that runs already; of such a one nothing is started.
     pub attached: Option<Attached>,
     /// Settings of the target that count only when a cluster is started.
@@ -178,6 +181,9 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     recipe.version = fields.get("version").and_then(|entry| {
         Template::read(reader, &entry.value, "version", Scope::Cluster, &names.all)
     });
+    if let Some(entry) = fields.get("hunt") {
+        recipe.hunt = hunt::read(reader, entry, &recipe.settings);
+    }
     recipe.read_measured(reader, &fields);
     recipe
 }

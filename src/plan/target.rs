@@ -375,7 +375,7 @@ fn external_command(command: &str, directory: &HostPath) -> String {
 }
 
 /// Whether every setting of a condition has one of its values.
-fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
+pub fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
     condition
         .iter()
         .all(|(name, values)| settings.get(name).is_some_and(|value| values.contains(value)))

@@ -18,7 +18,7 @@ use super::model::{Check, Phase, Workload, cap_phases};
 use super::names::instead_of;
 use super::own_target::{self, CONTROL, OwnTargets};
 use super::shape::{Shape, names};
-use super::{expect, phases, sql};
+use super::{expect, layer, phases, sql};
 use crate::support::duration;
 use crate::workload::sql::Script;
 use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
@@ -39,7 +39,7 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 21] = [
+pub const FIELDS: [Field; 22] = [
     ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
@@ -56,6 +56,7 @@ pub const FIELDS: [Field; 21] = [
         "[{ healthy: 3s }, { partition: { isolate: one }, for: 8s }, { settle: 10s }]",
         Shape::List(&Shape::Part("phase")),
     ),
+    ("await-recovery", "true", Shape::Boolean),
     (
         "check",
         "[linearizable, convergent, available]",
@@ -108,6 +109,7 @@ pub struct Draft {
     pub own_targets: OwnTargets,
     pub data: DataFields,
     pub sql: Option<Script>,
+    pub await_recovery: bool,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
     /// Where one node was to be isolated and several are named: which, and where.
@@ -140,6 +142,7 @@ impl Draft {
             own_targets: OwnTargets::default(),
             data: DataFields::default(),
             sql: None,
+            await_recovery: false,
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
             unclear: Unclear { operations: true, phases: true, checks: true },
@@ -196,6 +199,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     if let Some(entry) = fields.get("expect") {
         expect::read(reader, entry, &mut draft);
     }
+    draft.await_recovery = layer::boolean(reader, &fields, "await-recovery").unwrap_or(false);
     draft.data = data::read(reader, &fields);
     sql::read(reader, &fields, &mut draft);
     draft.own_targets = own_target::read(reader, &fields);

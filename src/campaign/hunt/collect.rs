@@ -4,21 +4,39 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::record::{Asked, Ended, Part, Record, Shown};
+use super::coverage::Coverage;
+use super::record::{self, Asked, Ended, Part, Record, Shown};
 use crate::store::PLAN;
 
 /// A hunt, as far as its parts came back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Together {
     pub asked: Asked,
-    /// All that was found, the smallest first, each with the folder of its part.
+    /// All that was found, the smallest first, each with its workload file.
     pub found: Vec<(Shown, PathBuf)>,
     /// How many runs refuted nothing, of parts that searched for the whole time.
     pub runs: usize,
+    pub coverage: Coverage,
     /// Parts that were cut short.
     pub cut_short: Vec<Part>,
     /// Parts of which nothing came back.
     pub missing: Vec<Part>,
+}
+
+impl Together {
+    /// The smallest case of each distinct failure, with the seeds of the others as its duplicates.
+    pub fn distinct(&self) -> Vec<(Shown, PathBuf)> {
+        let mut distinct: Vec<(Shown, PathBuf)> = Vec::new();
+        for (shown, file) in &self.found {
+            match distinct.iter_mut().find(|(known, _)| known.signature == shown.signature) {
+                Some((known, _)) => {
+                    known.duplicates.extend(shown.duplicates.iter().chain([&shown.seed]))
+                }
+                None => distinct.push((shown.clone(), file.clone())),
+            }
+        }
+        distinct
+    }
 }
 
 /// The hunts with a part somewhere below these folders. Links are not followed.
@@ -55,14 +73,15 @@ fn records(folder: &Path) -> io::Result<Vec<(Record, PathBuf)>> {
 }
 
 fn together(asked: Asked, records: &[(Record, PathBuf)]) -> Together {
-    let (mut found, mut runs) = (Vec::new(), 0);
+    let (mut found, mut runs, mut coverage) = (Vec::new(), 0, Coverage::default());
     let (mut cut_short, mut missing) = (Vec::new(), Vec::new());
     for number in 1..=asked.parts {
         // One may have been made again.
         let tries: Vec<_> = records.iter().filter(|(record, _)| record.part == number).collect();
-        let shown = tries.iter().filter_map(|(record, folder)| match &record.ended {
-            Ended::Found(shown) => Some((shown.clone(), folder.clone())),
-            _ => None,
+        tries.iter().for_each(|(record, _)| coverage.merge(&record.coverage));
+        let shown = tries.iter().flat_map(|(record, folder)| {
+            let findings = record.findings().into_iter().enumerate();
+            findings.map(|(position, shown)| (shown.clone(), record::found(folder, position)))
         });
         let shown: Vec<_> = shown.collect();
         let nothing = tries.iter().filter_map(|(record, _)| match record.ended {
@@ -78,42 +97,48 @@ fn together(asked: Asked, records: &[(Record, PathBuf)]) -> Together {
         }
     }
     found.sort();
-    Together { asked, found, runs, cut_short, missing }
+    Together { asked, found, runs, coverage, cut_short, missing }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use serde_json::json;
 
     use super::*;
 
     #[test]
     fn parts_are_put_together_and_the_missing_are_named() {
         let folder = tempfile::tempdir().unwrap();
-        let length = Duration::from_secs(60);
-        let (workload, target) = ("hunt".to_string(), "etcd".to_string());
-        let asked = Asked { workload, target, set: Vec::new(), length, seed: 1, parts: 6 };
+        // As the releases stored them.
+        let asked = json!({
+            "workload": "hunt", "target": "etcd", "set": [], "length": "1m", "seed": 1, "parts": 6,
+        });
         let found = |faults: usize| {
-            let (witness, length) = (String::new(), length);
-            let (nodes, clients, keys, seed) = (3, 1, 1, 7);
-            Ended::Found(Shown { faults, nodes, length, clients, keys, seed, witness })
+            json!({ "found": {
+                "faults": faults, "nodes": 3, "length": "1m", "clients": 1, "keys": 1, "seed": 7,
+                "witness": "",
+            } })
         };
         for (name, part, ended) in [
             ("a/hunt/1-of-6", 1, found(3)),
             ("b/hunt/2-of-6", 2, found(2)),
-            ("b/hunt/3-of-6", 3, Ended::CutShort),
-            ("c/hunt/3-of-6", 3, Ended::Nothing { runs: 5 }),
-            ("c/hunt/5-of-6", 5, Ended::CutShort),
+            ("b/hunt/3-of-6", 3, json!("cut-short")),
+            ("c/hunt/3-of-6", 3, json!({ "nothing": { "runs": 5 } })),
+            ("c/hunt/5-of-6", 5, json!("cut-short")),
         ] {
             let folder = folder.path().join(name);
             std::fs::create_dir_all(&folder).unwrap();
-            Record { asked: asked.clone(), part, ended }.write(&folder).unwrap();
+            let record = json!({ "asked": asked, "part": part, "ended": ended });
+            std::fs::write(folder.join("hunt.json"), record.to_string()).unwrap();
         }
         // A folder that is named twice counts once.
         let folders = [folder.path().to_path_buf(), folder.path().join("a")];
         let [hunt] = &collect(&folders).unwrap()[..] else { panic!("one hunt") };
         let faults: Vec<usize> = hunt.found.iter().map(|(shown, _)| shown.faults).collect();
         assert_eq!((faults, hunt.runs), (vec![2, 3], 5));
+        let [(smallest, file)] = &hunt.distinct()[..] else { panic!("one finding") };
+        assert_eq!((smallest.faults, smallest.duplicates.len()), (2, 1));
+        assert!(file.ends_with("2-of-6/found.yaml"), "{file:?}");
         let numbers = |parts: &[Part]| parts.iter().map(|part| part.number).collect::<Vec<_>>();
         assert_eq!((numbers(&hunt.cut_short), numbers(&hunt.missing)), (vec![5], vec![4, 6]));
     }

@@ -7,7 +7,8 @@ use std::time::Duration;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
-use crate::analysis::{Outcome, Source, Status};
+use crate::analysis::{Outcome, RECOVERS, Source, Status};
+use crate::plan::Phase;
 use crate::store::node_logs::pattern;
 use crate::store::{FINDINGS, RunFolder};
 
@@ -45,18 +46,52 @@ impl Failure {
             Failure {
                 name: reason.name.clone(),
                 evidence: witness.map_or(&reason.message, |witness| &witness.sentence).clone(),
-                is_of_server: reason.is_of_server(),
+                is_of_server: reason.is_of_server() && reason.name != RECOVERS,
                 during: time(begins)..time(ends),
             }
         });
         failures.collect()
     }
 
-    /// Nodes, times and other numbers may differ.
-    pub fn is_like(&self, other: &Failure) -> bool {
-        self.name == other.name
-            && (!self.is_of_server || pattern(&self.evidence) == pattern(&other.evidence))
+    /// Equal for duplicates: the check, and for a crash or a log line also the message without its
+    /// numbers.
+    pub fn signature(&self) -> String {
+        match self.is_of_server {
+            true => format!("{}: {}", self.name, pattern(&self.evidence)),
+            false => self.name.clone(),
+        }
     }
+
+    pub fn is_like(&self, other: &Failure) -> bool {
+        self.signature() == other.signature()
+    }
+
+    /// The separate findings among the failures of one run. Violated checks usually share a cause, so
+    /// only the worst counts.
+    pub fn distinct(failures: Vec<Failure>) -> Vec<Failure> {
+        let mut has_violation = false;
+        let is_separate =
+            |it: &Failure| it.is_of_server || !std::mem::replace(&mut has_violation, true);
+        failures.into_iter().filter(is_separate).collect()
+    }
+}
+
+/// When each phase took place. Triggers and recovery change the lengths, so the healthy phases are
+/// aligned with the times at which they `began`.
+pub fn phase_times(phases: &[Phase], began: &[Duration]) -> Vec<Range<Duration>> {
+    let (mut began, mut now) = (began.iter(), Duration::ZERO);
+    let mut times: Vec<Range<Duration>> = Vec::new();
+    for phase in phases {
+        if matches!(phase, Phase::Healthy { .. })
+            && let Some(start) = began.next()
+        {
+            now = *start;
+            times.last_mut().into_iter().for_each(|last| last.end = now);
+        }
+        times.push(now..now + phase.length());
+        now += phase.length();
+    }
+    times
 }
 
 #[cfg(test)]
@@ -97,5 +132,17 @@ mod tests {
         let stale = failure("linearizable", "a stale read");
         assert!(stale.is_like(&failure("linearizable", "a lost write")) && !stale.is_like(&crash));
         assert_eq!(failures("crash-free", Status::Unknown, ""), []);
+        assert!(failure(RECOVERS, "n1 hangs").is_like(&failure(RECOVERS, "all nodes hang")));
+        let all = vec![stale.clone(), failure("convergent", ""), crash.clone()];
+        assert_eq!(Failure::distinct(all), [stale, crash]);
+    }
+
+    #[test]
+    fn a_fault_phase_ends_when_the_next_healthy_one_began() {
+        let seconds = Duration::from_secs;
+        let (healthy, fault) =
+            (Phase::Healthy { length: seconds(1) }, Phase::of_faults([], seconds(9)));
+        let times = phase_times(&[healthy.clone(), fault, healthy], &[seconds(0), seconds(4)]);
+        assert_eq!(times, [(0, 1), (1, 4), (4, 5)].map(|(from, to)| seconds(from)..seconds(to)));
     }
 }

@@ -1,18 +1,30 @@
 //! Searches for a fault schedule that fails, and shrinks it.
 //!
+//! - `explore`: draws the case of each seed, from `episodes` of the `faults` on the target's `menu`
 //! - `failure`: why a run failed, and whether another fails in the same way
-//! - `shrink`: from a failing case to the smallest one
-//! - `nodes`: the same schedule for a smaller cluster
+//! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
+//! - `coverage`: what the runs exercised
 //! - `record`: `hunt.json`, the result of one part
 //! - `collect`: combines the parts of a hunt
 
 mod collect;
+mod coverage;
+mod episodes;
+mod explore;
 mod failure;
+mod faults;
+mod menu;
+mod minimise;
 mod nodes;
+mod novelty;
 mod record;
 mod shrink;
 
 pub use collect::{Together, collect};
-pub use failure::Failure;
+pub use coverage::{Coverage, verified_faults};
+pub use explore::Explorer;
+pub use failure::{Failure, phase_times};
+pub use faults::FAMILIES;
+pub use minimise::{Rate, Stage, Trials, minimise};
 pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, again, found};
-pub use shrink::{Case, around, shrink};
+pub use shrink::{Case, around};

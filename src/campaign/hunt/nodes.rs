@@ -6,7 +6,7 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::shrink::{Case, set_remaining, without};
-use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::plan::{Partition, Phase};
 
 /// From the nodes that stay to their names in the smaller cluster.
@@ -32,7 +32,7 @@ pub fn with_nodes(case: &Case, count: usize) -> Case {
     let empty = phases.filter(|(_, phase)| phase.is_fault() && phase.faults().is_empty());
     let empty: Vec<usize> = empty.map(|(number, _)| number).collect();
     without(&mut workload, &empty);
-    Case { workload, nodes }
+    Case { workload, nodes, ..case.clone() }
 }
 
 /// The nodes that a fault singles out.
@@ -63,7 +63,7 @@ fn renamed(fault: &FaultSpec, names: &Names, cluster: &[Name]) -> Option<FaultSp
     let is_gone =
         |word: &str| cluster.iter().any(|it| it.as_str() == word) && !names.contains_key(word);
     let mut triggers = fault.timing.when.iter().chain(&fault.timing.until).map(|it| &it.event);
-    if triggers.any(|it| matches!(it, TriggerEvent::Log { node: Some(node), .. } if is_gone(node)))
+    if triggers.any(|it| it.node().is_some_and(|node| is_gone(node)))
         || matches!(fault.shape(), Some(Partition::IsolateNode(node) | Partition::Bridge(node)) if is_gone(node))
     {
         return None;
@@ -95,6 +95,7 @@ mod tests {
 
     use super::*;
     use crate::analysis::synthetic;
+    use crate::faults::TriggerEvent;
 
     #[test]
     fn the_nodes_that_matter_stay() {
@@ -113,7 +114,7 @@ mod tests {
         ];
         let nodes = (1..=5).map(|number| Name::from(format!("n{number}"))).collect();
         // n4 and n5 are hit twice, n1 and n2 once.
-        let smaller = with_nodes(&Case { workload, nodes }, 2);
+        let smaller = with_nodes(&Case::new(workload, nodes), 2);
         assert_eq!(smaller.nodes.join(" "), "n1 n2");
         let cuts: Vec<Partition> = smaller.workload.phases.iter().flat_map(Phase::shapes).collect();
         let isolate = |node: &str| Partition::IsolateNode(node.into());

@@ -2,20 +2,22 @@
 
 use std::fmt;
 use std::io;
+use std::ops::Not;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::coverage::Coverage;
+use super::failure::Failure;
+use super::minimise::Rate;
 use super::shrink::Case;
-use crate::plan::command;
+use crate::plan::{Request, command};
 use crate::support::duration;
 use crate::support::text::count;
 
 const RECORD: &str = "hunt.json";
-/// The workload that was found, beside it.
-const FOUND: &str = "found.yaml";
 
 /// No hunt is divided into more.
 pub const MOST_PARTS: u64 = 10_000;
@@ -34,6 +36,12 @@ pub struct Asked {
     /// The first seed of the first part.
     pub seed: u64,
     pub parts: u64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exclude: Vec<String>,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub keep_going: bool,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub no_shrink: bool,
 }
 
 /// One of several hunts that share their seeds: `3/8`.
@@ -52,6 +60,11 @@ pub struct Record {
     /// From 1 on.
     pub part: u64,
     pub ended: Ended,
+    /// The findings after the first, which is in `ended`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more: Vec<Shown>,
+    #[serde(default)]
+    pub coverage: Coverage,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,19 +93,31 @@ pub struct Shown {
     pub seed: u64,
     /// What proves it, as a sentence.
     pub witness: String,
+    /// Equal for duplicates. See [`Failure::signature`].
+    #[serde(default)]
+    pub signature: String,
+    /// How often this case failed.
+    #[serde(default)]
+    pub rate: Rate,
+    /// The other seeds that failed in the same way.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub duplicates: Vec<u64>,
 }
 
 impl Shown {
-    pub fn new(case: &Case, seed: u64, witness: String) -> Shown {
-        let Case { workload, nodes } = case;
+    pub fn new(case: &Case, seed: u64, failure: &Failure, rate: Rate) -> Shown {
+        let Case { workload, nodes, .. } = case;
         Shown {
-            faults: case.steps(),
+            faults: workload.faults().count(),
             nodes: nodes.len(),
             length: workload.phases.iter().map(|phase| phase.length()).sum(),
             clients: workload.clients,
             keys: workload.keys,
             seed,
-            witness,
+            witness: failure.evidence.clone(),
+            signature: failure.signature(),
+            rate,
+            duplicates: Vec::new(),
         }
     }
 }
@@ -144,6 +169,13 @@ impl FromStr for Part {
 }
 
 impl Asked {
+    /// The workload and the target with a seed.
+    pub fn request(&self, seed: u64) -> Request {
+        let (workload, target, set) =
+            (self.workload.clone(), self.target.clone(), self.set.clone());
+        Request { workload, target, set, seed: Some(seed), ..Request::default() }
+    }
+
     /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.
     pub fn words(&self, part: Part, results: &str) -> Vec<String> {
         let mut words = vec!["hunt".to_string(), self.workload.clone()];
@@ -155,12 +187,24 @@ impl Asked {
         if part != Part::WHOLE {
             option("--part", part.to_string());
         }
+        self.exclude.iter().for_each(|fault| option("--exclude", fault.clone()));
         option("--results", results.to_string());
+        words.extend(self.keep_going.then(|| "--keep-going".into()));
+        words.extend(self.no_shrink.then(|| "--no-shrink".into()));
         words
     }
 }
 
 impl Record {
+    /// In the order of their [files](found).
+    pub fn findings(&self) -> Vec<&Shown> {
+        let first = match &self.ended {
+            Ended::Found(shown) => Some(shown),
+            _ => None,
+        };
+        first.into_iter().chain(&self.more).collect()
+    }
+
     pub fn write(&self, folder: &Path) -> io::Result<()> {
         let fresh = folder.join(format!(".{RECORD}"));
         std::fs::write(&fresh, serde_json::to_vec_pretty(self)?)?;
@@ -177,13 +221,16 @@ impl Record {
     }
 }
 
-/// The workload that was found by the hunt with this folder.
-pub fn found(folder: &Path) -> PathBuf {
-    folder.join(FOUND)
+/// The workload of a finding, by its position: `found.yaml`, `found-2.yaml`.
+pub fn found(folder: &Path, position: usize) -> PathBuf {
+    match position {
+        0 => folder.join("found.yaml"),
+        _ => folder.join(format!("found-{}.yaml", position + 1)),
+    }
 }
 
-/// The command that runs what was found.
-pub fn again(folder: &Path, seed: u64) -> String {
-    let found = found(folder).to_string_lossy().into_owned();
+/// The command that runs the workload of a finding.
+pub fn again(found: &Path, seed: u64) -> String {
+    let found = found.to_string_lossy().into_owned();
     command(&["run".into(), found, "--seed".into(), seed.to_string()])
 }

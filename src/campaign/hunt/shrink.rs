@@ -8,20 +8,29 @@ use splitbrain_checkers::history::Name;
 
 use super::nodes::with_nodes;
 use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
+use crate::plan::data::Data;
 use crate::plan::{Partition, Phase, Workload};
 
 /// No phase becomes shorter.
 const SHORTEST: Duration = Duration::from_secs(1);
 
-/// What is run: a workload, at a cluster of these nodes.
+/// What is run: a workload, on a cluster of these nodes.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Case {
     pub workload: Workload,
     pub nodes: Vec<Name>,
+    /// `NAME=VALUE` of the stress settings that the seed drew.
+    pub stress: Vec<String>,
+    pub data: Data,
 }
 
 impl Case {
-    /// How many faults there are, one after the other.
+    pub fn new(workload: Workload, nodes: Vec<Name>) -> Case {
+        Case { workload, nodes, stress: Vec::new(), data: Data::default() }
+    }
+
+    /// The number of fault phases.
+    #[cfg(test)]
     pub fn steps(&self) -> usize {
         self.workload.phases.iter().filter(|phase| phase.is_fault()).count()
     }
@@ -50,36 +59,35 @@ pub fn shrink(
     }
 }
 
-/// What to try before anything else where a violation took from one time to another: the faults of that
-/// time alone; and one more, which was over before. Each also with the node that leads in the place of the
-/// one that was drawn: if that is what mattered, it shows whoever leads.
-pub fn around(case: &Case, violation: &Range<Duration>) -> Vec<Case> {
-    let mut begins = Duration::ZERO;
-    let (mut before, mut during, mut after) = (Vec::new(), Vec::new(), Vec::new());
-    for (number, phase) in case.workload.phases.iter().enumerate() {
-        let ends = begins + phase.length();
-        match phase.is_fault() {
-            true if ends <= violation.start => before.push(number),
-            true if begins < violation.end => during.push(number),
-            true => after.push(number),
-            false => {}
-        }
-        begins = ends;
-    }
+/// What to try first. `times` has the time of each phase in the failing run.
+///
+/// A violation that spans several faults most likely comes from the last or the first. Next come all of
+/// them, and then also the fault before. Each is also tried with the leader in the place of a drawn node.
+pub fn around(case: &Case, times: &[Range<Duration>], violation: &Range<Duration>) -> Vec<Case> {
+    let phases = case.workload.phases.iter().zip(times).enumerate();
+    let faults: Vec<(usize, &Range<Duration>)> = phases
+        .filter(|(_, (phase, _))| phase.is_fault())
+        .map(|(at, (_, time))| (at, time))
+        .collect();
+    let end = faults.partition_point(|(_, time)| time.start < violation.end);
+    let start = faults.partition_point(|(_, time)| time.end <= violation.start).min(end);
+    let last = end.saturating_sub(1)..end;
     let mut candidates = Vec::new();
-    for more in 0..=before.len().min(1) {
-        let left_out = [&before[..before.len() - more], &after[..]].concat();
+    for kept in [last, start..end.min(start + 1), start..end, start.saturating_sub(1)..end] {
+        let others = faults[..kept.start].iter().chain(&faults[kept.end..]);
+        let left_out: Vec<usize> = others.map(|(number, _)| *number).collect();
         let mut candidate = case.clone();
         without(&mut candidate.workload, &left_out);
-        if !left_out.is_empty() && during.len() + more > 0 {
+        if !left_out.is_empty() && !kept.is_empty() && !candidates.contains(&candidate) {
             candidates.push(candidate);
         }
     }
-    let led = candidates.clone().into_iter().map(|mut case| {
-        case.workload.phases.iter_mut().for_each(aim_at_the_primary);
-        case
-    });
-    candidates.extend(led.collect::<Vec<_>>());
+    for mut led in candidates.clone() {
+        led.workload.phases.iter_mut().for_each(aim_at_the_primary);
+        if !candidates.contains(&led) {
+            candidates.push(led);
+        }
+    }
     candidates
 }
 
@@ -108,7 +116,7 @@ fn aim_at_the_primary(phase: &mut Phase) {
 }
 
 /// What to try next, the greatest steps first: half of the faults, one fault, one of several at once,
-/// fewer nodes, shorter phases, fewer clients, fewer keys.
+/// no added data, default settings, fewer nodes, shorter phases, fewer clients, fewer keys.
 fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     let workload = &case.workload;
     let faults: Vec<usize> =
@@ -129,10 +137,13 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     faults.iter().for_each(|fault| add(&|case| without(&mut case.workload, &[*fault])));
     for (number, phase) in workload.phases.iter().enumerate() {
         let count = phase.faults().len();
-        for fault in (0..count).filter(|_| count > 1) {
-            add(&|case| without_one(&mut case.workload.phases[number], fault));
+        let halves = [0..count / 2, count / 2..count].into_iter().filter(|_| count > 3);
+        for faults in halves.chain((0..count).filter(|_| count > 1).map(|at| at..at + 1)) {
+            add(&|case| without_some(&mut case.workload.phases[number], faults.clone()));
         }
     }
+    add(&|case| case.data = Data::default());
+    (0..case.stress.len()).for_each(|setting| add(&|case| drop(case.stress.remove(setting))));
     for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
         add(&|case| *case = with_nodes(case, *size));
     }
@@ -151,9 +162,9 @@ pub fn without(workload: &mut Workload, faults: &[usize]) {
     workload.phases.dedup_by(|later, earlier| is_rest(later) && is_rest(earlier));
 }
 
-fn without_one(phase: &mut Phase, fault: usize) {
+fn without_some(phase: &mut Phase, positions: Range<usize>) {
     let mut faults = phase.faults();
-    faults.remove(fault);
+    faults.drain(positions);
     set_remaining(phase, faults);
 }
 
@@ -191,6 +202,7 @@ fn halve(phase: &mut Phase) {
 mod tests {
     use super::*;
     use crate::analysis::synthetic;
+    use crate::campaign::hunt::phase_times;
 
     fn cut(node: &str) -> Phase {
         let fault = FaultSpec::partition(Partition::IsolateNode(node.into()));
@@ -218,7 +230,7 @@ mod tests {
             };
             Some(both && cuts.len() >= 2 && case.nodes.len() >= 3)
         };
-        let found = shrink(Case { workload, nodes: names }, &[1, 2, 3, 5, 12], &mut shows);
+        let found = shrink(Case::new(workload, names), &[1, 2, 3, 5, 12], &mut shows);
         assert_eq!(found.steps(), 2);
         assert_eq!(found.nodes.join(" "), "n1 n2 n3");
         assert_eq!(found.workload.phases[0], Phase::Healthy { length: SHORTEST });
@@ -232,7 +244,7 @@ mod tests {
         let healthy = Phase::Healthy { length: Duration::from_secs(2) };
         let cuts = ["n1", "n2", "n3", "n4", "n5"].map(cut);
         workload.phases = cuts.into_iter().flat_map(|cut| [healthy.clone(), cut]).collect();
-        let case = Case { workload, nodes: Vec::new() };
+        let case = Case::new(workload, Vec::new());
         // Each takes ten seconds, eight of them cut.
         let tried = |from: u64, to: u64| -> Vec<String> {
             let violation = Duration::from_secs(from)..Duration::from_secs(to);
@@ -247,10 +259,14 @@ mod tests {
                     .collect::<Vec<_>>()
                     .join(" ")
             };
-            around(&case, &violation).into_iter().map(faults).collect()
+            around(&case, &phase_times(&case.workload.phases, &[]), &violation)
+                .into_iter()
+                .map(faults)
+                .collect()
         };
-        assert_eq!(tried(25, 33), ["n3 n4", "n2 n3 n4", "2 led", "3 led"]);
-        assert_eq!(tried(1, 50), [""; 0]);
+        assert_eq!(tried(25, 33), ["n4", "n3", "n3 n4", "n2 n3 n4", "1 led", "2 led", "3 led"]);
+        assert_eq!(tried(1, 50), ["n5", "n1", "1 led", "1 led"]);
+        assert_eq!(tried(0, 0), [""; 0]);
     }
 
     #[test]
@@ -259,7 +275,7 @@ mod tests {
         let settle = Phase::Settle { limit: Duration::from_secs(10) };
         let healthy = Phase::Healthy { length: Duration::from_secs(3) };
         workload.phases = vec![healthy.clone(), cut("n1"), healthy, settle];
-        let case = Case { workload, nodes: vec!["n1".into(), "n2".into()] };
+        let case = Case::new(workload, vec!["n1".into(), "n2".into()]);
         let found = shrink(case, &[], &mut |_| Some(true));
         assert_eq!((found.steps(), found.workload.phases.len()), (0, 2));
     }
@@ -272,9 +288,9 @@ mod tests {
         waiting.timing.until = Some(crate::faults::Trigger { event, plus: Duration::ZERO });
         short.timing.lasts = SHORTEST;
         let mut phase = Phase::of_faults([waiting.clone(), short.clone(), short], SHORTEST * 8);
-        without_one(&mut phase, 2);
+        without_some(&mut phase, 2..3);
         assert_eq!(phase.faults()[0], waiting);
-        without_one(&mut phase, 1);
+        without_some(&mut phase, 1..2);
         assert_eq!(phase.faults(), [plain]);
     }
 }

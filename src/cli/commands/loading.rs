@@ -183,14 +183,19 @@ pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
     if let Some(reason) = host_rejection(plan) {
         return Err(refuse(reason));
     }
+    memory_groups(plan).map_err(refuse)
+}
+
+/// Creates the cgroups for memory pressure, if the plan has any.
+pub(super) fn memory_groups(plan: &Plan) -> Result<Option<MemoryGroups>, String> {
     let needs = plan.workload.needs();
     let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
     groups.transpose().map_err(|reason| {
-        refuse(format!(
+        format!(
             "memory pressure requires cgroups, which splitbrain cannot create here: \
              {reason}\nRun as root or with `systemd-run --user --scope splitbrain ...`. In a \
              container, /sys/fs/cgroup must be writable"
-        ))
+        )
     })
 }
 

@@ -1,0 +1,243 @@
+//! What a hunt has exercised. Only verified faults of runs with a result count.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Time;
+use splitbrain_checkers::partition::Proof;
+
+use crate::analysis::Recorded;
+use crate::faults::{Edge, FaultRecord, TriggerEvent};
+use crate::store::CrashPoint;
+use crate::store::node_logs::pattern;
+use crate::support::screen::wrap_beside;
+use crate::support::{bytes, text};
+
+/// A fault that begins this soon after a heal hits the recovery.
+const RECOVERY: Duration = Duration::from_secs(1);
+/// The width of the labels.
+const LABEL: usize = 14;
+/// Reasons for unknown runs that are shown.
+const REASONS: usize = 3;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Coverage {
+    operations: usize,
+    checks: BTreeSet<String>,
+    /// Injections by fault. A fault that could be drawn has an entry from the start.
+    faults: BTreeMap<String, usize>,
+    overlapping: usize,
+    during_recovery: usize,
+    /// Faults that had no verified effect, or whose trigger never fired.
+    unverified: usize,
+    /// The distinct file operations that were seen, and the triggers on them that fired.
+    crash_points: BTreeSet<String>,
+    crashed_at: BTreeSet<String>,
+    settings: BTreeMap<String, BTreeSet<String>>,
+    /// Operations per second of all clients.
+    rates: BTreeSet<u64>,
+    keys: BTreeSet<usize>,
+    /// In bytes.
+    value_sizes: BTreeSet<usize>,
+    preloaded_keys: BTreeSet<usize>,
+    skipped: BTreeMap<String, String>,
+    /// Runs without a result, by their reason with the numbers masked: an example, and their number.
+    unknown: BTreeMap<String, (String, usize)>,
+}
+
+/// The verified faults of a run, each with its name and the time in which it was in effect.
+pub fn verified_faults(run: &Recorded) -> Vec<(String, Range<Time>)> {
+    let name = |fault: &FaultRecord| match fault.options.text("operation") {
+        Some(operation) => format!("{} {operation}", fault.fault),
+        None => fault.fault.clone(),
+    };
+    let faults = run.faults.iter().filter(|fault| fault.unverified().is_none());
+    let faults = faults.map(|fault| (name(fault), fault.commanded..fault.heal_commanded));
+    let partitions = run.partitions.iter().filter(|it| !matches!(it.proof, Proof::Missing { .. }));
+    faults
+        .chain(partitions.map(|it| ("partition".into(), it.commanded..it.heal_commanded)))
+        .collect()
+}
+
+impl Coverage {
+    /// `faults` can be drawn.
+    pub fn new(
+        faults: impl Iterator<Item = String>,
+        skipped: BTreeMap<String, String>,
+    ) -> Coverage {
+        Coverage { faults: faults.map(|name| (name, 0)).collect(), skipped, ..Coverage::default() }
+    }
+
+    /// `unverified` is the number of its faults that do not count.
+    pub fn add_run(&mut self, run: &Recorded, points: &[CrashPoint], unverified: usize) {
+        let (workload, target) = (&run.plan.workload, &run.plan.target);
+        self.operations += run.reading.history.operations.len();
+        self.checks.extend(workload.checks.iter().map(|check| check.as_str().to_string()));
+        self.add_faults(&verified_faults(run));
+        self.unverified += unverified;
+        self.crash_points.extend(points.iter().map(|it| format!("{} {}", it.call, it.file)));
+        let fired = run.triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some());
+        for record in fired {
+            if let TriggerEvent::File { pattern, call, .. } = &record.trigger.event {
+                self.crashed_at.insert(format!("{call} {pattern}"));
+            }
+        }
+        for (name, value) in &target.settings {
+            self.settings.entry(name.clone()).or_default().insert(value.clone());
+        }
+        let clients = (workload.clients * target.nodes.len()) as f64;
+        self.rates.extend(workload.rate.map(|rate| (rate * clients).round() as u64));
+        self.keys.insert(workload.keys);
+        let data = target.extras().data;
+        self.value_sizes.extend(data.value_size);
+        self.preloaded_keys.extend(data.preload.map(|preload| preload.keys));
+    }
+
+    fn add_faults(&mut self, faults: &[(String, Range<Time>)]) {
+        for (position, (name, time)) in faults.iter().enumerate() {
+            *self.faults.entry(name.clone()).or_default() += 1;
+            let others = faults.iter().enumerate().filter(|(other, _)| *other != position);
+            let others: Vec<&Range<Time>> = others.map(|(_, (_, time))| time).collect();
+            let is_recovering =
+                |it: &&Range<Time>| (it.end..it.end + RECOVERY).contains(&time.start);
+            self.overlapping += usize::from(others.iter().any(|it| it.contains(&time.start)));
+            self.during_recovery += usize::from(others.iter().any(is_recovering));
+        }
+    }
+
+    pub fn add_unknown(&mut self, reason: &str) {
+        self.unknown.entry(pattern(reason)).or_insert_with(|| (reason.into(), 0)).1 += 1;
+    }
+
+    pub fn merge(&mut self, other: &Coverage) {
+        let other = other.clone();
+        self.operations += other.operations;
+        self.overlapping += other.overlapping;
+        self.during_recovery += other.during_recovery;
+        self.unverified += other.unverified;
+        self.checks.extend(other.checks);
+        self.crash_points.extend(other.crash_points);
+        self.crashed_at.extend(other.crashed_at);
+        self.rates.extend(other.rates);
+        self.keys.extend(other.keys);
+        self.value_sizes.extend(other.value_sizes);
+        self.preloaded_keys.extend(other.preloaded_keys);
+        self.skipped.extend(other.skipped);
+        for (name, count) in other.faults {
+            *self.faults.entry(name).or_default() += count;
+        }
+        for (name, values) in other.settings {
+            self.settings.entry(name).or_default().extend(values);
+        }
+        for (pattern, (reason, count)) in other.unknown {
+            self.unknown.entry(pattern).or_insert((reason, 0)).1 += count;
+        }
+    }
+
+    /// A table for the terminal. It is empty if nothing was recorded.
+    pub fn table(&self, columns: usize) -> String {
+        let rows = self.rows().into_iter().filter(|(_, value)| !value.is_empty());
+        let lines = rows.flat_map(|(label, value)| {
+            wrap_beside(&text::left(label, LABEL), LABEL + 2, &text::plain(&value), columns)
+        });
+        lines.map(|line| line + "\n").collect()
+    }
+
+    fn rows(&self) -> Vec<(&'static str, String)> {
+        let count = |number: usize| text::thousands(number as u64);
+        let (hit, missed): (Vec<_>, Vec<_>) = self.faults.iter().partition(|(_, it)| **it > 0);
+        let mut rows = Vec::new();
+        if self.operations > 0 {
+            let operations = text::count(self.operations, "operation", "operations");
+            rows.push(("checked", format!("{operations} for {}", joined(self.checks.iter()))));
+        }
+        rows.push((
+            "faults",
+            joined(hit.iter().map(|(name, it)| format!("{name} {}", count(**it)))),
+        ));
+        if !hit.is_empty() {
+            let (during, after) = (count(self.overlapping), count(self.during_recovery));
+            let timing =
+                format!("{during} began during another fault, {after} within 1 s of a heal");
+            rows.push(("timing", timing));
+        }
+        if !self.crash_points.is_empty() {
+            let (crashed, seen) = (self.crashed_at.len(), self.crash_points.len());
+            rows.push((
+                "crash points",
+                format!("crashed at {crashed} of the {seen} that were seen"),
+            ));
+        }
+        let varied = self.settings.iter().filter(|(_, values)| values.len() > 1);
+        let varied = varied.map(|(name, values)| {
+            format!("{name}={}", values.iter().cloned().collect::<Vec<_>>().join("|"))
+        });
+        rows.push(("settings", joined(varied)));
+        let load = [
+            range(&self.rates).map(|rates| format!("{rates} operations/s")),
+            range(&self.keys).map(|keys| format!("keys: {keys}")),
+            self.value_sizes.last().map(|size| format!("values up to {}", bytes::format(*size))),
+            self.preloaded_keys.last().map(|keys| format!("up to {} preloaded keys", count(*keys))),
+        ];
+        rows.push(("load", joined(load.into_iter().flatten())));
+        rows.push(("not reached", joined(missed.iter().map(|(name, _)| name))));
+        if self.unverified > 0 {
+            let faults = text::count(self.unverified, "fault", "faults");
+            rows.push(("not counted", format!("{faults} without a verified effect")));
+        }
+        rows.extend(self.skipped.iter().map(|(name, why)| ("skipped", format!("{name}: {why}"))));
+        let mut unknown: Vec<_> = self.unknown.values().collect();
+        unknown.sort_by_key(|(_, runs)| std::cmp::Reverse(*runs));
+        rows.extend(unknown.into_iter().take(REASONS).map(|(reason, runs)| {
+            (
+                "unknown",
+                format!("{}: {}", text::count(*runs, "run", "runs"), text::fit(reason, 200)),
+            )
+        }));
+        rows
+    }
+}
+
+fn joined(items: impl Iterator<Item = impl ToString>) -> String {
+    items.map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
+}
+
+/// `3`, or `3 to 8`.
+fn range<T: Ord + ToString>(values: &BTreeSet<T>) -> Option<String> {
+    let (least, most) = (values.first()?.to_string(), values.last()?.to_string());
+    Some(if least == most { least } else { format!("{least} to {most}") })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_names_what_was_not_exercised() {
+        let during = |name: &str, from: u64, to: u64| {
+            (name.to_string(), Time(from * 100_000_000)..Time(to * 100_000_000))
+        };
+        let skipped = BTreeMap::from([("clock".to_string(), "no seccomp".to_string())]);
+        let drawable = ["kill", "link", "pause"].map(String::from).into_iter();
+        let mut part = Coverage::new(drawable, skipped);
+        part.add_faults(&[during("link", 0, 50), during("kill", 10, 20), during("kill", 55, 60)]);
+        part.add_unknown("n1 was late by 3 s");
+        part.add_unknown("n2 was late by 4 s");
+        let mut all = Coverage::default();
+        all.merge(&part);
+        assert_eq!(all, part);
+        all.merge(&part);
+        assert_eq!(
+            all.table(80),
+            "faults        kill 4, link 2\n\
+             timing        2 began during another fault, 2 within 1 s of a heal\n\
+             not reached   pause\n\
+             skipped       clock: no seccomp\n\
+             unknown       4 runs: n1 was late by 3 s\n"
+        );
+        assert_eq!(Coverage::default().table(80), "");
+    }
+}

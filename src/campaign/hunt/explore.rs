@@ -1,0 +1,222 @@
+//! Draws one case per seed: stress settings, a subset of the faults, episodes of those, and a load.
+//!
+//! Leaving faults out of a run lets the others reach deeper states (Groce et al., "Swarm Testing",
+//! ISSTA 2012).
+
+use std::time::Duration;
+
+use rand::seq::{IndexedRandom, SliceRandom};
+use rand::{Rng, SeedableRng};
+
+use super::coverage::Coverage;
+use super::episodes::{Episodes, Pattern, REST};
+use super::faults::{Family, Random};
+use super::menu::{HostCheck, Menu};
+use super::novelty::Novelty;
+use super::shrink::Case;
+use crate::plan::data::{Data, Preload};
+use crate::plan::search_space::SearchSpace;
+use crate::plan::{Check, Phase, Workload};
+use crate::store::CrashPoint;
+use crate::workload::{AUTO_WRITES_PER_KEY, REGISTER};
+
+/// Faults in a subset.
+const SUBSET: std::ops::RangeInclusive<usize> = 4..=6;
+/// Operations per second of all clients together.
+const RATES: [f64; 4] = [150.0, 250.0, 400.0, 800.0];
+/// What was drawn may not fit the target. It is drawn again this many times.
+const ATTEMPTS: usize = 30;
+const KIB: usize = 1024;
+
+/// Loads the search space again with more settings. `None` if the target rejects them.
+pub type Reload<'a> = &'a dyn Fn(&[String]) -> Option<SearchSpace>;
+
+pub struct Explorer<'a> {
+    space: &'a SearchSpace,
+    reload: Reload<'a>,
+    host: HostCheck<'a>,
+    /// By the user.
+    excluded: &'a [String],
+    novelty: Novelty,
+    points: Vec<CrashPoint>,
+    /// The share of [`RATES`] that the target keeps up with.
+    pace: f64,
+}
+
+impl<'a> Explorer<'a> {
+    pub fn new(
+        space: &'a SearchSpace,
+        reload: Reload<'a>,
+        host: HostCheck<'a>,
+        excluded: &'a [String],
+    ) -> Explorer<'a> {
+        let (novelty, points) = Default::default();
+        Explorer { space, reload, host, excluded, novelty, points, pace: 1.0 }
+    }
+
+    /// The faults with the target's initial settings.
+    pub fn menu(&self) -> Menu {
+        Menu::new(self.space, self.excluded, self.host)
+    }
+
+    /// Nothing is covered yet, but it has the faults that can be drawn and those that are skipped.
+    pub fn coverage(&self) -> Coverage {
+        let menu = self.menu();
+        Coverage::new(menu.names(self.space).into_iter(), menu.skipped)
+    }
+
+    /// Later cases may crash at the points that a run has seen.
+    pub fn add_points(&mut self, points: Vec<CrashPoint>) {
+        for point in points {
+            self.points.retain(|known| (&known.file, known.call) != (&point.file, point.call));
+            self.points.push(point);
+        }
+    }
+
+    /// An overloaded run halves the rate of later cases and stops the padding of their values. Other
+    /// runs gradually undo that, because the cause may have been the machine.
+    pub fn adjust_load(&mut self, was_overloaded: bool) {
+        self.pace = (self.pace * if was_overloaded { 0.5 } else { 1.5 }).clamp(0.05, 1.0);
+    }
+
+    /// # Errors
+    /// The reason, if no schedule fits the target and the checks.
+    pub fn draw(&mut self, seed: u64) -> Result<Case, String> {
+        let random = &mut Random::seed_from_u64(seed);
+        let mut stress = self.stress(random);
+        let stressed = (!stress.is_empty()).then(|| (self.reload)(&stress)).flatten();
+        if stressed.is_none() {
+            stress.clear();
+        }
+        let space = stressed.as_ref().unwrap_or(self.space);
+        let menu = Menu::new(space, self.excluded, self.host);
+        let mut rejection = "all faults are skipped".to_string();
+        for _ in 0..ATTEMPTS {
+            let subset = self.subset(space, &menu, random);
+            let phases = self.schedule(space, &menu, &subset, random);
+            if phases.is_empty() {
+                continue;
+            }
+            let mut workload =
+                space.with_phases(&phases, random.random_range(0..usize::from(u16::MAX)));
+            if !workload.ends_nodes() && workload.checks != [Check::Durable] {
+                workload.checks.retain(|check| *check != Check::Durable);
+            }
+            let data = self.load(space, &mut workload, random);
+            let nodes = space.plan.target.node_names();
+            match space.rejection(&workload) {
+                None => return Ok(Case { workload, nodes, stress, data }),
+                Some(why) => rejection = why,
+            }
+        }
+        Err(rejection)
+    }
+
+    /// `NAME=VALUE`. Each setting keeps its default in one run of four.
+    fn stress(&self, random: &mut Random) -> Vec<String> {
+        let setting = |(name, values): (&String, &Vec<String>)| {
+            let value = values.choose(random).filter(|_| random.random_bool(0.75))?;
+            Some(format!("{name}={value}"))
+        };
+        self.space.stress.iter().filter_map(setting).collect()
+    }
+
+    fn subset(
+        &mut self,
+        space: &SearchSpace,
+        menu: &Menu,
+        random: &mut Random,
+    ) -> Vec<&'static Family> {
+        let favours_crashes = space.plan.workload.checks == [Check::Durable];
+        let describe = |family: &&Family| {
+            let factor = if favours_crashes && family.ends_nodes() { 3 } else { 1 };
+            (family.name.to_string(), family.weight * factor)
+        };
+        let (mut rest, mut subset) = (menu.families(), Vec::new());
+        for _ in 0..random.random_range(SUBSET) {
+            let Some(&family) = self.novelty.choose(&rest, describe, random) else { break };
+            rest.retain(|other| *other != family);
+            subset.push(family);
+        }
+        subset
+    }
+
+    /// One episode for each fault of the subset, and more until the run is long enough to be worth the
+    /// start of a cluster.
+    fn schedule(
+        &mut self,
+        space: &SearchSpace,
+        menu: &Menu,
+        subset: &[&'static Family],
+        random: &mut Random,
+    ) -> Vec<Phase> {
+        let allowance = space.failover_allowance();
+        let least = Duration::from_secs(8) + 2 * allowance + space.plan.target.warm_up;
+        let Explorer { novelty, points, .. } = self;
+        let mut drawer = Episodes { space, menu, subset, points, novelty, random };
+        let (mut episodes, mut length) = (Vec::new(), Duration::ZERO);
+        for (number, family) in subset.iter().cycle().take(ATTEMPTS).enumerate() {
+            if number >= subset.len() && length >= least {
+                break;
+            }
+            let mut patterns = Pattern::of(family);
+            patterns.retain(|(it, _)| *it != Pattern::CrashPoint || !drawer.points.is_empty());
+            let describe =
+                |(it, weight): &(Pattern, u32)| (format!("{} {it:?}", family.name), *weight);
+            let episode = (0..ATTEMPTS).find_map(|_| {
+                let (pattern, _) = drawer.novelty.choose(&patterns, describe, drawer.random)?;
+                drawer.draw(family, *pattern)
+            });
+            length += episode.iter().flatten().map(Phase::length).sum::<Duration>();
+            episodes.extend(episode);
+        }
+        episodes.shuffle(drawer.random);
+        episodes.into_iter().flat_map(|episode| episode.into_iter().chain([REST])).collect()
+    }
+
+    /// Varies what the user left open.
+    fn load(&mut self, space: &SearchSpace, workload: &mut Workload, random: &mut Random) -> Data {
+        let (fixed, target, data_type) = (space.fixed, &space.plan.target, workload.data_type);
+        let mut pick = |name: &str, values: &[usize]| {
+            let describe = |value: &usize| (format!("{name} {value}"), 1);
+            self.novelty.choose(values, describe, random).copied().unwrap_or_default()
+        };
+        if !data_type.is_keyless(&target.types) {
+            if !fixed.keys && data_type.is_of_registers() {
+                // Few keys expose stale reads, and many keep a lost write from being overwritten.
+                let is_durability = workload.checks == [Check::Durable] || target.nodes.len() == 1;
+                workload.keys =
+                    pick("keys", if is_durability { &[10, 50] } else { &[1, 2, 4, 20] });
+            }
+            if !fixed.writes_per_key && data_type.can_hide_loss() {
+                workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
+            }
+        }
+        if !fixed.operations && *data_type == REGISTER {
+            let favoured = pick("mix", &[0, 1, 2]);
+            let name = ["read", "write", ""][favoured];
+            let weights = workload.operations.iter_mut().filter(|(it, _)| it.as_str() == name);
+            weights.for_each(|(_, weight)| *weight *= 2);
+        }
+        if !fixed.clients {
+            workload.clients = pick("clients", &[3, 5]).max(8 / target.nodes.len());
+        }
+        // `clients` without `rate` asks for no limit.
+        if !fixed.rate && !fixed.clients {
+            let total = RATES[pick("rate", &[0, 1, 2, 3])] * self.pace;
+            let each = total / (workload.clients * target.nodes.len()) as f64;
+            workload.rate = Some(each.round().max(1.0));
+        }
+        let mut data = target.extras().data;
+        let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
+        let padded = Data { value_size: Some(size), ..data };
+        if data.value_size.is_none() && size > 0 && self.pace == 1.0 && space.supports(padded) {
+            data = padded;
+        }
+        let preload =
+            [None, None, Some((500, 16)), Some((64, 32 * KIB))][pick("preload", &[0, 1, 2, 3])];
+        let preload = preload.map(|(keys, size)| Preload { keys, value_size: Some(size) });
+        let preloaded = Data { preload, ..data };
+        if data.preload.is_none() && space.supports(preloaded) { preloaded } else { data }
+    }
+}

@@ -1,0 +1,85 @@
+//! The faults that a hunt can inject into one target on this machine, and why it skips the others.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rand::SeedableRng;
+
+use super::faults::{FAMILIES, Family, Random, Variant};
+use crate::plan::search_space::SearchSpace;
+use crate::plan::{Phase, Plan};
+
+/// Tells why this machine cannot inject the faults of a plan, if it cannot.
+pub type HostCheck<'a> = &'a dyn Fn(&Plan) -> Option<String>;
+
+pub struct Menu {
+    variants: Vec<Variant>,
+    /// The reason for each fault, or kind of `load`, that is not drawn.
+    pub skipped: BTreeMap<String, String>,
+}
+
+impl Menu {
+    /// `excluded` has the names that the user gave.
+    pub fn new(space: &SearchSpace, excluded: &[String], host: HostCheck<'_>) -> Menu {
+        let mut menu = Menu { variants: Vec::new(), skipped: BTreeMap::new() };
+        for family in FAMILIES {
+            let name = family.name.to_string();
+            if excluded.contains(&name) {
+                menu.skipped.insert(name, "excluded on the command line".into());
+            } else if let Some(because) = space.excluded.get(&name) {
+                menu.skipped.insert(name, because.clone());
+            } else {
+                menu.add(family, space, host);
+            }
+        }
+        menu
+    }
+
+    fn add(&mut self, family: &Family, space: &SearchSpace, host: HostCheck<'_>) {
+        let (mut unsupported, mut impossible) = (None, None);
+        for variant in family.variants() {
+            let Some(fault) = variant.draw(space, &mut Random::seed_from_u64(0)) else {
+                unsupported.get_or_insert("the recipe has no admin operations".into());
+                continue;
+            };
+            let phases = [Phase::of_faults([fault], Duration::from_secs(5))];
+            let plan = Plan { workload: space.with_phases(&phases, 0), ..space.plan.clone() };
+            if let Some(why) = space.fault_rejection(&phases) {
+                unsupported.get_or_insert(why);
+            } else if let Some(why) = host(&plan) {
+                impossible.get_or_insert(why);
+            } else {
+                self.variants.push(variant);
+            }
+        }
+        // A variant that makes no sense for the target is not worth a note. One that only this machine
+        // prevents is.
+        let (name, why) = match self.has(family.name) {
+            true => (format!("{} (in part)", family.name), impossible),
+            false => (family.name.to_string(), impossible.or(unsupported)),
+        };
+        self.skipped.extend(why.map(|why| (name, why)));
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.variants.iter().any(|variant| variant.name == name)
+    }
+
+    pub fn families(&self) -> Vec<&'static Family> {
+        FAMILIES.iter().filter(|family| self.has(family.name)).collect()
+    }
+
+    /// The names under which the coverage counts its faults.
+    pub fn names(&self, space: &SearchSpace) -> Vec<String> {
+        let names = |family: &Family| match family.name {
+            "admin" => space.admin_operations().iter().map(|it| format!("admin {it}")).collect(),
+            name => vec![name.to_string()],
+        };
+        self.families().into_iter().flat_map(names).collect()
+    }
+
+    /// The variants of the fault with this name.
+    pub fn variants(&self, name: &str) -> Vec<Variant> {
+        self.variants.iter().filter(|variant| variant.name == name).copied().collect()
+    }
+}

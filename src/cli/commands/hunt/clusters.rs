@@ -1,0 +1,87 @@
+//! Writes cases as workload files that name their target.
+
+use std::collections::BTreeMap;
+
+use crate::campaign::hunt::Case;
+use crate::cli::commands::loading::with_registry;
+use crate::plan::extras::Extras;
+use crate::plan::{Plan, Registry, in_yaml, load_target, written};
+
+/// The target of a hunt, with its settings for each number of nodes.
+pub struct Clusters {
+    target: String,
+    set: BTreeMap<usize, Vec<String>>,
+    /// Workload fields that the plan keeps with its target.
+    extras: Extras,
+}
+
+impl Clusters {
+    /// The number of nodes can shrink if it is the value of a setting, and a smaller value gives that
+    /// many nodes.
+    pub fn of(plan: &Plan, is_drawn: bool) -> Clusters {
+        let Plan { request, target, .. } = plan;
+        let count = target.nodes.len();
+        let mut set = BTreeMap::from([(count, request.set.clone())]);
+        let is_number = |(_, value): &(&String, &String)| value.parse() == Ok(count);
+        for (name, _) in target.settings.iter().filter(is_number) {
+            let is_other =
+                |set: &&String| set.split_once('=').is_none_or(|(other, _)| other.trim() != name);
+            let others: Vec<String> = request.set.iter().filter(is_other).cloned().collect();
+            for fewer in 1..count {
+                let settings = [others.clone(), vec![format!("{name}={fewer}")]].concat();
+                let cluster = |registry: &Registry| {
+                    Ok(load_target(&request.target, &settings, registry).ok())
+                };
+                let cluster = with_registry(cluster).ok().flatten();
+                if cluster.is_some_and(|cluster| cluster.nodes.len() == fewer) {
+                    set.insert(fewer, settings);
+                }
+            }
+        }
+        let mut extras = target.extras();
+        extras.await_recovery |= is_drawn;
+        let is_file = target.folder.is_some();
+        let path = is_file.then(|| std::path::absolute(&request.target).ok()).flatten();
+        let path = path.map(|path| path.to_string_lossy().into_owned());
+        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set, extras }
+    }
+
+    /// The numbers of nodes, ascending.
+    pub fn sizes(&self) -> Vec<usize> {
+        self.set.keys().copied().collect()
+    }
+
+    /// Each line of `about` becomes a comment.
+    pub fn written(&self, case: &Case, about: &str) -> String {
+        let set = self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress);
+        let set: Vec<String> = set.cloned().collect();
+        let mut text = written(&case.workload, &self.target, &set, about);
+        if !case.workload.expect.is_empty() {
+            let expected = case.workload.expect.iter().map(|it| in_yaml(&it.to_string()));
+            text += &format!("expect: [{}]\n", expected.collect::<Vec<_>>().join(", "));
+        }
+        text + &Extras { data: case.data, ..self.extras.clone() }.written()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::{Request, load};
+
+    #[test]
+    fn a_cluster_can_be_smaller_where_a_setting_is_its_number_of_nodes() {
+        let sizes = |target: &str, set: &[&str]| {
+            let set = set.iter().map(|set| set.to_string()).collect();
+            let (workload, target) = ("hunt".into(), target.into());
+            let request = Request { workload, target, set, ..Request::default() };
+            let plan = with_registry(|registry| load(&request, registry)).expect("it fits");
+            Clusters::of(&plan, false).set
+        };
+        let bug = "bug=stale-cache";
+        let reference = sizes("reference", &["n=5", bug]);
+        assert_eq!(reference.keys().copied().collect::<Vec<_>>(), [2, 3, 5]);
+        assert_eq!(reference[&2], [bug, "n=2"]);
+        assert_eq!(sizes("redis", &[]).into_keys().collect::<Vec<_>>(), [6]);
+    }
+}

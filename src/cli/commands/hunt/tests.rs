@@ -1,0 +1,132 @@
+//! What the seeds draw for built-in targets.
+
+use std::collections::BTreeSet;
+
+use super::*;
+use crate::campaign::hunt::{Case, FAMILIES};
+use crate::faults::{Call, FaultSpec, TriggerEvent};
+use crate::plan::{Check, Phase, Request, load};
+use crate::store::CrashPoint;
+
+fn input(workload: &str, target: &str, set: &[String]) -> HuntInput {
+    let (workload, target, set) = (workload.into(), target.into(), set.to_vec());
+    let request = Request { workload, target, set, ..Request::default() };
+    with_registry(|registry| load_for_hunt(&request, registry)).expect("it is valid")
+}
+
+fn space(workload: &str, target: &str, set: &[String]) -> SearchSpace {
+    match input(workload, target, set) {
+        HuntInput::Open(space) => *space,
+        HuntInput::Scheduled(_) => panic!("{workload} has a schedule"),
+    }
+}
+
+fn settings(set: &str) -> Vec<String> {
+    set.split_whitespace().map(String::from).collect()
+}
+
+/// The cases of the seeds from 0 on, with one frequent and one rare crash point known.
+fn cases(workload: &str, target: &str, set: &str, count: u64) -> Vec<Case> {
+    let set = settings(set);
+    let space = space(workload, target, &set);
+    let reload = |more: &[String]| Some(self::space(workload, target, &[&set, more].concat()));
+    let mut explorer = Explorer::new(&space, &reload, &|_| None, &[]);
+    let point = |file: &str, call, count| CrashPoint { file: file.into(), call, count };
+    explorer.add_points(vec![point("*.wal", Call::Fsync, 900), point("snap/*", Call::Rename, 2)]);
+    (0..count).map(|seed| explorer.draw(seed).expect("a schedule")).collect()
+}
+
+fn names(cases: &[Case]) -> BTreeSet<String> {
+    cases.iter().flat_map(|case| case.workload.faults()).map(|fault| fault.fault).collect()
+}
+
+fn file(text: &str) -> tempfile::NamedTempFile {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(file.path(), text).unwrap();
+    file
+}
+
+fn path(file: &tempfile::NamedTempFile) -> &str {
+    file.path().to_str().unwrap()
+}
+
+#[test]
+fn every_drawn_case_loads_as_a_workload_file() {
+    for (workload, target, set) in [
+        ("hunt", "etcd", ""),
+        ("lock", "etcd", "n=5"),
+        ("hunt", "reference", "mode=single"),
+        ("hunt", "reference", "mode=abd"),
+        ("bank", "reference", "mode=two-phase-commit"),
+    ] {
+        let clusters = Clusters::of(input(workload, target, &settings(set)).plan(), true);
+        for case in cases(workload, target, set, 15) {
+            let text = clusters.written(&case, "");
+            let file = file(&text);
+            let request = Request { workload: path(&file).into(), ..Request::default() };
+            let plan = with_registry(|registry| load(&request, registry)).expect(&text);
+            assert_eq!(plan.workload.faults().count(), case.workload.faults().count(), "{text}");
+            let extras = plan.target.extras();
+            assert!(extras.await_recovery && extras.data == case.data, "{text}");
+        }
+    }
+}
+
+#[test]
+fn seeds_draw_different_subsets_and_together_reach_everything() {
+    let all = cases("hunt", "reference", "find-by=name", 30);
+    assert_eq!(all, cases("hunt", "reference", "find-by=name", 30));
+    assert_eq!(names(&all).len(), FAMILIES.len());
+    assert!(all.chunks(1).all(|case| names(case).len() < FAMILIES.len() - 3));
+    let phases = || all.iter().flat_map(|case| &case.workload.phases).map(Phase::faults);
+    let lasts_all_phase = |it: &FaultSpec| it.timing.lasts.is_zero() && !it.is_brief();
+    assert!(phases().any(|faults| faults.len() > 1 && faults.iter().any(lasts_all_phase)));
+    assert!(phases().any(|faults| {
+        matches!(&faults[..], [first, second] if first.fault != second.fault
+            && !first.timing.lasts.is_zero() && second.timing.from > first.timing.lasts)
+    }));
+    let triggers = all.iter().flat_map(|case| case.workload.triggers());
+    assert!(triggers.filter(|it| matches!(it.event, TriggerEvent::File { .. })).count() > 3);
+    let distinct = |of: fn(&Case) -> String| all.iter().map(of).collect::<BTreeSet<_>>().len();
+    assert!(distinct(|case| format!("{:?}", case.workload.rate)) > 2);
+    assert_eq!(distinct(|case| format!("{:?}", case.data.value_size)), 3);
+    assert_eq!(distinct(|case| format!("{:?}", case.data.preload)), 3);
+}
+
+#[test]
+fn what_the_user_chose_does_not_vary() {
+    let stress = |set| cases("hunt", "etcd", set, 12).into_iter().flat_map(|case| case.stress);
+    assert!(stress("").any(|it| it.starts_with("snapshot-count=")));
+    assert!(stress("snapshot-count=default").all(|it| !it.starts_with("snapshot-count=")));
+
+    let own = file("type: register\nkeys: 7\nrate: 9/s\nvalue-size: 100B\ncheck: [durable]\n");
+    for Case { workload, data, .. } in cases(path(&own), "etcd", "", 12) {
+        assert_eq!((workload.keys, workload.rate, data.value_size), (7, Some(9.0), Some(100)));
+        assert!(workload.checks == [Check::Durable] && workload.ends_nodes());
+    }
+    let scheduled = file("type: register\nphases: [{ healthy: 1s }]\n");
+    for workload in [path(&scheduled), "kill"] {
+        assert!(matches!(input(workload, "etcd", &[]), HuntInput::Scheduled(_)));
+    }
+}
+
+#[test]
+fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
+    let etcd = splitbrain_targets::target("etcd").unwrap().recipe;
+    let exclusion = "{ faults: [kill], setting: { read: serializable }, because: it forgets }";
+    let recipe = file(&etcd.replace("\nhunt:\n", &format!("\nhunt:\n  exclude: [{exclusion}]\n")));
+    let host = |plan: &Plan| plan.workload.needs().disk.then(|| "no FUSE".to_string());
+    let excluded = settings("pause");
+    let skipped = |set| {
+        let space = space("hunt", path(&recipe), &settings(set));
+        let mut explorer = Explorer::new(&space, &|_| None, &host, &excluded);
+        let drawn = names(&(0..60).map(|seed| explorer.draw(seed).unwrap()).collect::<Vec<_>>());
+        let skipped = explorer.menu().skipped;
+        assert!(FAMILIES.iter().all(|it| drawn.contains(it.name) != skipped.contains_key(it.name)));
+        skipped
+    };
+    let all = skipped("read=serializable");
+    assert_eq!(all.keys().collect::<Vec<_>>(), ["disk", "kill", "name", "pause", "power-cut"]);
+    assert_eq!((&*all["kill"], &*all["power-cut"]), ("it forgets", "no FUSE"));
+    assert!(!skipped("").contains_key("kill"));
+}
