@@ -9,6 +9,9 @@ max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two value
 settings:
   read: [linearizable, serializable]
   snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
+  catch-up-entries: ["5000", "10"]           # a follower that lags further receives a snapshot
+  compaction-batch: ["1000", "10"]           # revisions that a compaction deletes at a time
+  election-timeout: ["1000", "500"]          # milliseconds
 when:
   - setting: { snapshot-count: ["1000", "100"] }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
@@ -20,6 +23,12 @@ matrix:
   # On two CPUs shared with another cluster, requests pile up after the leader is isolated.
   - { expect: CP, alone: true, vendor-default: true, audit: true }
   - { set: { read: serializable }, expect: mixed, alone: true }
+hunt:
+  stress:
+    snapshot-count: ["100", "1000"]
+    catch-up-entries: "10"
+    compaction-batch: "10"
+    election-timeout: "500"
 needs:
   - program: etcd-3.6
     go:
@@ -40,7 +49,8 @@ start: >
   --listen-client-http-urls http://{ip}:2379
   --listen-client-urls http://{ip}:2381 --advertise-client-urls http://{ip}:2381
   --initial-cluster {members} --initial-cluster-state new
-  --heartbeat-interval 100 --election-timeout 1000
+  --heartbeat-interval 100 --election-timeout {election-timeout}
+  --snapshot-catchup-entries {catch-up-entries} --compaction-batch-limit {compaction-batch}
   --log-outputs stderr
 errors: ["panic: ", "fatal error: "]
 admin:

@@ -11,6 +11,7 @@ settings:
   pre-vote: ["true", "false"]    # the default is false in 3.4 and true from 3.5
   n: [3, 5, 2, 1]                # nodes
   snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
+  election-timeout: ["1000", "500"]          # milliseconds
 when:
   - setting: { snapshot-count: ["1000", "100"] }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
@@ -25,6 +26,8 @@ matrix:
   - { expect: CP, vendor-default: true, audit: true }
   - { set: { read: serializable }, expect: mixed }
   - { promises: strict-serializable, called: strict serializability, vendor-default: true }
+hunt:
+  stress: { snapshot-count: ["100", "1000"], election-timeout: "500" }
 needs:
   - { program: etcd, debian: etcd-server }
   - { program: etcdctl, debian: etcd-client, for: members }
@@ -41,7 +44,7 @@ start: >
   --listen-client-urls http://{ip}:2379,http://127.0.0.1:2379
   --advertise-client-urls http://{ip}:2379
   --initial-cluster ${{MEMBERS:-{members}}} --initial-cluster-state ${{STATE:-new}}
-  --heartbeat-interval 100 --election-timeout 1000 --pre-vote={pre-vote}
+  --heartbeat-interval 100 --election-timeout {election-timeout} --pre-vote={pre-vote}
   --log-outputs stderr --logger zap
 errors: ["panic: ", "fatal error: "]
 members:

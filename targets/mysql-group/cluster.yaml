@@ -25,6 +25,10 @@ matrix:
     audit: true
     counterexample: a secondary returns a write before the primary does
 # MariaDB also has `mysqld` and `mysql`, so each package is found by a program that only MySQL has.
+hunt:
+  exclude:
+    - faults: [kill, stop, restart, power-cut]
+      because: the recipe does not bootstrap the group again after it has lost its majority
 needs:
   - program: ibd2sdi
     conda:

@@ -21,6 +21,14 @@ matrix:
     note: "single primary, no failover"
     counterexample: lost writes when the primary restarts
   - { set: { read: replica }, expect: mixed }
+hunt:
+  exclude:
+    - faults: [kill, stop, restart, power-cut]
+      setting: { appendonly: "no" }
+      because: with appendonly=no, a restarted node is empty
+    - faults: [power-cut]
+      setting: { appendfsync: everysec }
+      because: with appendfsync=everysec, the last second of writes is not synced
 needs:
   - { program: redis-server, debian: redis-server }
   - { program: redis-cli, debian: redis-tools }

@@ -20,6 +20,14 @@ matrix:
   - { set: { wait: "1" }, expect: neither, workload: register-replica-first }
   - { set: { wait: "1", min-replicas: "1" }, expect: neither, workload: register-replica-first }
   - { set: { read: replica }, expect: neither, workload: register-replica-first }
+hunt:
+  exclude:
+    - faults: [kill, stop, restart, power-cut]
+      setting: { appendonly: "no" }
+      because: with appendonly=no, a restarted node is empty
+    - faults: [power-cut]
+      setting: { appendfsync: everysec }
+      because: with appendfsync=everysec, the last second of writes is not synced
 needs:
   - { program: redis-server, debian: redis-server }
   - { program: redis-cli, debian: redis-tools }

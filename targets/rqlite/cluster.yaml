@@ -6,6 +6,9 @@ operations: [read, write, cas]
 failover-allowance: 5s
 settings:
   read: [weak, none, linearizable, strong]   # weak: served by the leader without a quorum check
+  snapshot-entries: ["8192", "50"]           # log entries that trigger a snapshot
+  snapshot-interval: [10s, 500ms]            # how often that is checked
+  election-timeout: [1s, 500ms]
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -24,6 +27,8 @@ matrix:
     audit: true
     counterexample: stale reads after a leadership transfer
   - { set: { read: strong }, expect: CP, audit: true }
+hunt:
+  stress: { snapshot-entries: "50", snapshot-interval: 500ms, election-timeout: 500ms }
 needs:
   - program: rqlited
     go:
@@ -41,6 +46,8 @@ sysctl:
   net.ipv4.tcp_syn_retries: 1
 start: >
   exec rqlited -node-id {node} -http-addr {ip}:4001 -raft-addr {ip}:4002
+  -raft-snap {snapshot-entries} -raft-snap-int {snapshot-interval}
+  -raft-timeout {election-timeout} -raft-election-timeout {election-timeout}
   -bootstrap-expect 3 -join {join} {data}/rqlite
 errors: ["panic: ", "fatal error: "]
 admin:

@@ -10,6 +10,7 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
+  aof-rewrite-size: [64mb, 16kb]   # the least size at which the AOF is rewritten
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
 claim:
   verdict: [CP, AP]
@@ -17,6 +18,15 @@ claim:
   vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
   - { expect: neither, vendor-default: true }
+hunt:
+  stress: { aof-rewrite-size: 16kb }
+  exclude:
+    - faults: [kill, stop, restart, power-cut]
+      setting: { appendonly: "no" }
+      because: with appendonly=no, a restarted node is empty
+    - faults: [power-cut]
+      setting: { appendfsync: everysec }
+      because: with appendfsync=everysec, the last second of writes is not synced
 needs:
   - program: valkey-server
     conda:
@@ -52,6 +62,7 @@ files:
     repl-diskless-sync-delay 0
     appendonly {appendonly}
     appendfsync {appendfsync}
+    auto-aof-rewrite-min-size {aof-rewrite-size}
     save ""
 start: exec valkey-server {data}/valkey.conf
 errors: ["crashed by signal", "=== ASSERTION FAILED ===", "Guru Meditation"]

@@ -8,6 +8,8 @@ max-value-size: 1MB  # jute.maxbuffer
 warm-up: 10s                         # JIT warm-up
 settings:
   read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority
+  snap-count: ["100000", "100"]  # transactions between two snapshots, and per log file
+  preallocation: ["65536", "64"] # KiB by which a log file grows
 claim:
   verdict: CP
   says: "CP: linearizable, one leader"
@@ -24,6 +26,8 @@ matrix:
     audit: true
     counterexample: stale reads at a deposed leader
   - { set: { read: confirmed }, expect: CP, alone: true, audit: true }
+hunt:
+  stress: { snap-count: "100", preallocation: "64" }
 needs:
   - { program: java, debian: default-jre-headless }
   - { program: /usr/share/java/zookeeper.jar, debian: libzookeeper-java }
@@ -43,6 +47,8 @@ files:
     dataDir={data}/zookeeper
     clientPort=2181
     clientPortAddress={ip}
+    snapCount={snap-count}
+    preAllocSize={preallocation}
     maxClientCnxns=0
     4lw.commands.whitelist=srvr
     admin.enableServer=false

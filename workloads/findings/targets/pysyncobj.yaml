@@ -8,6 +8,8 @@ settings:
   snapshot-chunks: [commit, wait]     # whether an incomplete snapshot advances the commit index
   compact-after: ["5000", "300"]      # log entries
   ballast: ["0", "1000000"]           # bytes of other state, so that a snapshot has several chunks
+hunt:
+  stress: { compact-after: "300", ballast: "1000000" }
 needs:
   - { program: python3, debian: python3 }
   - program: "{tools}/lib/pysyncobj-0.3.17"
