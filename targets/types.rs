@@ -137,6 +137,20 @@ pub const TRANSACTIONS: &[Type] = &[
     Type { name: "rw-register", operations: TXN },
 ];
 
+/// Writes with revisions, and subscriptions. [`splitbrain_checkers::watch`] defines the values.
+pub const WATCH: Type = Type {
+    name: "watch",
+    operations: &[
+        operation("put", Takes::Value, Answer::Elements),
+        operation("delete", Takes::Value, Answer::Elements),
+        operation("batch", Takes::Value, Answer::Elements),
+        operation("watch", Takes::Value, Answer::Value),
+        operation("receive", Takes::Nothing, Answer::Elements),
+        operation("progress", Takes::Nothing, Answer::Nothing),
+        operation("unwatch", Takes::Nothing, Answer::Nothing),
+    ],
+};
+
 /// The type of that name.
 pub fn find(types: &'static [Type], name: &str) -> Option<&'static Type> {
     types.iter().find(|known| known.name == name)

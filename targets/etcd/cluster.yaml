@@ -82,8 +82,9 @@ http:
     url: http://{address}/v3/auth/authenticate
     body: { name: "{user}", password: "{password}" }
     take: /token
-    send: { Authorization: "{token}" }
-    expired: [401, { contains: revision of auth store is old }]
+    # The gateway takes a WebSocket's token from the second header, and rejects it in a message.
+    send: { Authorization: "{token}", Sec-WebSocket-Protocol: "{token}" }
+    expired: [401, { contains: revision of auth store is old }, { contains: invalid auth token }]
 
   read:
     method: POST
@@ -221,6 +222,36 @@ http:
     body: { compare: "{same}", success: "{put}" }
     ok: { pointer: /succeeded, equals: true }
     mismatch: { present: /header, absent: /succeeded }
+
+  watch:
+    write:
+      put: { requestPut: { key: "{key|base64}", value: "{value|base64}" } }
+      delete: { requestDeleteRange: { key: "{key|base64}" } }
+      method: POST
+      url: http://{address}/v3/kv/txn
+      body: { success: "{changes}" }
+      ok: { pointer: /succeeded, equals: true }
+      revision: /header/revision
+      results: /responses
+      deleted: { present: /response_delete_range/deleted }
+    # `0` follows `/` in ASCII. Without `fragment`, etcd must not split a revision.
+    subscribe:
+      url: http://{address}/v3/watch
+      create:
+        create_request:
+          { key: "{key '/'|base64}", range_end: "{key '0'|base64}", start_revision: "{from}" }
+      request-progress: { progress_request: {} }
+      messages:
+        created: { present: /result/created, absent: /result/canceled }
+        progress: { present: /result/header/revision, absent: [/result/created, /result/canceled] }
+        revision: /result/header/revision
+        compacted: /result/compact_revision
+        events:
+          pointer: /result/events
+          revision: /kv/mod_revision
+          key: { pointer: /kv/key, decode: base64 }
+          value: { pointer: /kv/value, decode: base64 }
+          deleted: { pointer: /type, equals: DELETE }
 
   primary:
     method: POST

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use hyper::upgrade::Upgraded;
 use hyper::{Method, Request};
 use serde_json::Value as Json;
 
@@ -48,6 +49,17 @@ impl Call {
         Some(Call { method: method?, url: url?, headers, body })
     }
 
+    /// Reads `url` and `headers` of a GET request.
+    pub fn read_get(
+        section: &mut Section,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> Option<Call> {
+        let url = read_url(section, scope, mistakes);
+        let headers = read_headers("headers", section, scope, mistakes);
+        Some(Call { method: Method::GET, url: url?, headers, body: Body::Empty })
+    }
+
     /// The slots that it mentions anywhere.
     pub fn slots(&self) -> Vec<Slot> {
         let headers = self.headers.iter().flat_map(|(_, value)| value.slots());
@@ -82,6 +94,27 @@ impl Call {
         arguments: &Arguments<'_>,
         headers: HeaderMap,
     ) -> Result<Answer, NoAnswer> {
+        let request = self.request(arguments, headers)?;
+        let answer = pool.send(&self.url.render(arguments), request).await?;
+        Ok(Answer { request: Box::new(Sent::new(arguments)), ..answer })
+    }
+
+    /// Sends it as a request to [switch protocols](Pool::upgrade), with these headers over its own.
+    pub async fn upgrade(
+        &self,
+        pool: &Pool,
+        arguments: &Arguments<'_>,
+        headers: HeaderMap,
+    ) -> Result<Result<Upgraded, Answer>, NoAnswer> {
+        let request = self.request(arguments, headers)?;
+        pool.upgrade(&self.url.render(arguments), request).await
+    }
+
+    fn request(
+        &self,
+        arguments: &Arguments<'_>,
+        headers: HeaderMap,
+    ) -> Result<Request<String>, NoAnswer> {
         let mut own = render_headers(&self.headers, arguments)?;
         let mut request = Request::new(match &self.body {
             Body::Empty => String::new(),
@@ -99,8 +132,7 @@ impl Call {
         own.extend(headers);
         *request.method_mut() = self.method.clone();
         *request.headers_mut() = own;
-        let answer = pool.send(&self.url.render(arguments), request).await?;
-        Ok(Answer { request: Box::new(Sent::new(arguments)), ..answer })
+        Ok(request)
     }
 }
 

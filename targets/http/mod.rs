@@ -23,6 +23,8 @@ mod tree;
 mod typed;
 mod value;
 mod version;
+mod watch;
+mod websocket;
 
 #[cfg(test)]
 mod tests;
@@ -49,10 +51,12 @@ use self::token::Token;
 use self::transaction::{Transaction, Transactions};
 use self::typed::{Common, OfType};
 use self::version::Version;
+use self::watch::{Watch, WatchClient};
 use crate::driver::{Client, Cluster, Driver, Node};
 use crate::login::{Login, Tls, trusts_nobody};
 use crate::section::{Mistake, Section};
 use crate::transaction::TYPES;
+use crate::types::WATCH;
 
 /// Where a client for occasional requests begins: without a proxy, and protected as the login says. The
 /// library would else read the system's authorities for each.
@@ -77,6 +81,7 @@ pub struct Described {
     /// What it has besides, by name.
     types: BTreeMap<String, Arc<OfType>>,
     transaction: Option<Transaction>,
+    watch: Option<Arc<Watch>>,
     first_use: Option<FirstUse>,
     primary: Option<Primary>,
     leader: Option<Leader>,
@@ -141,6 +146,10 @@ impl HttpDriver {
             let inside = Section::new(json, section.path(transaction::FIELD), &mut mistakes)?;
             Transaction::read(inside, &constants, &mut mistakes)
         });
+        let watch = section.take(watch::FIELD).and_then(|json| {
+            let inside = Section::new(json, section.path(watch::FIELD), &mut mistakes)?;
+            Watch::read(inside, &constants, &mut mistakes).map(Arc::new)
+        });
         let first_use = section.take(first_use::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(first_use::FIELD), &mut mistakes)?;
             let slots = operation::slots(&key_alone(first_use::FIELD));
@@ -193,6 +202,7 @@ impl HttpDriver {
             .chain(&delete)
             .flat_map(Operation::calls)
             .chain(transaction.iter().flat_map(Transaction::calls))
+            .chain(watch.iter().flat_map(|watch| watch.calls()))
             .chain(common.session.iter().flat_map(|session| session.calls()))
             .chain(primary.iter().map(|primary| &primary.call))
             .chain(version.iter().map(|version| &version.call))
@@ -201,7 +211,8 @@ impl HttpDriver {
         if config.get("port").is_none() && asks_address {
             mistakes.push(no_port());
         }
-        let is_empty = operations.is_empty() && types.is_empty() && transaction.is_none();
+        let is_empty =
+            operations.is_empty() && types.is_empty() && transaction.is_none() && watch.is_none();
         if is_empty && mistakes.is_empty() {
             mistakes.push(no_operations());
         }
@@ -217,6 +228,7 @@ impl HttpDriver {
                 registers,
                 types,
                 transaction,
+                watch,
                 first_use,
                 primary,
                 leader,
@@ -261,7 +273,9 @@ impl Driver for HttpDriver {
 
     fn types(&self) -> Vec<&str> {
         let transactions = self.described.transaction.iter().flat_map(|_| TYPES);
-        self.described.types.keys().map(String::as_str).chain(transactions.copied()).collect()
+        let watch = self.described.watch.iter().map(|_| WATCH.name);
+        let types = self.described.types.keys().map(String::as_str);
+        types.chain(transactions.copied()).chain(watch).collect()
     }
 
     async fn connect_for(
@@ -275,6 +289,16 @@ impl Driver for HttpDriver {
             let registers = self.client(&self.described.registers, cluster, node);
             let (node, is_committing) = (node.clone(), false);
             return Ok(Box::new(Transactions { described, link, node, registers, is_committing }));
+        }
+        if let Some(watch) = self.described.watch.clone().filter(|_| data_type == WATCH.name) {
+            return Ok(Box::new(WatchClient {
+                watch,
+                link: self.pool(cluster, node),
+                node: node.clone(),
+                address: address_of(node, self.described.port),
+                registers: self.client(&self.described.registers, cluster, node),
+                subscription: None,
+            }));
         }
         let of_type = self.described.types.get(data_type).unwrap_or(&self.described.registers);
         Ok(self.client(of_type, cluster, node))

@@ -11,7 +11,8 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper::header::{ACCEPT, AUTHORIZATION, HOST, HeaderValue};
-use hyper::{Request, Response};
+use hyper::upgrade::Upgraded;
+use hyper::{Request, Response, StatusCode};
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -68,9 +69,7 @@ impl Pool {
 
     /// Sends a request to that URL once, and waits for the whole answer.
     pub async fn send(&self, url: &str, mut request: Request<String>) -> Result<Answer, NoAnswer> {
-        let server = self.address(url, &mut request);
-        let server = server
-            .map_err(|why| NoAnswer { unsent: true, text: format!("invalid URL {url}: {why}") })?;
+        let server = self.address(url, &mut request)?;
         loop {
             let kept = server.take_idle();
             let was_kept = kept.is_some();
@@ -97,10 +96,30 @@ impl Pool {
         }
     }
 
+    /// Sends a request to switch protocols on a new connection. Returns the connection, or the response
+    /// if it is not a 101.
+    pub async fn upgrade(
+        &self,
+        url: &str,
+        mut request: Request<String>,
+    ) -> Result<Result<Upgraded, Answer>, NoAnswer> {
+        let server = self.address(url, &mut request)?;
+        let mut connection =
+            self.connect(&server.origin).await.map_err(|cause| server.silence(true, &*cause))?;
+        let silence = |error: hyper::Error| server.silence(false, &error);
+        let response = connection.send_request(request).await.map_err(silence)?;
+        if response.status() != StatusCode::SWITCHING_PROTOCOLS {
+            return whole(response).await.map(Err);
+        }
+        hyper::upgrade::on(response).await.map(Ok).map_err(silence)
+    }
+
     /// Gives a request its path and the headers that all have; returns whom it is for.
-    fn address(&self, url: &str, request: &mut Request<String>) -> Result<Arc<Server>, String> {
-        let (written, asked) = split(url)?;
-        let server = self.server(written)?;
+    fn address(&self, url: &str, request: &mut Request<String>) -> Result<Arc<Server>, NoAnswer> {
+        let invalid =
+            |why: String| NoAnswer { unsent: true, text: format!("invalid URL {url}: {why}") };
+        let (written, asked) = split(url).map_err(invalid)?;
+        let server = self.server(written).map_err(invalid)?;
         *request.uri_mut() = asked;
         let headers = request.headers_mut();
         headers.entry(ACCEPT).or_insert(const { HeaderValue::from_static("*/*") });
@@ -161,7 +180,7 @@ async fn speak(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> Result<Connection, Cause> {
     let (connection, work) = Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
-    tokio::spawn(work);
+    tokio::spawn(work.with_upgrades());
     Ok(connection)
 }
 

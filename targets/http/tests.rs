@@ -9,6 +9,7 @@ mod pointers;
 mod recipes;
 mod transaction;
 mod typed;
+mod watch;
 
 use std::net::Ipv4Addr;
 

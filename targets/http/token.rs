@@ -82,18 +82,31 @@ impl Token {
         pool: &Pool,
         arguments: &Arguments<'_>,
     ) -> Result<Answer, NoAnswer> {
-        let token = self.get(pool, arguments, None).await?;
-        let answer = call.send_with(pool, arguments, self.headers(&token, arguments)?).await?;
-        if !self.expired.iter().any(|expired| expired.holds(&answer)) {
+        let (token, headers) = self.current(pool, arguments, None).await?;
+        let answer = call.send_with(pool, arguments, headers).await?;
+        if !self.has_expired(&answer) {
             return Ok(answer);
         }
-        let token = self.get(pool, arguments, Some(&token)).await?;
-        call.send_with(pool, arguments, self.headers(&token, arguments)?).await
+        let (_, headers) = self.current(pool, arguments, Some(&token)).await?;
+        call.send_with(pool, arguments, headers).await
     }
 
-    fn headers(&self, token: &Json, arguments: &Arguments<'_>) -> Result<HeaderMap, NoAnswer> {
-        let taken = [token.clone()];
-        render_headers(&self.send, &Arguments { taken: &taken, ..*arguments })
+    /// Whether this response rejects the token.
+    pub fn has_expired(&self, answer: &Answer) -> bool {
+        self.expired.iter().any(|expired| expired.holds(answer))
+    }
+
+    /// The node's token, other than the `refused` one, and the headers that carry it.
+    pub async fn current(
+        &self,
+        pool: &Pool,
+        arguments: &Arguments<'_>,
+        refused: Option<&Json>,
+    ) -> Result<(Json, HeaderMap), NoAnswer> {
+        let token = self.get(pool, arguments, refused).await?;
+        let taken = std::slice::from_ref(&token);
+        let headers = render_headers(&self.send, &Arguments { taken, ..*arguments })?;
+        Ok((token, headers))
     }
 
     /// The node's token, another one than the `refused`.

@@ -101,7 +101,7 @@ impl Transaction {
 
 /// What there is in the request for each key. It has to mention the key, its value if there is one, and what
 /// was `taken`.
-fn read_tree(
+pub fn read_tree(
     field: &'static str,
     section: &mut Section,
     scope: &Scope,

@@ -44,18 +44,29 @@ impl ValuePlace {
         scope: &Scope,
         mistakes: &mut Vec<Mistake>,
     ) -> ValuePlace {
+        ValuePlace::read_field("value", shape, section, scope, mistakes)
+    }
+
+    /// Like [`ValuePlace::read`], for a field of any name.
+    pub fn read_field(
+        field: &'static str,
+        shape: Shape,
+        section: &mut Section,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) -> ValuePlace {
         let whole = ValuePlace { shape, ..ValuePlace::default() };
         let no_offset = |path| Mistake {
             path,
             message: "`value` needs an `offset` pointer for each message".to_string(),
             accepted: "value: { pointer: /messages, offset: /offset, each: /data }".to_string(),
         };
-        let Some(json) = section.take("value") else {
+        let Some(json) = section.take(field) else {
             mistakes
                 .extend((shape == Shape::Messages).then(|| no_offset(section.own_path().to_vec())));
             return whole;
         };
-        let Some(mut inside) = Section::new(json, section.path("value"), mistakes) else {
+        let Some(mut inside) = Section::new(json, section.path(field), mistakes) else {
             return whole;
         };
         let pointer = Pointer::take(&mut inside, "pointer", scope, mistakes);
