@@ -7,6 +7,7 @@
 mod program;
 mod protocol;
 mod waiting;
+mod watch;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -109,7 +110,7 @@ impl ExternalDriver {
 
 /// `types: [lock, queue]`: what the program is asked for besides reads, writes and compare-and-set.
 fn read_types(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Vec<&'static Type> {
-    let all = || types::TYPES.iter().chain(types::TRANSACTIONS);
+    let all = || types::TYPES.iter().chain(types::TRANSACTIONS).chain([&types::WATCH]);
     let accepted = || format!("a list of data types: {}", types::names(all()));
     let Some(json) = section.take("types") else { return Vec::new() };
     let Json::Array(names) = json else {

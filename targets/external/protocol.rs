@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Value};
 
+use super::watch;
 use crate::driver::{Cluster, Node, RUN_SETTING, Reply};
 use crate::login;
 use crate::text::text_value;
@@ -223,19 +224,22 @@ impl Answer {
             self.error.clone().unwrap_or_else(|| format!("the driver responded with {kind}"))
         };
         let answer = asked.answer();
+        let shape =
+            if let Asked::Typed(operation) = asked { watch::shape(operation) } else { None };
+        let accepted = shape.map_or(accepted(answer), |shape| shape.accepted);
+        let value =
+            |json| value(json, answer).filter(|it| shape.is_none_or(|shape| (shape.fits)(it)));
         match self.kind {
             Kind::Ok if answer == types::Answer::Nothing => Reply::Ok(Value::Nil),
-            Kind::Ok => match self.value.as_ref().map(|json| value(json, answer)) {
+            Kind::Ok => match self.value.as_ref().map(value) {
                 Some(Some(value)) => Reply::Ok(value),
                 Some(None) => Reply::Broken(format!(
-                    "the driver returned the invalid value {}; accepted: {}",
-                    self.value.unwrap_or_default(),
-                    accepted(answer)
+                    "the driver returned the invalid value {}; accepted: {accepted}",
+                    self.value.unwrap_or_default()
                 )),
                 None if answer == types::Answer::PerhapsValue => Reply::Ok(Value::Nil),
                 None => Reply::Broken(format!(
-                    "the driver responded ok without a `value`; accepted: {}",
-                    accepted(answer)
+                    "the driver responded ok without a `value`; accepted: {accepted}"
                 )),
             },
             Kind::Mismatch if asked.can_mismatch() => Reply::Mismatch,
