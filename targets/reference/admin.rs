@@ -28,7 +28,7 @@ pub enum Admin {
     TransferLeader { to: Option<String> },
     /// Store a snapshot of the registers.
     Snapshot,
-    /// Store a snapshot and discard the log entries that it covers.
+    /// Discard old watch events, store a snapshot and discard the log entries that it covers.
     Compact,
     /// Rewrite the journal without its obsolete records.
     Defragment,

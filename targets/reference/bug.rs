@@ -25,8 +25,12 @@ pub enum Bug {
     DirtyRead,
     /// Updates for an unreachable peer are dropped, with no anti-entropy after a partition.
     DropHint,
+    /// A progress notification overtakes the events that it covers.
+    EarlyProgress,
     /// A write whose commit times out is reported as failed but stays in the log.
     FailedWriteApplies,
+    /// Snapshots omit the compaction revision, so watchers skip compacted events without a report.
+    ForgetCompaction,
     /// An isolated node restarts with an empty disk when the partition heals.
     ForgetOnRestart,
     /// A replica serves reads even if it is behind the client's session.
@@ -53,6 +57,8 @@ pub enum Bug {
     NoLocks,
     /// A read returns a value without writing it back to a majority.
     NoWriteBack,
+    /// A batch of events starts with the last revision of the previous batch.
+    OverlapBatches,
     /// The leader serves reads without confirming its leadership.
     ReadFromDeposedLeader,
     /// Removed members still count towards the write quorum.
@@ -63,6 +69,10 @@ pub enum Bug {
     SendAgain,
     /// One key in three is never replicated to the last node.
     SkipReplicationToLast,
+    /// A batch of events is sorted by key instead of by revision.
+    SortEventsByKey,
+    /// A batch is limited by its number of events, so it can end inside a revision.
+    SplitRevision,
     /// Every node serves reads from a cache with a lifetime of 1 s.
     StaleCache,
     /// The leader serves reads under a lease that it measures in timer ticks.

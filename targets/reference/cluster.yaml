@@ -33,7 +33,9 @@ settings:
     - commit-without-all-votes
     - dirty-read
     - drop-hint
+    - early-progress
     - failed-write-applies
+    - forget-compaction
     - forget-on-restart
     - forget-session
     - forget-vote
@@ -47,11 +49,14 @@ settings:
     - never-steps-down
     - no-locks
     - no-write-back
+    - overlap-batches
     - read-from-deposed-leader
     - removed-member-votes
     - resurrect-on-rejoin
     - send-again
     - skip-replication-to-last
+    - sort-events-by-key
+    - split-revision
     - stale-cache
     - timer-lease
     - wall-clock-lease
@@ -90,7 +95,9 @@ when:
   - { setting: { bug: commit-without-all-votes }, requires: { mode: [two-phase-commit] } }
   - { setting: { bug: dirty-read }, requires: { mode: [primary-sync] } }
   - { setting: { bug: drop-hint }, requires: { mode: [gossip-lww] } }
+  - { setting: { bug: early-progress }, requires: { mode: [majority] } }
   - { setting: { bug: failed-write-applies }, requires: { mode: [primary-sync] } }
+  - { setting: { bug: forget-compaction }, requires: { mode: [majority] } }
   - { setting: { bug: forget-on-restart }, requires: { mode: [primary-sync, primary-async] } }
   - { setting: { bug: forget-session }, requires: { mode: [session] } }
   - { setting: { bug: forget-vote }, requires: { mode: [two-phase-commit] } }
@@ -104,11 +111,14 @@ when:
   - { setting: { bug: never-steps-down }, requires: { mode: [failover-async] } }
   - { setting: { bug: no-locks }, requires: { mode: [two-phase-commit] } }
   - { setting: { bug: no-write-back }, requires: { mode: [abd] } }
+  - { setting: { bug: overlap-batches }, requires: { mode: [majority] } }
   - { setting: { bug: read-from-deposed-leader }, requires: { mode: [majority] } }
   - { setting: { bug: removed-member-votes }, requires: { mode: [majority] } }
   - { setting: { bug: resurrect-on-rejoin }, requires: { mode: [crdt] } }
   - { setting: { bug: send-again }, requires: { mode: [majority] } }
   - { setting: { bug: skip-replication-to-last }, requires: { mode: [gossip-lww] } }
+  - { setting: { bug: sort-events-by-key }, requires: { mode: [majority] } }
+  - { setting: { bug: split-revision }, requires: { mode: [majority] } }
   - { setting: { bug: stale-cache }, requires: { mode: [single, primary-sync, majority] } }
   - { setting: { bug: timer-lease }, requires: { mode: [majority] } }
   - { setting: { bug: wall-clock-lease }, requires: { mode: [majority] } }

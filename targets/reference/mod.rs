@@ -6,6 +6,7 @@
 
 mod admin;
 mod bug;
+mod events;
 mod gather;
 mod http;
 mod journal;

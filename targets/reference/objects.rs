@@ -11,6 +11,7 @@ use async_trait::async_trait;
 use hyper::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Name, Value};
 
 use super::http::{Front, Response, failure, success};
@@ -21,7 +22,7 @@ use crate::http::{HttpDriver, NoAnswer, Pool};
 use crate::login::Login;
 use crate::section::Mistake;
 
-/// How many writes of each node a client has seen.
+/// How many writes of each node a client has seen, or the cursor of its subscription.
 pub type Seen = BTreeMap<String, u64>;
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -155,9 +156,9 @@ fn reason(body: String) -> String {
 impl Request {
     /// The reply when nobody knows what became of it.
     fn unknown(&self, why: String) -> Reply {
-        match self.f {
-            Function::Read | Function::ReplicaRead => Reply::Fail(why),
-            _ => Reply::Info(why),
+        match Class::of(&self.f) {
+            Some(Class::Write) => Reply::Info(why),
+            _ => Reply::Fail(why),
         }
     }
 }

@@ -159,11 +159,19 @@ impl Peers {
         operation: &Operation,
         message: &M,
     ) -> Answer {
+        match self.forward_write(to, message).await {
+            Answer::Indeterminate(why) => operation.unknown(why),
+            answer => answer,
+        }
+    }
+
+    /// Forwards a write. Without a response it is indeterminate, unless it was not sent.
+    pub async fn forward_write<M: Serialize>(&self, to: &str, message: &M) -> Answer {
         let sent = self.call_unless_suspected(&self.suspicions, to, message, FORWARD_LIMIT);
         match sent.await {
             Ok(answer) => answer,
-            Err(error @ CallError::NotSent { .. }) => operation.not_done(error.to_string()),
-            Err(error @ CallError::Unknown { .. }) => operation.unknown(error.to_string()),
+            Err(error @ CallError::NotSent { .. }) => Answer::Unavailable(error.to_string()),
+            Err(error @ CallError::Unknown { .. }) => Answer::Indeterminate(error.to_string()),
         }
     }
 

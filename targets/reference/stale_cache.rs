@@ -8,8 +8,10 @@ use async_trait::async_trait;
 use tokio::time::Instant;
 
 use super::admin::Admin;
+use super::objects::Seen;
 use super::operation::{Answer, Operation, Value};
 use super::replica::{MessageError, Replica, Status};
+use crate::driver::{Reply, Request};
 
 /// How long a cached value is served.
 const AGE: Duration = Duration::from_secs(1);
@@ -52,6 +54,13 @@ impl Replica for StaleCache {
 
     fn replica_read(&self, key: &str) -> Option<Value> {
         self.inner.replica_read(key)
+    }
+
+    async fn object(&self, data_type: &str, request: &Request, seen: &mut Seen) -> Reply {
+        match data_type {
+            "register" => self.register(data_type, request).await,
+            _ => self.inner.object(data_type, request, seen).await,
+        }
     }
 
     async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {

@@ -6,7 +6,7 @@
 use super::{Mode, Starting, majority};
 use crate::reference::replica::Node;
 
-pub const MODE: Mode = Mode { name: "majority-local-reads", types: &[], bugs: &[], start };
+pub const MODE: Mode = Mode { name: "majority-local-reads", types: &["watch"], bugs: &[], start };
 
 fn start(node: Node) -> Starting {
     majority::start(node, majority::Reads::OwnState)

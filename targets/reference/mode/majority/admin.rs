@@ -18,6 +18,7 @@ impl Majority {
             Admin::TransferLeader { to: None } => Err("this mode requires a successor".to_owned()),
             Admin::Snapshot => self.snapshot().await.map(drop),
             Admin::Compact => {
+                self.machine.compact_events();
                 let last = self.snapshot().await?;
                 let purge = self.raft.trigger().purge_log(last.index).await;
                 purge.map_err(|error| error.to_string())?;

@@ -1,4 +1,4 @@
-//! Raft's state machine: the registers that come of applying the committed log.
+//! Raft's state machine: the registers and watch events that come of applying the committed log.
 //!
 //! Snapshots are taken and the log is purged only on request.
 
@@ -12,9 +12,12 @@ use openraft::{
     SnapshotMeta, StorageError, StorageIOError, StoredMembership,
 };
 
-use super::Types;
 use super::storage::{LogStore, StoredSnapshot};
+use super::{Command, Types};
+use crate::driver::{Reply, Request};
 use crate::reference::bug::Bug;
+use crate::reference::events::EventLog;
+use crate::reference::objects::Seen;
 use crate::reference::operation::{Answer, Operation, Registers, Value};
 
 /// How many entries the bug lose-write-on-failover drops.
@@ -34,6 +37,7 @@ pub struct Machine {
 #[derive(Default)]
 struct State {
     registers: Registers,
+    events: EventLog,
     applied: Option<LogId<u64>>,
     membership: StoredMembership<u64, EmptyNode>,
     /// For lose-write-on-failover: what the last changed registers held before.
@@ -49,6 +53,15 @@ impl Machine {
 
     pub fn get(&self, key: &str) -> Option<Value> {
         self.state().registers.get(key)
+    }
+
+    pub fn serve_watcher(&self, request: &Request, cursor: &mut Seen) -> Reply {
+        self.state().events.serve(request, cursor, self.bug)
+    }
+
+    /// Compacts this replica's event history only.
+    pub fn compact_events(&self) {
+        self.state().events.compact();
     }
 
     /// Who has a vote: none until the first entry is applied.
@@ -106,7 +119,12 @@ impl RaftStateMachine<Types> for Machine {
             answers.push(match entry.payload {
                 EntryPayload::Blank => Answer::Done,
                 EntryPayload::Normal(_) if entry.log_id.index <= history => Answer::Done,
-                EntryPayload::Normal(operation) => state.apply(&operation, self.bug),
+                EntryPayload::Normal(Command::Register(operation)) => {
+                    state.apply(&operation, self.bug)
+                }
+                EntryPayload::Normal(Command::Watch(changes)) => {
+                    Answer::Value(Some(state.events.apply(changes)))
+                }
                 EntryPayload::Membership(membership) => {
                     state.membership = StoredMembership::new(Some(entry.log_id), membership);
                     Answer::Done
@@ -131,9 +149,9 @@ impl RaftStateMachine<Types> for Machine {
         meta: &SnapshotMeta<u64, EmptyNode>,
         snapshot: Box<Cursor<Vec<u8>>>,
     ) -> Result<(), StorageError<u64>> {
-        let registers: Registers = serde_json::from_slice(snapshot.get_ref())
+        let (registers, events): (Registers, EventLog) = serde_json::from_slice(snapshot.get_ref())
             .map_err(|error| StorageIOError::read_snapshot(Some(meta.signature()), &error))?;
-        let stored = StoredSnapshot { meta: meta.clone(), registers };
+        let stored = StoredSnapshot { meta: meta.clone(), registers, events };
         self.log.save_snapshot(stored.clone());
         *self.state() = stored.into();
         Ok(())
@@ -152,7 +170,8 @@ impl RaftSnapshotBuilder<Types> for Machine {
             last_membership: state.membership.clone(),
             snapshot_id: state.applied.map(|id| id.to_string()).unwrap_or_default(),
         };
-        let stored = StoredSnapshot { meta, registers: state.registers.clone() };
+        let (registers, events) = (state.registers.clone(), state.events.snapshot(self.bug));
+        let stored = StoredSnapshot { meta, registers, events };
         let snapshot = encode(&stored);
         self.log.save_snapshot(stored);
         Ok(snapshot)
@@ -160,13 +179,14 @@ impl RaftSnapshotBuilder<Types> for Machine {
 }
 
 impl From<StoredSnapshot> for State {
-    fn from(StoredSnapshot { meta, registers }: StoredSnapshot) -> State {
+    fn from(StoredSnapshot { meta, registers, events }: StoredSnapshot) -> State {
         let (applied, membership) = (meta.last_log_id, meta.last_membership);
-        State { registers, applied, membership, before: VecDeque::new() }
+        State { registers, events, applied, membership, before: VecDeque::new() }
     }
 }
 
 fn encode(stored: &StoredSnapshot) -> Snapshot<Types> {
-    let bytes = serde_json::to_vec(&stored.registers).expect("all keys are text");
+    let bytes =
+        serde_json::to_vec(&(&stored.registers, &stored.events)).expect("all keys are text");
     Snapshot { meta: stored.meta.clone(), snapshot: Box::new(Cursor::new(bytes)) }
 }

@@ -14,6 +14,7 @@ mod machine;
 mod network;
 mod read_index;
 mod storage;
+mod watch;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -30,25 +31,33 @@ use self::network::Network;
 use self::read_index::ReadIndex;
 use self::storage::LogStore;
 use super::{Mode, Starting};
+use crate::driver::{Reply, Request};
 use crate::reference::StartError;
 use crate::reference::admin::Admin;
 use crate::reference::bug::Bug;
+use crate::reference::events::Changes;
+use crate::reference::objects::Seen;
 use crate::reference::operation::{Answer, Operation, Value};
 use crate::reference::peers::{MESSAGE_LIMIT, OPERATION_LIMIT, Peers};
 use crate::reference::replica::{MessageError, Node, Replica, Role, Status, decode, encode};
 
 pub const MODE: Mode = Mode {
     name: "majority",
-    types: &[],
+    types: &["watch"],
     bugs: &[
         Bug::AcknowledgeBeforeCommit,
         Bug::AcknowledgeBeforeFsync,
         Bug::CasIgnoresExpected,
+        Bug::EarlyProgress,
+        Bug::ForgetCompaction,
         Bug::JoinWithoutHistory,
         Bug::LoseWriteOnFailover,
+        Bug::OverlapBatches,
         Bug::ReadFromDeposedLeader,
         Bug::RemovedMemberVotes,
         Bug::SendAgain,
+        Bug::SortEventsByKey,
+        Bug::SplitRevision,
         Bug::StaleCache,
         Bug::TimerLease,
         Bug::WallClockLease,
@@ -75,15 +84,24 @@ const SILENCE_LIMIT: Duration = Duration::from_secs(1);
 
 openraft::declare_raft_types!(
     pub Types:
-        D = Operation,
+        D = Command,
         R = Answer,
         Node = EmptyNode,
         SnapshotData = std::io::Cursor<Vec<u8>>,
 );
 
+/// The payload of a log entry.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Command {
+    Register(Operation),
+    Watch(Changes),
+}
+
 #[derive(Debug, Serialize, Deserialize)]
 enum Message {
     Forward(Operation),
+    ForwardChanges(Changes),
     SetMember(String, bool),
     Append(AppendEntriesRequest<Types>),
     Vote(VoteRequest<u64>),
@@ -205,32 +223,41 @@ impl Majority {
         Ok(position.ok_or_else(|| format!("unknown node {node}"))? as u64 + 1)
     }
 
+    /// Why this node cannot act as the leader now, if so.
+    fn rejection(&self, is_write: bool, ignores_majority: bool) -> Option<String> {
+        if self.leader().as_deref() != Some(&*self.node.name) {
+            Some(format!("{} is not the leader", self.node.name))
+        } else if self.lost_majority() && !ignores_majority {
+            Some("the leader has not heard from a majority for 1 s".to_owned())
+        } else if is_write && self.transfer.try_lock().is_err() {
+            Some("a leader transfer is in progress".to_owned())
+        } else {
+            None
+        }
+    }
+
     /// Carries an operation out as the leader.
     async fn lead(&self, operation: Operation) -> Answer {
-        if self.leader().as_deref() != Some(&*self.node.name) {
-            return operation.not_done(format!("{} is not the leader", self.node.name));
-        }
-        if self.lost_majority() && !self.ignores_majority(&operation) {
-            return operation.not_done("the leader has not heard from a majority for 1 s");
-        }
-        if !operation.is_read() && self.transfer.try_lock().is_err() {
-            return operation.not_done("a leader transfer is in progress");
+        if let Some(why) = self.rejection(!operation.is_read(), self.ignores_majority(&operation)) {
+            return operation.not_done(why);
         }
         match &operation {
             Operation::Read { key } => self.read(key).await,
             Operation::Write { .. } if self.node.bug == Bug::AcknowledgeBeforeCommit => {
-                match self.raft.client_write_ff(operation.clone()).await {
+                match self.raft.client_write_ff(Command::Register(operation.clone())).await {
                     Ok(_) => Answer::Done,
                     Err(error) => operation.unknown(error.to_string()),
                 }
             }
             Operation::Write { .. } if self.node.bug == Bug::RemovedMemberVotes => {
                 tokio::select! {
-                    answer = self.write(operation.clone()) => answer,
+                    answer = self.write(Command::Register(operation.clone())) => answer,
                     () = self.removed_have_it() => Answer::Done,
                 }
             }
-            Operation::Write { .. } | Operation::Cas { .. } => self.write(operation).await,
+            Operation::Write { .. } | Operation::Cas { .. } => {
+                self.write(Command::Register(operation)).await
+            }
         }
     }
 
@@ -307,11 +334,11 @@ impl Majority {
 
     /// Once Raft has it, only its commit is a definite answer: even when this node is deposed,
     /// the next leader may have the entry.
-    async fn write(&self, operation: Operation) -> Answer {
-        match timeout(OPERATION_LIMIT, self.raft.client_write(operation.clone())).await {
+    async fn write(&self, command: Command) -> Answer {
+        match timeout(OPERATION_LIMIT, self.raft.client_write(command)).await {
             Ok(Ok(committed)) => committed.data,
-            Ok(Err(error)) => operation.unknown(error.to_string()),
-            Err(_) => operation.unknown("the commit timed out and may still succeed"),
+            Ok(Err(error)) => Answer::Indeterminate(error.to_string()),
+            Err(_) => Answer::Indeterminate("the commit timed out and may still succeed".into()),
         }
     }
 }
@@ -345,9 +372,17 @@ impl Replica for Majority {
         self.machine.get(key)
     }
 
+    async fn object(&self, data_type: &str, request: &Request, seen: &mut Seen) -> Reply {
+        match data_type {
+            "watch" => self.watch(request, seen).await,
+            _ => self.register(data_type, request).await,
+        }
+    }
+
     async fn peer_message(&self, message: &[u8]) -> Result<Vec<u8>, MessageError> {
         match decode(message)? {
             Message::Forward(operation) => encode(&self.lead(operation).await),
+            Message::ForwardChanges(changes) => encode(&self.lead_changes(changes).await),
             Message::SetMember(node, is_member) => encode(&self.change(&node, is_member).await),
             Message::Append(request) => {
                 if self.node.joins

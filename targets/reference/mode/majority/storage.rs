@@ -12,6 +12,7 @@ use openraft::{
 use serde::{Deserialize, Serialize};
 
 use super::Types;
+use crate::reference::events::EventLog;
 use crate::reference::journal::Journal;
 use crate::reference::operation::Registers;
 
@@ -32,6 +33,8 @@ pub enum Record {
 pub struct StoredSnapshot {
     pub meta: SnapshotMeta<u64, EmptyNode>,
     pub registers: Registers,
+    #[serde(default)]
+    pub events: EventLog,
 }
 
 /// A handle on the log; clones share it.
