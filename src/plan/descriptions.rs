@@ -8,7 +8,7 @@ pub type Descriptions = &'static [(&'static str, &'static str)];
 pub const WORKLOAD: Descriptions = &[
     ("type", "The data type that clients use. See `splitbrain list types`."),
     ("operations", "Relative weight of each operation. Default: the data type's own weights."),
-    ("keys", "Number of keys that are active at a time. Default: 10."),
+    ("keys", "Number of keys that are active at a time. Default: 10, or 2 for `type: watch`."),
     (
         "writes-per-key",
         "Number of writes after which a key is replaced by a new one, or `auto` to replace keys \

@@ -21,6 +21,7 @@ use super::shape::{Shape, names};
 use super::{expect, layer, phases, sql};
 use crate::support::duration;
 use crate::workload::sql::Script;
+use crate::workload::watch::WATCH;
 use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
 
 /// Operations per second of a client: less is none in a day, more is none that could be kept.
@@ -35,6 +36,8 @@ pub const MOST_WEIGHT: u32 = 1_000_000;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 const DEFAULT_KEYS: usize = 10;
 const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
+/// The `keys` of `type: watch`, each of which has its own watchers at every node.
+const DEFAULT_PREFIXES: usize = 2;
 /// The value of `writes-per-key` that retires keys around each fault.
 pub const AUTO: &str = "auto";
 
@@ -168,6 +171,9 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     {
         draft.workload.data_type = data_type;
         draft.put(Subject::Type, &entry.value.bytes);
+        if *data_type == WATCH {
+            draft.workload.keys = DEFAULT_PREFIXES;
+        }
     }
     if let Some(entry) = fields.get("promise") {
         draft.workload.promise = reader.text(&entry.value, "promise", fields.example("promise"));

@@ -206,7 +206,7 @@ fn every_built_in_workload_loads() {
             // Findings have targets of their own, and the audit tests its schedules.
             name if name.contains('/') => continue,
             "bank" | "transfer" | "list-append" | "rw-register" | "isolation"
-            | "txn-list-append" | "txn-rw-register" => with(
+            | "txn-list-append" | "txn-rw-register" | "watch" => with(
                 &with(TARGET, "driver: http", "driver: sql"),
                 "http: { read: { method: GET } }",
                 "",

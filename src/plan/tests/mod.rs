@@ -18,6 +18,7 @@ mod sql;
 mod stored;
 mod timing;
 mod together;
+mod watch;
 
 use std::collections::BTreeMap;
 
@@ -66,7 +67,7 @@ names: true
 members: { remove: \"store remove {node} --at {at}\", start: \"rm {data}/db; {start}\" }
 ";
 
-/// The drivers `http`, which wants a method GET, `redis`, and `sql`, which has transactions.
+/// The drivers `http`, which wants a method GET, `redis`, and `sql`, which has transactions and watches.
 pub fn registry<'a>(targets: &'a [(&'a str, &'a str)]) -> Registry<'a> {
     Registry {
         targets,
@@ -94,7 +95,7 @@ fn check_section(
         }]);
     }
     let types: &[&str] = match driver {
-        "sql" => &["bank", "list-append", "rw-register"],
+        "sql" => &["bank", "list-append", "rw-register", "watch"],
         "postgres" => &["sql"],
         _ => &[],
     };
