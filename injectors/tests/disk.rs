@@ -1,5 +1,6 @@
 //! The disk as programs see it, through the kernel. Requires /dev/fuse.
 
+mod breakpoints;
 mod model;
 
 use std::env;

@@ -15,6 +15,7 @@ mod ci;
 mod clocks;
 mod command;
 mod cost;
+mod crash_points;
 mod cuts;
 mod demo;
 mod disks;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::super::{Check, Phase, Plan, Request, cap_phases, load, stored, written};
 use super::{TARGET, good, load_texts, registry, with};
-use crate::faults::{Trigger, TriggerEvent};
+use crate::faults::{At, Call, Trigger, TriggerEvent};
 
 const ISOLATE: &str = "{ partition: { isolate: one }, for: 20s }";
 const KILL: &str = "{ kill: one, for: 3s }";
@@ -68,6 +68,55 @@ fn triggers_and_fixed_roles_are_planned() {
 }
 
 #[test]
+fn a_file_trigger_is_planned_with_a_simulated_disk() {
+    let file = |at, nth, node: Option<&str>| {
+        let (pattern, node) = ("*.snap".into(), node.map(Into::into));
+        TriggerEvent::File { pattern, call: Call::Rename, at, nth, node }
+    };
+    for (fault, more, event, words) in [
+        ("kill: one", "", file(At::Before, 1, None), "a node is just before rename of"),
+        (
+            "partition: minority",
+            ", at: after, nth: 3, node: primary",
+            file(At::After, 3, Some("primary")),
+            "primary is just after rename #3 of",
+        ),
+        ("stop: one", ", plus: 1ms", file(At::Before, 1, None), "\"*.snap\", plus 1ms"),
+    ] {
+        let phase =
+            format!("{{ {fault}, when: {{ file: '*.snap', call: rename{more} }}, for: 8s }}");
+        let workload = plan(&phase).workload;
+        assert_eq!(workload.triggers().next().unwrap().event, event);
+        assert!(workload.phases[1].faults_in_words().contains(words), "{fault}");
+        assert!(workload.needs().disk);
+    }
+    assert!(plan("{ stop: one, until: { file: ., call: fsync }, for: 8s }").workload.needs().disk);
+}
+
+#[test]
+fn invalid_file_triggers_get_one_error() {
+    for (fault, when, message) in [
+        ("kill: one", "file: x", "missing field `call`"),
+        ("kill: one", "file: x, call: open", "unknown call `open`"),
+        ("kill: one", "file: x, call: write, at: during", "unknown value of `at`"),
+        ("kill: one", "file: x, call: write, nth: 0", "must not be zero"),
+        ("kill: one", "file: x, call: write, node: n9", "unknown node `n9`"),
+        ("kill: one", "file: x, call: write, log: y", "both `log` and `file`"),
+        ("kill: one", "log: y, nth: 2", "only a `file` trigger supports `nth`"),
+        ("kill: one", "event: new-leader, node: n1", "support `node`"),
+        ("kill: one", "file: /data/x, call: write", "cannot match any file"),
+        ("kill: one", "file: '{data}/x', call: write", "cannot match any file"),
+        ("stop: one", "file: x, call: write", "`stop` cannot start exactly"),
+        ("kill: all, rolling: 1s", "file: x, call: write", "with `rolling` cannot"),
+        ("kill: { node: n1, process: server }", "file: x, call: write", "with `process` cannot"),
+    ] {
+        let found =
+            error(&workload(&format!("{{ {fault}, when: {{ {when} }}, for: 8s }}")), TARGET);
+        assert!(found.0.contains(message), "{when}: {found:?}");
+    }
+}
+
+#[test]
 fn repetitions_are_written_out() {
     let phases = |text: &str| plan(text).workload.phases;
     assert_eq!(phases("{ kill: one, for: 3s, repeat: 3 }"), phases(&[KILL; 3].join(", ")));
@@ -124,6 +173,7 @@ fn what_the_target_cannot_observe_is_rejected() {
         ("partition: { bridge: primary }", &leaderless, "no known leader"),
         ("pause: one, until: new-leader", &leaderless, "`new-leader` never fires"),
         ("pause: one, when: { log: x }", attached, "not supported on an existing cluster"),
+        ("pause: one, when: { file: x, call: write }", attached, "require the simulated disk"),
     ] {
         let workload = workload(&format!("{{ {fault}, for: 3s }}"));
         good(&workload, TARGET, &[], None);
