@@ -148,7 +148,7 @@ fn every_type_names_checkers_that_take_its_operations() {
 /// What users can say of a database of their own is what clients ask it for.
 #[test]
 fn drivers_that_are_told_of_types_know_all_their_operations() {
-    for known in types::TYPES.iter().chain(types::TRANSACTIONS) {
+    for known in types::TYPES.iter().chain(types::TRANSACTIONS).chain([&types::WATCH]) {
         let data_type = DataType::find(known.name).unwrap_or_else(|| panic!("{}", known.name));
         for (name, _) in data_type.operations {
             assert!(known.operations.iter().any(|it| it.name == *name), "{}: {name}", known.name);

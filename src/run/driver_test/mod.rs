@@ -7,11 +7,13 @@
 //! - `register`: reads, writes and compare-and-set, sequential and concurrent
 //! - `lost`: a write whose response is lost
 //! - `types`: the data types that the database supports natively
+//! - `watch`: a subscription
 
 mod lost;
 mod register;
 mod session;
 mod types;
+mod watch;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +26,7 @@ use tokio::time::timeout;
 use crate::backend::attach::leads;
 use crate::backend::doctor::{Check, Status};
 use crate::workload::DataType;
+use crate::workload::watch::WATCH;
 use session::{Session, Wrong};
 
 /// How long a cluster that has just been started may take to answer and to have a leader.
@@ -97,7 +100,9 @@ impl Subject<'_> {
     /// The native data types, and leader discovery.
     async fn test_types(&self, writer: &Node, checks: &mut Vec<Check>) {
         for data_type in self.driver.types().iter().filter_map(|name| DataType::find(name)) {
-            if !data_type.is_of_registers() {
+            if *data_type == WATCH {
+                checks.push(self.replays(writer).await.unwrap_or_else(|it| it.check(WATCH.name)));
+            } else if !data_type.is_of_registers() {
                 let kept = self.keeps(data_type, writer).await;
                 checks.push(kept.unwrap_or_else(|wrong| wrong.check(data_type.name)));
             }

@@ -1,0 +1,98 @@
+//! `type: watch`: a subscription must replay what two writes reported.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::watch::Response;
+use splitbrain_targets::driver::{Client, Node, Reply, Request};
+use tokio::time::{sleep, timeout};
+
+use super::Subject;
+use super::session::Wrong;
+use crate::backend::doctor::Check;
+use crate::workload::watch::WATCH;
+
+const LIMIT: Duration = Duration::from_secs(20);
+const PAUSE: Duration = Duration::from_millis(20);
+
+impl Subject<'_> {
+    pub(super) async fn replays(&self, node: &Node) -> Result<Check, Wrong> {
+        let prefix: Name = format!("{}{}", self.prefix, WATCH.name).into();
+        let keys = (WATCH.parts)(&prefix);
+        self.keys.borrow_mut().entry(Some(WATCH.name)).or_default().extend(keys);
+        let replayed = timeout(LIMIT, async {
+            let mut client = self.driver.connect_for(WATCH.name, self.cluster, node).await?;
+            replay(client.as_mut(), &prefix).await
+        });
+        let late = |_| Err(format!("the events of two writes did not arrive within {LIMIT:?}"));
+        match replayed.await.unwrap_or_else(late) {
+            Ok(()) => Ok(Check::ok(WATCH.name, "a subscription replays puts and deletions")),
+            Err(did) => Err(Wrong::new(format!("{}: {did}", node.name), WATCH.promise())),
+        }
+    }
+}
+
+async fn replay(client: &mut dyn Client, prefix: &Name) -> Result<(), String> {
+    let change = |name: &str, value: Value| Value::pair(name.into(), value);
+    let put = [change("a", Value::Int(1))];
+    let first = write(client, prefix, "put", &put, &[]).await?;
+    let batch = [change("a", Value::Nil), change("b", Value::Int(2)), change("c", Value::Nil)];
+    let second = write(client, prefix, "batch", &batch, &["a".into()]).await?;
+    ask(client, prefix, "watch", Value::Int(first)).await?;
+    let event = |revision: i64, name: &Value, value: &Value| {
+        Value::list([Value::Int(revision), name.clone(), value.clone()])
+    };
+    let expected = [
+        event(first, &"a".into(), &Value::Int(1)),
+        event(second, &"a".into(), &Value::Nil),
+        event(second, &"b".into(), &Value::Int(2)),
+    ];
+    let mut received = Vec::new();
+    while received.len() < expected.len() {
+        sleep(PAUSE).await;
+        let result = ask(client, prefix, "receive", Value::Nil).await?;
+        for response in Response::parse_all(&result).unwrap_or_default() {
+            if let Response::Events(events) = response {
+                received.extend(events.iter().map(|it| event(it.revision, it.name, it.value)));
+            }
+        }
+    }
+    ask(client, prefix, "unwatch", Value::Nil).await?;
+    received.sort();
+    if received == expected {
+        return Ok(());
+    }
+    let (received, expected) = (Value::list(received), Value::list(expected));
+    Err(format!("a subscription delivered {received:#} instead of {expected:#}"))
+}
+
+/// Returns the revision, if the write reports exactly these deletions.
+async fn write(
+    client: &mut dyn Client,
+    prefix: &Name,
+    f: &str,
+    changes: &[Value],
+    deleted: &[Value],
+) -> Result<i64, String> {
+    let result = ask(client, prefix, f, Value::list(changes.iter().cloned())).await?;
+    let deleted = Value::list(deleted.iter().cloned());
+    match result.as_pair() {
+        Some((Value::Int(revision), names)) if *names == deleted => Ok(*revision),
+        _ => Err(format!("`{f}` returned {result:#} instead of a revision and {deleted:#}")),
+    }
+}
+
+async fn ask(
+    client: &mut dyn Client,
+    prefix: &Name,
+    f: &str,
+    value: Value,
+) -> Result<Value, String> {
+    match client.request(&Request { f: Function::from_name(f), key: prefix.clone(), value }).await {
+        Reply::Ok(result) => Ok(result),
+        Reply::Mismatch => Err(format!("`{f}` returned a mismatch")),
+        Reply::Fail(why) | Reply::Info(why) | Reply::Broken(why) => {
+            Err(format!("`{f}` failed: {why}"))
+        }
+    }
+}
