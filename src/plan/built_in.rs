@@ -62,6 +62,11 @@ const OTHERS: &[(&str, &str)] = &[
     ("isolation", include_str!("../../workloads/isolation.yaml")),
     ("findings/etcd-locks", include_str!("../../workloads/findings/etcd-locks.yaml")),
     ("findings/etcd-power-cut", include_str!("../../workloads/findings/etcd-power-cut.yaml")),
+    (
+        "findings/etcd-watch-compaction",
+        include_str!("../../workloads/findings/etcd-watch-compaction.yaml"),
+    ),
+    ("findings/etcd-watch-future", include_str!("../../workloads/findings/etcd-watch-future.yaml")),
     ("findings/nats-power-cut", include_str!("../../workloads/findings/nats-power-cut.yaml")),
     ("findings/nats-kills", include_str!("../../workloads/findings/nats-kills.yaml")),
     ("findings/galera-crash", include_str!("../../workloads/findings/galera-crash.yaml")),
@@ -146,6 +151,8 @@ pub fn read(name: &str, seed: u64) -> Option<Draft> {
 /// Targets that workloads bring along: name and YAML text.
 pub const OWN_TARGETS: &[(&str, &str)] = &[
     ("findings/etcd-3.5", include_str!("../../workloads/findings/targets/etcd-3.5.yaml")),
+    ("findings/etcd-3.5.15", include_str!("../../workloads/findings/targets/etcd-3.5.15.yaml")),
+    ("findings/etcd-3.5.21", include_str!("../../workloads/findings/targets/etcd-3.5.21.yaml")),
     ("findings/nats-2.10", include_str!("../../workloads/findings/targets/nats-2.10.yaml")),
     (
         "findings/galera-pymysql",
