@@ -55,4 +55,5 @@ mod tutorial;
 mod types;
 mod up;
 mod user;
+mod watches;
 mod web;
