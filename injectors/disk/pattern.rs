@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn patterns_are_for_names_or_for_paths() {
         let file = Path::new("member/wal/0-0.wal");
-        for pattern in ["*.wal", "0-0.wal", "?-?.*", "member/*", "*/wal/*", "*wal*l", "**"] {
+        for pattern in ["*.wal", "0-0.wal", "?-?.*", "member/*", "*/wal/*", "*0.*l", "**"] {
             assert!(matches_file(pattern, file), "{pattern}");
         }
         for pattern in ["*.snap", "wal", "wal/*", "?.wal", "", "*.wal?", &("*".repeat(99) + "x")] {
