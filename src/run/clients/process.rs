@@ -76,9 +76,11 @@ impl Beside {
         let start = self.shared.clock.now();
         let reply = self.ask(&self.shared.driver, process, request).await;
         let (mut kind, value, error) = completion(request, reply);
-        let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
-        let (services, during) = (&self.shared.tally.seen.services, start..self.shared.clock.now());
-        services.observe(&self.node.name, service_of(request), during, response);
+        if let Some(service) = service_of(request) {
+            let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
+            let during = start..self.shared.clock.now();
+            self.shared.tally.seen.services.observe(&self.node.name, service, during, response);
+        }
         if kind == Kind::Fail && self.shared.workload.data_type.lapses.contains(&request.f.as_str())
         {
             kind = Kind::Info;

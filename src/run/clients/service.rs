@@ -78,7 +78,7 @@ fn request(shared: &Shared, service: Service, objects: &Objects, seed: u64) -> O
         let f =
             workload.data_type.functions().find(|f| is_used(f) && Class::of(f) == Some(class))?;
         let mut requests = (0..DRAWS).map(|_| objects.request(&f, slot, &mut random));
-        requests.find(|request| service_of(request) == service)
+        requests.find(|request| service_of(request) == Some(service))
     };
     match service {
         Service::Writes => generate(Class::Write),

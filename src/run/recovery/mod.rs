@@ -182,7 +182,7 @@ impl Watch<'_> {
             services.zip(of_ready.into_iter().chain(of_others)).collect::<Vec<_>>()
         };
         let start = clock.now();
-        let responses = join_all(self.session.clients.iter().map(|it| of_node(it))).await;
+        let responses = join_all(self.session.clients.iter().map(of_node)).await;
         let end = clock.now();
         for (clients, responses) in self.session.clients.iter().zip(responses) {
             for (service, response) in responses {

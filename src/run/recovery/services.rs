@@ -46,13 +46,12 @@ impl Response {
     }
 }
 
-/// The service that a request uses.
-pub fn service_of(request: &Request) -> Service {
-    match Class::of(&request.f) {
-        None => Service::ReplicaReads,
-        Some(Class::Write) if !workload::is_read_only_transaction(request) => Service::Writes,
-        Some(_) => Service::Reads,
-    }
+/// The service that a request of the workload uses. A watcher's requests use none.
+pub fn service_of(request: &Request) -> Option<Service> {
+    Class::of(&request.f).map(|class| match class {
+        Class::Write if !workload::is_read_only_transaction(request) => Service::Writes,
+        _ => Service::Reads,
+    })
 }
 
 #[derive(Debug, Default)]
