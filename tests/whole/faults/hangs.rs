@@ -73,7 +73,7 @@ fn assert_is_found(bug: &str, phases: &[&str], outage: &str) {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_node_that_hangs_at_the_last_heal_is_found() {
-    assert_is_found("hang", &[PAUSE], "n2 stopped serving reads and writes");
+    assert_is_found("hang", &[PAUSE, "settle: 1s"], "n2 stopped serving reads and writes");
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn a_follower_that_only_its_ready_probe_shows_is_found() {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_cluster_without_a_leader_for_the_next_fault_is_found() {
-    let phases = [PAUSE, "healthy: 1s", "{ pause: primary, for: 1s }"];
+    let phases = [PAUSE, "healthy: 1s", "{ pause: primary, for: 1s }", "healthy: 1s"];
     assert_is_found("leaderless", &phases, "the cluster stopped serving writes");
 }
 
@@ -106,7 +106,7 @@ fn a_cluster_without_a_leader_for_the_next_fault_is_found() {
 fn a_hang_after_a_custom_fault_is_unknown() {
     let scene = Scene::new();
     let custom = "{ run: \"true\", undo: \"true\", node: n1, for: 200ms }";
-    let mut run = run(&scene, "hang", &[custom, PAUSE]);
+    let mut run = run(&scene, "hang", &[custom, PAUSE, "healthy: 1s"]);
     assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
     assert!(text(&run.run().join("findings.json")).contains("may need an operator"));
 }
