@@ -6,6 +6,7 @@
 //! will.
 
 mod elements;
+mod revisions;
 
 use std::collections::HashMap;
 use std::fmt;
@@ -21,6 +22,7 @@ use splitbrain_checkers::format::{self, write_history};
 use splitbrain_checkers::history::{History, Operation, Time};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::shrink::{Shrunk, shrink_from};
+use splitbrain_checkers::watch::WATCH;
 
 use super::{Examined, examine, plume};
 use crate::cli::CheckArguments;
@@ -116,7 +118,10 @@ fn smallest(examined: &Examined, checker: &Checker, arguments: &CheckArguments) 
         let refuted = examined.as_ref().and_then(|examined| examined.finding.validity.witness());
         refuted.is_some_and(|refuted| reason(refuted) == reason(witness))
     };
-    let shorter = elements::only_of(&history, &witness.operations);
+    let shorter = match checker.name == WATCH.name {
+        true => revisions::only_of(&history, witness),
+        false => elements::only_of(&history, &witness.operations),
+    };
     shrink_from(&shorter, &named, is_refuted, &limits)
         .or_else(|| shrink_from(&history, &named, is_refuted, &limits))
 }
