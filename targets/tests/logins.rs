@@ -70,10 +70,19 @@ async fn etcd_with_client_certificates() {
         section
     };
     scene.check("http", section(scene.identity()), &settings).await;
+    subscribes(&scene, section(scene.identity()), &settings).await;
     let ca = json!({ "ca": scene.file("ca.pem") });
     refused(&scene.ask("http", section(ca), &settings).await, "ertificate");
     // The system trusts other authorities.
     refused(&scene.ask("http", section(json!(true)), &settings).await, "UnknownIssuer");
+}
+
+/// The login also applies to the WebSocket of a subscription.
+async fn subscribes(scene: &Scene, section: Json, settings: &[(&str, &str)]) {
+    let (driver, cluster) = scene.driver("http", section, settings);
+    let mut client = driver.connect_for("watch", &cluster, &cluster.nodes[0]).await.unwrap();
+    let reply = client.request(&crate::support::asked("watch", Value::Nil)).await;
+    assert!(matches!(reply, Reply::Ok(Value::Int(_))), "{reply:?}");
 }
 
 /// Its gateway takes a token instead of a password, and forgets it.
@@ -105,6 +114,7 @@ async fn etcd_with_passwords() {
     refused(&scene.ask("http", wrong, &settings).await, "authentication failed");
     let login = section(json!({ "user": "root", "password": "hush" }));
     scene.check("http", login.clone(), &settings).await;
+    subscribes(&scene, login.clone(), &settings).await;
 
     let (driver, cluster) = scene.driver("http", login, &settings);
     let mut client = driver.connect(&cluster, &cluster.nodes[0]).await.unwrap();
