@@ -8,24 +8,29 @@ use crate::scene::{Scene, Started, text};
 use crate::support::splitbrain;
 
 const PAUSE: &str = "{ pause: n2, for: 500ms }";
+const HTTP: &str = r#"driver: http
+http:
+  port: 8000
+  read: { method: GET, url: "http://{address}/{key}", missing: 404 }
+  write: { method: PUT, url: "http://{address}/{key}", body: "{value}", fail: [503] }
+  primary: { method: GET, url: "http://{address}/leader", pointer: /leader }
+"#;
 
 /// Runs the store of hangs.py with this bug. `phases` follow a healthy second.
 fn run(scene: &Scene, bug: &str, phases: &[&str]) -> Started {
+    run_with(scene, HTTP, bug, phases)
+}
+
+fn run_with(scene: &Scene, driver: &str, bug: &str, phases: &[&str]) -> Started {
     let (script, data) =
         (scene.file("hangs.py", include_str!("hangs.py")), scene.path().join("data"));
     fs::create_dir(&data).unwrap();
     let target = format!(
-        r#"driver: http
-nodes: 3
+        r#"{driver}nodes: 3
 failover-allowance: 100ms
 warm-up: 200ms
 start: exec python3 {script} {{ip}} {data} {bug}
 ready: {{ http: "http://{{ip}}:8000/ready", contains: ready, within: 30s }}
-http:
-  port: 8000
-  read: {{ method: GET, url: "http://{{address}}/{{key}}", missing: 404 }}
-  write: {{ method: PUT, url: "http://{{address}}/{{key}}", body: "{{value}}", fail: [503] }}
-  primary: {{ method: GET, url: "http://{{address}}/leader", pointer: /leader }}
 "#,
         data = data.display()
     );
@@ -109,4 +114,17 @@ fn a_hang_after_a_custom_fault_is_unknown() {
     let mut run = run(&scene, "hang", &[custom, PAUSE, "healthy: 1s"]);
     assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
     assert!(text(&run.run().join("findings.json")).contains("may need an operator"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_stuck_driver_is_unknown() {
+    let scene = Scene::new();
+    scene.file("driver.py", include_str!("stuck_driver.py"));
+    let driver =
+        "driver: external\nprimary: false\nexternal: { command: python3 driver.py data }\n";
+    let mut run = run_with(&scene, driver, "none", &[PAUSE, "healthy: 1s"]);
+    assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
+    assert!(text(&run.run().join("findings.json")).contains("A new client was served"));
+    scene.assert_nothing_is_left();
 }
