@@ -83,7 +83,7 @@ http:
     body: { name: "{user}", password: "{password}" }
     take: /token
     # The gateway takes a WebSocket's token from the second header, and rejects it in a message.
-    send: { Authorization: "{token}", Sec-WebSocket-Protocol: "{token}" }
+    send: { Authorization: "{token}", Sec-WebSocket-Protocol: "Bearer, {token}" }
     expired: [401, { contains: revision of auth store is old }, { contains: invalid auth token }]
 
   read:

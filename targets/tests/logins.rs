@@ -85,6 +85,36 @@ async fn subscribes(scene: &Scene, section: Json, settings: &[(&str, &str)]) {
     assert!(matches!(reply, Reply::Ok(Value::Int(_))), "{reply:?}");
 }
 
+async fn enable_etcd_auth(scene: &Scene) {
+    for (path, body) in [
+        ("user/add", json!({ "name": "root", "password": "hush" })),
+        ("role/add", json!({ "name": "root" })),
+        ("user/grant", json!({ "user": "root", "role": "root" })),
+        ("enable", json!({})),
+    ] {
+        scene.post_to_etcd(path, &body, None).await;
+    }
+}
+
+/// Debian's etcd accepts no token over a WebSocket.
+#[tokio::test]
+#[ignore = "long: make test-all"]
+async fn etcd_watches_with_passwords() {
+    let mut scene = Scene::new(230);
+    scene.serve(
+        "exec etcd-3.6 --data-dir data --listen-client-urls http://{ip}:2379 \
+         --advertise-client-urls http://{ip}:2379 --listen-peer-urls http://{ip}:2380",
+    );
+    let recipe = splitbrain_targets::target("etcd").unwrap().recipe;
+    let mut section = serde_yaml::from_str::<Json>(recipe).unwrap()["http"].take();
+    let settings = [("read", "linearizable"), ("lease", "10")];
+    assert_eq!(scene.ask("http", section.clone(), &settings).await, Reply::Ok(Value::Nil));
+    enable_etcd_auth(&scene).await;
+    section["user"] = json!("root");
+    section["password"] = json!("hush");
+    subscribes(&scene, section, &settings).await;
+}
+
 /// Its gateway takes a token instead of a password, and forgets it.
 #[tokio::test]
 async fn etcd_with_passwords() {
@@ -101,20 +131,12 @@ async fn etcd_with_passwords() {
     };
     let settings = [("read", "linearizable"), ("pre-vote", "true"), ("lease", "10")];
     assert_eq!(scene.ask("http", section(json!({})), &settings).await, Reply::Ok(Value::Nil));
-    for (path, body) in [
-        ("user/add", json!({ "name": "root", "password": "hush" })),
-        ("role/add", json!({ "name": "root" })),
-        ("user/grant", json!({ "user": "root", "role": "root" })),
-        ("enable", json!({})),
-    ] {
-        scene.post_to_etcd(path, &body, None).await;
-    }
+    enable_etcd_auth(&scene).await;
     refused(&scene.ask("http", section(json!({})), &settings).await, "user name is empty");
     let wrong = section(json!({ "user": "root", "password": "wrong" }));
     refused(&scene.ask("http", wrong, &settings).await, "authentication failed");
     let login = section(json!({ "user": "root", "password": "hush" }));
     scene.check("http", login.clone(), &settings).await;
-    subscribes(&scene, login.clone(), &settings).await;
 
     let (driver, cluster) = scene.driver("http", login, &settings);
     let mut client = driver.connect(&cluster, &cluster.nodes[0]).await.unwrap();

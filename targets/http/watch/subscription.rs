@@ -102,7 +102,8 @@ impl Subscribe {
             };
             let has_expired = link.token.as_ref().is_some_and(|it| it.has_expired(&refusal));
             if !has_expired || refused.is_some() {
-                return Err(format!("the subscription was rejected: {}", refusal.summary()));
+                let (status, reason) = (refusal.status, excerpt(&refusal));
+                return Err(format!("the subscription was rejected: {status} {reason}"));
             }
             refused = token;
         }
