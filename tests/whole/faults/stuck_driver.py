@@ -1,4 +1,4 @@
-"""An external driver for the directory of hangs.py. A process that is running during a pause gets stuck.
+"""An external driver for the directory of hangs.py. A pause leaves its running processes stuck.
 
 Usage: stuck_driver.py DIRECTORY
 """
@@ -15,9 +15,9 @@ started_after_pause = paused.exists()
 lock = threading.Lock()
 
 
-def respond(request, value=None):
+def respond(request, outcome="ok", **fields):
     with lock:
-        print(json.dumps({"id": request["id"], "type": "ok", "value": value}), flush=True)
+        print(json.dumps({"id": request["id"], "type": outcome, **fields}), flush=True)
 
 
 sys.stdin.readline()
@@ -27,7 +27,7 @@ for request in map(json.loads, sys.stdin):
         timer.daemon = True
         timer.start()
     elif paused.exists() and not started_after_pause:
-        pass
+        respond(request, "fail", error="timed out waiting for a pooled connection")
     elif request["f"] == "write":
         new = directory / f".{os.getpid()}"
         new.write_text(json.dumps(request["value"]))
@@ -35,4 +35,4 @@ for request in map(json.loads, sys.stdin):
         respond(request)
     else:
         file = directory / request["key"]
-        respond(request, json.loads(file.read_text()) if file.exists() else None)
+        respond(request, value=json.loads(file.read_text()) if file.exists() else None)
