@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=schema.json
 # Random fault injection: partitions, crashes, pauses and restarts in an order
-# chosen by the seed. `splitbrain hunt` runs it with new seeds until a check is
-# violated.
+# chosen by the seed. `splitbrain hunt` takes the operations and checks from
+# here, and draws its own schedules and loads.
 
 type: register
 operations: { read: 5, write: 3, cas: 2 }
