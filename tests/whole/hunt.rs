@@ -1,6 +1,8 @@
-//! `splitbrain hunt` finds a seeded bug among random faults, and what of them matters.
+//! `splitbrain hunt` finds and shrinks seeded bugs, and reports its coverage of a correct cluster.
 
 use std::fs;
+use std::path::Path;
+use std::process::Output;
 
 use crate::support::splitbrain;
 
@@ -17,16 +19,84 @@ phases:
 check: [linearizable, convergent]
 ";
 
+fn said(output: &Output) -> String {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    text(&output.stdout) + &text(&output.stderr)
+}
+
+/// Hunts on the reference cluster, and returns the output after checking the exit code.
+fn hunt(options: &str, results: &Path, exit: i32) -> String {
+    let mut hunt = splitbrain();
+    hunt.args(["hunt", "--target", "reference", "--seed", "1", "--results"]).arg(results);
+    let output = hunt.args(options.split(' ')).output().unwrap();
+    assert_eq!(output.status.code(), Some(exit), "{}", said(&output));
+    said(&output)
+}
+
+#[test]
+fn planned_parts_get_all_options() {
+    let options = "lock --plan --parts 2 --keep-going --no-shrink --exclude clock,load";
+    let printed = hunt(options, Path::new("out"), 0);
+    let second = "splitbrain hunt lock --target reference --for 30m --seed 1 --part 2/2 --exclude clock \
+                  --exclude load --results out --keep-going --no-shrink";
+    assert!(printed.lines().any(|line| line == second), "{printed}");
+}
+
+#[test]
+fn a_hunt_that_cannot_do_what_was_asked_is_rejected() {
+    let results = tempfile::tempdir().unwrap();
+    let own_schedule = hunt("kill --exclude kill", results.path(), 254);
+    assert!(own_schedule.contains("only to drawn schedules"), "{own_schedule}");
+    let workload = results.path().join("durable.yaml");
+    fs::write(&workload, "type: register\ncheck: [durable]\n").unwrap();
+    let options = format!("{} --exclude kill,stop,restart,power-cut", workload.display());
+    let no_crash = hunt(&options, results.path(), 254);
+    assert!(no_crash.contains("cannot draw a schedule"), "{no_crash}");
+    assert!(!results.path().join("hunt").exists());
+}
+
+#[test]
+fn a_drawn_power_cut_finds_a_missing_sync() {
+    let results = tempfile::tempdir().unwrap();
+    let others = "partition,kill,link,pause,admin,clock,stutter,member,restart,stop,load,disk";
+    let options =
+        format!("--set bug=acknowledge-before-fsync --for 3m --no-shrink --exclude {others}");
+    let printed = hunt(&options, results.path(), 1);
+    assert!(printed.contains("FAIL") && printed.contains("reproduce: "), "{printed}");
+    let plan =
+        splitbrain().arg("plan").arg(results.path().join("hunt/found.yaml")).output().unwrap();
+    assert!(plan.status.success() && said(&plan).contains("power"), "{}", said(&plan));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_correct_cluster_passes_with_its_coverage() {
+    let results = tempfile::tempdir().unwrap();
+    let printed = hunt("--for 2m --exclude load", results.path(), 0);
+    let collected = splitbrain().args(["hunt", "--collect"]).arg(results.path()).output().unwrap();
+    for text in [printed, said(&collected)] {
+        for expected in ["no failures in", "power-cut ", "crash points", "load: excluded"] {
+            assert!(text.contains(expected), "{expected}: {text}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn keep_going_groups_duplicates() {
+    let results = tempfile::tempdir().unwrap();
+    let options = "pause --set bug=stale-cache --for 50s --keep-going --no-shrink";
+    let printed = hunt(options, results.path(), 1);
+    assert_eq!(printed.matches("FAIL").count(), 1, "{printed}");
+    assert!(printed.contains("failed in the same way"), "{printed}");
+}
+
 #[test]
 #[ignore = "long: make test-all"]
 fn of_two_random_minutes_at_most_three_steps_are_left() {
     let folder = tempfile::tempdir().unwrap();
     let (workload, results) = (folder.path().join("random.yaml"), folder.path().join("results"));
     fs::write(&workload, WORKLOAD).unwrap();
-    let said = |output: &std::process::Output| {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        text(&output.stdout) + &text(&output.stderr)
-    };
 
     let mut hunt = splitbrain();
     hunt.arg("hunt").arg(&workload).args(["--target", "reference", "--set", "mode=majority"]);
