@@ -83,6 +83,7 @@ const OTHERS: &[(&str, &str)] = &[
         include_str!("../../workloads/findings/confirmed-messages.yaml"),
     ),
     ("findings/leader-transfer", include_str!("../../workloads/findings/leader-transfer.yaml")),
+    ("findings/rqlite-snapshot", include_str!("../../workloads/findings/rqlite-snapshot.yaml")),
     ("findings/galera-prepare", include_str!("../../workloads/findings/galera-prepare.yaml")),
     (
         "findings/pysyncobj-power-cut",
