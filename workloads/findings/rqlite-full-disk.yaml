@@ -1,16 +1,18 @@
 # yaml-language-server: $schema=../schema.json
 # An rqlite follower whose disk is full skips the writes that it cannot apply, and
-# never gets them. etcd exits instead, and catches up after its restart.
+# never gets them. The reference cluster catches up instead.
 target: rqlite
 set: { read: strong }
-control: { target: etcd }
+control: { target: reference }
 type: register
 writes-per-key: 5
 clients: 2
-rate: 10/s
+rate: 25/s
 phases:
   - healthy: 3s
-  - { disk: { node: replica, full: true }, for: 2s }
-  - healthy: 3s
+  - repeat: 4                         # the Raft log must still have room, but not SQLite's WAL
+    phases:
+      - { disk: { node: replica, full: true }, for: 1s }
+      - healthy: 1500ms
   - settle: 10s
 check: [convergent]
