@@ -27,6 +27,8 @@ const RATES: [f64; 4] = [150.0, 250.0, 400.0, 800.0];
 /// What was drawn may not fit the target. It is drawn again this many times.
 const ATTEMPTS: usize = 30;
 const KIB: usize = 1024;
+/// Per second. The highest rates do not get the largest values.
+const MOST_BYTES: f64 = 2.5e6;
 
 /// Loads the search space again with more settings. `None` if the target rejects them.
 pub type Reload<'a> = &'a dyn Fn(&[String]) -> Option<SearchSpace>;
@@ -209,6 +211,8 @@ impl<'a> Explorer<'a> {
         }
         let mut data = target.extras().data;
         let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
+        let total = workload.rate.unwrap_or(0.0) * (workload.clients * target.nodes.len()) as f64;
+        let size = if total * size as f64 > MOST_BYTES { size.min(KIB) } else { size };
         let padded = Data { value_size: Some(size), ..data };
         if data.value_size.is_none() && size > 0 && self.pace == 1.0 && space.supports(padded) {
             data = padded;
