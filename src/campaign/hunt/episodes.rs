@@ -14,6 +14,7 @@ use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerE
 use crate::plan::search_space::{AUDIT_PHASES, SearchSpace, parse_fault};
 use crate::plan::{Partition, Phase, in_yaml};
 use crate::store::CrashPoint;
+use crate::workload::watch::WATCH;
 
 const SECOND: Duration = Duration::from_secs(1);
 /// A fault that is meant to cause a failover lasts at least this long, unless the target needs less.
@@ -81,6 +82,7 @@ impl Episodes<'_> {
         if family.name == "power-cut" && self.menu.has("disk") && self.random.random_bool(0.7) {
             phases = phases.iter().map(|phase| self.on_slow_disks(phase)).collect::<Option<_>>()?;
         }
+        phases.extend(self.compaction());
         self.space.fault_rejection(&phases).is_none().then_some(phases)
     }
 
@@ -273,6 +275,15 @@ impl Episodes<'_> {
             family.name, point.call
         ))?;
         Some((point.clone(), crash))
+    }
+
+    /// Most watch bugs need a compaction while watchers catch up, so half of the episodes end in one.
+    fn compaction(&mut self) -> Option<Phase> {
+        let applies = *self.space.plan.workload.data_type == WATCH
+            && self.menu.has("admin")
+            && self.space.admin_operations().contains(&"compact");
+        let compact = parse_fault("admin: compact").filter(|_| applies && self.random.random())?;
+        Some(Phase::of_faults([compact], SECOND / 5))
     }
 
     /// The simulated disk syncs at once. With the latency of a real one, a power cut can fall between a

@@ -55,6 +55,7 @@ fn every_drawn_case_loads_as_a_workload_file() {
     for (workload, target, set) in [
         ("hunt", "etcd", ""),
         ("lock", "etcd", "n=5"),
+        ("watch", "etcd", ""),
         ("hunt", "reference", "mode=single"),
         ("hunt", "reference", "mode=abd"),
         ("bank", "reference", "mode=two-phase-commit"),
@@ -91,6 +92,12 @@ fn seeds_draw_different_subsets_and_together_reach_everything() {
     assert!(distinct(|case| format!("{:?}", case.workload.rate)) > 2);
     assert_eq!(distinct(|case| format!("{:?}", case.data.value_size)), 3);
     assert_eq!(distinct(|case| format!("{:?}", case.data.preload)), 3);
+}
+
+#[test]
+fn watches_get_compactions() {
+    let faults = cases("watch", "etcd", "", 4).into_iter().flat_map(|case| case.workload.phases);
+    assert!(faults.filter(|phase| phase.faults_in_words().contains("compact")).count() >= 6);
 }
 
 #[test]
