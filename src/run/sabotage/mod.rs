@@ -140,7 +140,7 @@ async fn run(plan: &Plan, native: &'static DataType, sabotage: Sabotage) -> RunD
         it if it.copies.is_none() => Duration::ZERO,
         it if it.is_one_copy => plan.workload.timeout,
         // An eventual counter is polled until the deadline if its sum is wrong.
-        _ => Duration::from_secs(5),
+        _ => Duration::from_secs(10),
     };
     final_reads(&clients, &shared, &folder.history(), limit).await.unwrap();
     mark("end");
