@@ -1,0 +1,17 @@
+# yaml-language-server: $schema=../schema.json
+# A deposed NATS leader does not catch up for over a minute after the heal, and
+# serves old values to direct reads.
+target: nats
+set: { sync-interval: always }
+control: { target: etcd }
+type: register
+writes-per-key: 10
+clients: 2
+rate: 15/s
+phases:
+  - healthy: 2s
+  - partition: { one-way: { from: [primary], to: [replicas] } }
+    for: 12s
+  - healthy: 5s
+  - settle: 55s
+check: [convergent]
