@@ -85,7 +85,10 @@ const OTHERS: &[(&str, &str)] = &[
     ("findings/leader-transfer", include_str!("../../workloads/findings/leader-transfer.yaml")),
     ("findings/rqlite-snapshot", include_str!("../../workloads/findings/rqlite-snapshot.yaml")),
     ("findings/rqlite-full-disk", include_str!("../../workloads/findings/rqlite-full-disk.yaml")),
-    ("findings/nats-catch-up", include_str!("../../workloads/findings/nats-catch-up.yaml")),
+    (
+        "findings/nats-deposed-leader",
+        include_str!("../../workloads/findings/nats-deposed-leader.yaml"),
+    ),
     ("findings/galera-prepare", include_str!("../../workloads/findings/galera-prepare.yaml")),
     (
         "findings/pysyncobj-power-cut",
