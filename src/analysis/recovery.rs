@@ -11,7 +11,7 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use super::baseline;
 use crate::faults::{FaultRecord, wipe};
 use crate::store::exits::{Exits, Reason};
-use crate::store::recovery::{Extent, Outage, Recovery, Service, Stalled};
+use crate::store::recovery::{Extent, Outage, Recovery, Service, Stall, Stalled};
 use crate::support::text;
 use crate::workload::DataType;
 
@@ -37,7 +37,7 @@ pub fn check(
 ) -> Option<Finding> {
     let Failure { what, evidence, doubt, operations, violations } =
         of_outages(recovery, operations)
-            .or_else(|| of_keys(recovery, data_type))
+            .or_else(|| of_writes(recovery, data_type))
             .or_else(|| of_subscriptions(recovery))?;
     let overload = || format!("The machine was overloaded: {}", recovery.pulse);
     let doubt = damage
@@ -50,11 +50,11 @@ pub fn check(
     });
     let (summary, validity, violations) = match doubt {
         Some(doubt) => {
-            let reason = format!("{what}. {doubt}. {evidence}{advice}");
+            let reason = format!("{what}. {doubt}{advice}. {evidence}");
             (reason.clone(), Validity::Unknown { reason }, 0)
         }
         None => {
-            let sentence = format!("{what}. {evidence}{advice}");
+            let sentence = format!("{what}{advice}. {evidence}");
             let witness =
                 Box::new(Witness { sentence, operations, arrows: Vec::new(), instead: None });
             let within = deadline.map_or(String::new(), |deadline| format!(" within {deadline}"));
@@ -86,33 +86,43 @@ fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> 
     })
 }
 
-fn of_keys(recovery: &Recovery, data_type: &DataType) -> Option<Failure> {
-    let keys = recovery.stalls.iter().filter_map(|stall| match &stall.subject {
+fn of_writes(recovery: &Recovery, data_type: &DataType) -> Option<Failure> {
+    let writes = recovery.stalls.iter().filter_map(|stall| match &stall.subject {
         Stalled::Key(key) => Some((text::fit(key, 40), stall)),
+        Stalled::Operation(f) => Some((format!("`{f}`"), stall)),
         Stalled::Subscription(_) => None,
     });
-    let (mut keys, stalls): (Vec<String>, Vec<_>) = keys.unzip();
-    keys.sort();
-    let first = stalls.first()?;
-    let is_explainable = !data_type.has_bounded_size() && !baseline::is_conflict(&first.error);
-    Some(Failure {
-        what: format!("the cluster stopped serving some writes ({})", text::list(&keys)),
-        evidence: format!(
-            "Other writes succeed, but of these {} failed in {} (last error: {})",
-            text::count(stalls.iter().map(|it| it.failures).sum(), "request", "requests"),
-            text::duration(recovery.ended.since(first.since)),
-            text::fit(&text::plain(&first.error), 200),
+    let (mut names, stalls): (Vec<String>, Vec<_>) = writes.unzip();
+    names.sort();
+    let may_be_size = |stall: &Stall| {
+        matches!(stall.subject, Stalled::Key(_))
+            && !data_type.has_bounded_size()
+            && !baseline::is_conflict(&stall.error)
+    };
+    let first = *stalls.iter().min_by_key(|stall| may_be_size(stall))?;
+    let (what, doubt) = match data_type.has_user_constraints() {
+        true => (
+            format!("transaction {} keeps failing", text::list(&names)),
+            Some("Its SQL may be the cause"),
         ),
-        doubt: is_explainable.then_some("The workload may be the cause, such as a size limit"),
-        operations: Vec::new(),
-        violations: keys.len(),
-    })
+        false => (
+            format!("the cluster stopped serving some writes ({})", text::list(&names)),
+            may_be_size(first).then_some("The workload may be the cause, such as a size limit"),
+        ),
+    };
+    let evidence = format!(
+        "Other writes succeed, but of these {} failed in {} (last error: {})",
+        text::count(stalls.iter().map(|it| it.failures).sum(), "request", "requests"),
+        text::duration(recovery.ended.since(first.since)),
+        text::fit(&text::plain(&first.error), 200),
+    );
+    Some(Failure { what, evidence, doubt, operations: Vec::new(), violations: names.len() })
 }
 
 fn of_subscriptions(recovery: &Recovery) -> Option<Failure> {
     let nodes = recovery.stalls.iter().filter_map(|stall| match &stall.subject {
         Stalled::Subscription(node) => Some((node, stall)),
-        Stalled::Key(_) => None,
+        Stalled::Key(_) | Stalled::Operation(_) => None,
     });
     let (nodes, stalls): (Vec<&Name>, Vec<_>) = nodes.unzip();
     let first = stalls.first()?;

@@ -42,6 +42,8 @@ pub struct Stall {
 pub enum Stalled {
     /// No node accepts a write to this key. In SQL, the transaction of this name.
     Key(Name),
+    /// No node accepts this kind of write, such as `cas`.
+    Operation(Name),
     /// A subscription at this node delivers nothing.
     Subscription(Name),
 }

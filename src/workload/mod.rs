@@ -266,10 +266,9 @@ impl DataType {
         self.overwrites() || is_counter || masked.contains(&self)
     }
 
-    /// Whether its data can make a correct store refuse every write for a long time: a lock is held, or the
-    /// user's constraints forbid it. The other types keep offering new names, items and transfers.
-    pub(crate) fn may_keep_refusing(&self) -> bool {
-        [&lock::LOCK, &sql::SQL].contains(&self)
+    /// Whether the user's own constraints can make a correct store refuse every write for good.
+    pub(crate) fn has_user_constraints(&self) -> bool {
+        *self == sql::SQL
     }
 
     /// Whether an object stays small, so that no size limit can explain a failing write.

@@ -16,7 +16,6 @@ mod pool;
 mod primary;
 mod secure;
 mod session;
-mod sha1;
 mod template;
 mod token;
 mod transaction;

@@ -8,8 +8,6 @@ use hyper::header::{
 };
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use super::sha1::sha1;
-
 const FINAL: u8 = 0x80;
 /// The bits that only extensions may set.
 const RESERVED: u8 = 0x70;
@@ -72,7 +70,8 @@ impl Handshake {
 
 /// The `Sec-WebSocket-Accept` for a `Sec-WebSocket-Key`.
 pub(super) fn accept(key: &str) -> String {
-    STANDARD.encode(sha1(format!("{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11").as_bytes()))
+    let text = format!("{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11");
+    STANDARD.encode(ring::digest::digest(&ring::digest::SHA1_FOR_LEGACY_USE_ONLY, text.as_bytes()))
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {

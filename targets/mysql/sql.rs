@@ -24,6 +24,8 @@ const INVALID: [u16; 7] = [
 ];
 /// MySQL's error for a CHECK constraint, which has the SQLSTATE HY000 too.
 const CHECK_VIOLATED: u16 = 3819;
+/// `ER_SIGNAL_EXCEPTION`: a SIGNAL statement, which can choose any SQLSTATE.
+const SIGNALLED: u16 = 1644;
 /// A lock wait timeout, which is also MariaDB's error for `NOWAIT`, and MySQL's error for `NOWAIT`.
 const LOCK_NOT_GRANTED: [u16; 2] = [1205, 3572];
 /// The character set of binary strings.
@@ -59,7 +61,10 @@ impl SqlSession {
             code if LOCK_NOT_GRANTED.contains(&code) => ErrorKind::Conflict,
             CHECK_VIOLATED => ErrorKind::Constraint,
             code if INVALID.contains(&code) => ErrorKind::Invalid,
-            _ => ErrorKind::of_sqlstate(&server.state),
+            code => match ErrorKind::of_sqlstate(&server.state) {
+                ErrorKind::Server if code == SIGNALLED => ErrorKind::Constraint,
+                kind => kind,
+            },
         };
         Error { kind, message, position: position(sql, &server.message), is_indeterminate }
     }

@@ -258,7 +258,11 @@ fn failure(session: &Session, sql: &str, error: &tokio_postgres::Error) -> Error
     let Some(response) = error.as_db_error() else {
         return Error { is_indeterminate, ..Error::unsent(trouble.text()) };
     };
-    let kind = ErrorKind::of_sqlstate(response.code().code());
+    let kind = match ErrorKind::of_sqlstate(response.code().code()) {
+        // PL/pgSQL's RAISE can choose any SQLSTATE.
+        ErrorKind::Server if response.routine() == Some("exec_stmt_raise") => ErrorKind::Constraint,
+        kind => kind,
+    };
     let message = match kind {
         ErrorKind::Conflict | ErrorKind::Server => trouble.text(),
         _ => format!("{} ({})", response.message(), response.code().code()),

@@ -257,3 +257,27 @@ phases: [{ healthy: 1s }, { pause: n3, for: 200ms }, { healthy: 1s }]
     assert!(run.exit == 2 && run.summary("invariants").contains("by zero"), "{}", run.story());
     assert!(!run.folder.join("recovery.json").exists());
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_error_that_the_users_function_raises_is_a_refusal() {
+    let workload = "\
+type: sql
+setup:
+  - CREATE TABLE seats (free int)
+  - INSERT INTO seats VALUES (15)
+  - >
+    CREATE FUNCTION book() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+    UPDATE seats SET free = free - 1 WHERE free > 0;
+    IF NOT FOUND THEN RAISE EXCEPTION 'sold out' USING ERRCODE = '55000'; END IF; END $$
+transactions:
+  book: SELECT book()
+invariants:
+  not-overbooked: SELECT free FROM seats WHERE free < 0
+clients: 1
+rate: 20/s
+phases: [{ healthy: 2s }]
+";
+    let run = run_text(&Scene::new(), workload, "postgres");
+    assert_eq!(run.exit, 0, "{}", run.story());
+}

@@ -18,6 +18,10 @@ pub fn latency(run: &RunData, part: &Part, window: LatencyWindow, percent: usize
             && has_class(part, row.class)
             && (part.nodes.is_empty() || part.nodes.contains(&row.node))
     });
+    let is_absent = |row: &Row| spans(run, part, window, row).is_empty();
+    if window == LatencyWindow::DuringFaults && cells.clone().all(is_absent) {
+        return Err("the faults stopped or paused every node that this limit covers".into());
+    }
     let each = cells.filter_map(|row| match window {
         LatencyWindow::BeforeFaults => Some(before_faults(run, row, percent)),
         _ => {

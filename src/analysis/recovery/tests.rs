@@ -7,7 +7,6 @@ use super::Extent::{Cluster, Node, Refusal};
 use super::Service::{Reads, Ready, ReplicaReads, Writes};
 use super::*;
 use crate::store::exits::Excuse;
-use crate::store::recovery::Stall;
 use crate::workload::REGISTER;
 
 fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {

@@ -164,7 +164,7 @@ fn an_election_that_never_happened_was_not_tested_if_the_target_fails_over() {
 }
 
 #[test]
-fn only_a_target_that_was_down_may_keep_refusing_some_of_the_episodes() {
+fn only_a_target_that_was_down_may_refuse_some_of_the_episodes() {
     let (verified, down, up) = ((false, false), (true, true), (true, false));
     assert_eq!(explained_refusals(&[verified, down, down], 2), 2);
     assert_eq!(explained_refusals(&[verified, down, up], 2), 0);

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 
-use crate::analysis::Recorded;
+use crate::analysis::{Excused, Recorded};
 use crate::faults::{Edge, FaultRecord, TriggerEvent};
+use crate::plan::Check;
 use crate::store::CrashPoint;
 use crate::store::node_logs::pattern;
 use crate::support::screen::wrap_beside;
@@ -72,10 +73,20 @@ impl Coverage {
     }
 
     /// `unverified` is the number of its faults that do not count.
-    pub fn add_run(&mut self, run: &Recorded, points: &[CrashPoint], unverified: usize) {
+    pub fn add_run(
+        &mut self,
+        run: &Recorded,
+        points: &[CrashPoint],
+        unverified: usize,
+        excused: &[Excused],
+    ) {
         let (workload, target) = (&run.plan.workload, &run.plan.target);
         self.operations += run.reading.history.operations.len();
-        self.checks.extend(workload.checks.iter().map(|check| check.as_str().to_string()));
+        // A run without a failure can have an undecided `durable`, which is then excused.
+        let is_decided = |check: &&Check| {
+            **check != Check::Durable || excused.iter().all(|it| it.check != check.as_str())
+        };
+        self.checks.extend(workload.checks.iter().filter(is_decided).map(|it| it.as_str().into()));
         self.add_faults(&verified_faults(run));
         self.unverified += unverified;
         self.crash_points.extend(points.iter().map(|it| format!("{} {}", it.call, it.file)));

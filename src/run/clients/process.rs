@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout_at};
 use super::Shared;
 use super::beside::Beside;
 use crate::run::record::Entry;
-use crate::run::recovery::{Response, service_of};
+use crate::run::recovery::{Completion, Response, service_of};
 use crate::store::recovery::Service;
 use crate::support::error::HarnessFault;
 
@@ -82,7 +82,8 @@ impl Beside {
             let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
             services.observe(&self.node.name, service, start..end, response);
             if recorded && service == Service::Writes {
-                services.observe_keys(&self.shared.workload, request, error.as_deref(), end);
+                let completion = Completion { kind, error: error.as_deref(), time: end };
+                services.observe_write(&self.shared.workload, request, completion);
             }
         }
         if kind == Kind::Fail && self.shared.workload.data_type.lapses.contains(&request.f.as_str())

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use rand::SeedableRng;
+use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Kind, MISMATCH, Name, Value};
@@ -31,6 +31,8 @@ pub(in crate::run) enum Probe {
     Service(ServiceProbe),
     /// A write to this key of the workload. In SQL, the transaction of this name.
     Key(Name),
+    /// A write of this kind.
+    Operation(Function),
     /// Whether the node's watchers still receive events.
     Subscriptions,
 }
@@ -59,6 +61,7 @@ impl Beside {
         match probe {
             Probe::Service(probe) => self.probe_service(probe).await,
             Probe::Key(key) => self.probe_key(&key).await,
+            Probe::Operation(f) => self.probe_operation(&f).await,
             Probe::Subscriptions => self.probe_subscriptions().await,
         }
     }
@@ -105,11 +108,30 @@ impl Beside {
         let requests = (0..DRAWS).map(|_| shared.objects.request_for(key, &f, &mut random));
         let Some(request) = first_for(Service::Writes, requests) else { return Response::NoEffect };
         let mut connection = self.connection(shared.driver.clone());
-        match connection.send_for(&shared.warm_up_objects, &request).await {
+        self.of_write(connection.send_for(&shared.warm_up_objects, &request).await)
+    }
+
+    async fn probe_operation(&self, f: &Function) -> Response {
+        let Shared { objects, driver, .. } = &*self.shared;
+        let mut connection = self.connection(driver.clone());
+        if *f == Function::Cas {
+            // Only this probe knows which value to expect.
+            return self.of_write(connection.update_register(true).await);
+        }
+        let mut random = random(&self.shared);
+        let mut requests = (0..DRAWS).map(|_| {
+            let slot = random.random_range(0..objects.slots().max(1));
+            objects.request(f, slot, &mut random)
+        });
+        let Some(request) = requests.find(|it| it.f == *f) else { return Response::NoEffect };
+        self.of_write(connection.send_for(objects, &request).await)
+    }
+
+    fn of_write(&self, result: Result<(), String>) -> Response {
+        let may_refuse = self.shared.workload.data_type.has_user_constraints();
+        match result {
             Ok(()) => Response::Served,
-            Err(error) if is_conflict(&error) && !shared.workload.data_type.may_keep_refusing() => {
-                failed(error)
-            }
+            Err(error) if is_conflict(&error) && !may_refuse => failed(error),
             Err(error) => Response::of_error(&error),
         }
     }

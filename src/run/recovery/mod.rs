@@ -2,14 +2,14 @@
 //!
 //! - `restarts`: the wait for restarted nodes, for `crash-free`
 //! - `services`: which node serves what, according to clients and probes
-//! - `failing_keys`, `stalls`: single keys and subscriptions that stay broken
+//! - `failing_writes`, `stalls`: single keys, kinds of write and subscriptions that stay broken
 //! - `ready`: when a failing `ready` probe shows an outage
 //! - `separate`: the driver for the last probes
 //!
 //! The probes follow the end of the history, so no checker sees them. Outages that remain go to
 //! `recovery.json`, where `recovers` judges them.
 
-mod failing_keys;
+mod failing_writes;
 mod ready;
 mod restarts;
 mod separate;
@@ -25,6 +25,7 @@ use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::Driver;
 use tokio::time::{Instant, sleep};
 
+pub use self::failing_writes::Completion;
 pub use self::services::{Response, Services, is_conflict, service_of};
 use super::clients::{NodeClients, Probe, ServiceProbe, Shared};
 use super::session::Session;
@@ -216,9 +217,9 @@ impl<'a> Prober<'a> {
         driver: Option<&Arc<dyn Driver>>,
     ) {
         let (clock, probes) = (self.shared.clock, &probes);
-        // An outage may be limited to the workload's keys, but their data may also explain a refusal.
+        // An outage may be limited to the workload's keys, but one of its locks may be held.
         let spares_data = !self.target.warm_up.is_zero()
-            && (self.shared.workload.data_type.may_keep_refusing()
+            && (self.shared.workload.data_type.is_held()
                 || !failing.iter().any(|outage| outage.service == Service::Writes));
         let has_cas = self.target.operations.contains(&Function::Cas);
         let probe = |service| {

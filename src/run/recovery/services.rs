@@ -13,11 +13,11 @@ use splitbrain_checkers::history::{MISMATCH, NOT_HELD, Name, Time, Value};
 use splitbrain_checkers::invariants::SQL_ERROR;
 use splitbrain_targets::driver::Request;
 
-use super::failing_keys::FailingKeys;
+use super::failing_writes::{Completion, FailingWrites};
 use crate::analysis::baseline;
 use crate::plan::Workload;
 use crate::store::node_logs::pattern;
-use crate::store::recovery::{Extent, Outage, Service};
+use crate::store::recovery::{Extent, Outage, Service, Stalled};
 use crate::workload;
 
 /// A longer pause between two requests does not count as time in which the node was asked.
@@ -80,8 +80,7 @@ pub struct Services(Mutex<State>);
 #[derive(Debug, Default)]
 struct State {
     cells: BTreeMap<(Name, Service), Cell>,
-    /// Since the last heal.
-    keys: FailingKeys,
+    writes: FailingWrites,
     /// The last injection or heal.
     last_fault: Option<Time>,
     /// Only a request from this time on shows that a node serves.
@@ -144,34 +143,22 @@ impl Services {
         }
     }
 
-    /// Records a write of the workload for the keys that it changes. Only its plainest kind of write must
-    /// succeed in the end: a compare-and-set may never match.
-    pub fn observe_keys(
+    /// Records a write of the workload for its keys and its kind.
+    pub fn observe_write(
         &self,
         workload: &Workload,
         request: &Request,
-        error: Option<&str>,
-        now: Time,
+        completion: Completion<'_>,
     ) {
-        let has_failed = error.is_some_and(|error| match Response::of_error(error) {
-            Response::Failed(_) => true,
-            _ => is_conflict(error) && !workload.data_type.may_keep_refusing(),
-        });
-        if has_failed && workload.plainest(Class::Write).as_ref() != Some(&request.f) {
-            return;
-        }
-        let keys = &mut self.state().keys;
-        for key in workload::written_keys(request) {
-            if has_failed { keys.failed(key, now) } else { keys.succeeded(key) }
-        }
+        self.state().writes.observe(workload, request, completion);
     }
 
-    /// Some keys whose latest writes all failed, although a node serves writes.
-    pub fn failing_keys(&self) -> Vec<Name> {
+    /// The keys and kinds of write whose latest attempts all failed, although a node serves writes.
+    pub fn failing_writes(&self) -> Vec<Stalled> {
         let state = self.state();
         let has_served = |cell: &Cell| cell.last_success >= Some(state.epoch);
         match state.of(Service::Writes).any(|(_, cell)| has_served(cell)) {
-            true => state.keys.suspects(),
+            true => state.writes.suspects(),
             false => Vec::new(),
         }
     }
@@ -181,7 +168,7 @@ impl Services {
         let mut state = self.state();
         (state.last_fault, state.epoch) = (Some(now), now);
         state.cells.values_mut().for_each(|cell| cell.streak = None);
-        state.keys = FailingKeys::default();
+        state.writes.forget_failures();
     }
 
     /// Makes every node show again that it serves.

@@ -1,6 +1,6 @@
-//! What can stay broken while every node serves: single keys, and the subscriptions of watchers.
+//! What can stay broken while every node serves: single keys, kinds of write, and the subscriptions of watchers.
 
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{Function, Name};
 use tokio::time::sleep;
 
 use super::{Prober, Response};
@@ -8,15 +8,15 @@ use crate::run::clients::{NodeClients, Probe};
 use crate::store::recovery::{Stall, Stalled};
 
 impl Prober<'_> {
-    /// Probes the suspect keys and all subscriptions until they work or the deadline has passed. Returns
+    /// Probes the suspect writes and all subscriptions until they work or the deadline has passed. Returns
     /// those that do not.
     pub(super) async fn stalls(&self) -> Vec<Stall> {
         let clock = self.shared.clock;
         let since = clock.now();
-        let keys = self.services().failing_keys().into_iter().map(Stalled::Key);
+        let writes = self.services().failing_writes().into_iter();
         let subscriptions = self.nodes().cloned().map(Stalled::Subscription);
         let stall = |subject| Stall { subject, since, failures: 0, error: String::new() };
-        let mut stalls: Vec<Stall> = keys.chain(subscriptions).map(stall).collect();
+        let mut stalls: Vec<Stall> = writes.chain(subscriptions).map(stall).collect();
         loop {
             for clients in self.clients {
                 stalls = remaining(stalls, clients).await;
@@ -29,7 +29,7 @@ impl Prober<'_> {
     }
 }
 
-/// Probes the stalls at one node. One node that accepts a write clears its key.
+/// Probes the stalls at one node. One node that accepts a write clears its key or kind.
 async fn remaining(stalls: Vec<Stall>, clients: &NodeClients) -> Vec<Stall> {
     let probes = stalls.iter().filter_map(|stall| probe(stall, &clients.node));
     let mut responses = clients.probe(probes.collect()).await.into_iter();
@@ -46,6 +46,7 @@ async fn remaining(stalls: Vec<Stall>, clients: &NodeClients) -> Vec<Stall> {
 fn probe(stall: &Stall, node: &Name) -> Option<Probe> {
     match &stall.subject {
         Stalled::Key(key) => Some(Probe::Key(key.clone())),
+        Stalled::Operation(f) => Some(Probe::Operation(Function::from_name(f))),
         Stalled::Subscription(at) => (at == node).then_some(Probe::Subscriptions),
     }
 }

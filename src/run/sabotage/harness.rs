@@ -127,7 +127,7 @@ pub async fn run_and(
     }
     let end = mark("end");
 
-    let allowance = if sabotage.stops_service(plan.workload.data_type) { SHORT } else { LONG };
+    let allowance = if sabotage.stops_service() { SHORT } else { LONG };
     let prober = Prober {
         target: &plan.target,
         shared: &shared,

@@ -45,6 +45,8 @@ enum Sabotage {
     ConflictsForEver,
     /// Writes to the workload's keys get a conflict for ever. Other keys work.
     LeaksLocks,
+    /// `cas`, `dequeue`, `remove` and `delete` get a conflict for ever. Other writes work.
+    StopsOneKind,
     FreezesAReplica,
     /// The open subscriptions deliver nothing more.
     SilencesWatches,
@@ -61,8 +63,15 @@ const UNDER_EVERY_FAULT: [Sabotage; 8] = [
     FreezesAReplica,
     SilencesWatches,
 ];
-const UNDER_A_KILL: [Sabotage; 6] =
-    [LosesOneWrite, AppliesTwice, ServesStaleData, InventsAValue, Crashes, LeaksLocks];
+const UNDER_A_KILL: [Sabotage; 7] = [
+    LosesOneWrite,
+    AppliesTwice,
+    ServesStaleData,
+    InventsAValue,
+    Crashes,
+    LeaksLocks,
+    StopsOneKind,
+];
 
 /// The cells that pass, and why the type allows that behaviour. No other sabotage may pass.
 const ALLOWED: &[(&str, Sabotage, &str)] = &[
@@ -90,6 +99,7 @@ impl Sabotage {
     fn applies_to(self, data_type: &DataType) -> bool {
         match self {
             Nothing | Crashes | RejectsWrites | ConflictsForEver | LeaksLocks => true,
+            StopsOneKind => data_type.functions().any(|f| store::is_secondary(&f)),
             // Other types have no replica reads.
             FreezesAReplica => data_type.copies.is_some(),
             SilencesWatches => *data_type == WATCH,
@@ -99,9 +109,11 @@ impl Sabotage {
     }
 
     /// Whether the recovery probes fail.
-    fn stops_service(self, data_type: &DataType) -> bool {
-        matches!(self, RejectsWrites | ConflictsForEver | SilencesWatches)
-            || self == LeaksLocks && !data_type.may_keep_refusing()
+    fn stops_service(self) -> bool {
+        matches!(
+            self,
+            RejectsWrites | ConflictsForEver | LeaksLocks | StopsOneKind | SilencesWatches
+        )
     }
 }
 
@@ -121,8 +133,6 @@ async fn mistake((data_type, native, fault, sabotage): Cell) -> Option<String> {
     let is_expected = match (sabotage, data.outcome.status) {
         (_, status) if sabotage == Nothing || is_allowed => status == Status::Pass,
         (RejectsWrites, status) => status == Status::Unknown,
-        // No probe can tell these from locks that are held.
-        (LeaksLocks, status) if data_type.may_keep_refusing() => status == Status::Unknown,
         (_, status) => status == Status::Fail,
     };
     let is_counted = match sabotage {

@@ -152,6 +152,7 @@ impl Store {
                 Sabotage::LeaksLocks => {
                     state.has_healed && written_keys(request).any(is_of_workload)
                 }
+                Sabotage::StopsOneKind => state.has_healed && is_secondary(&request.f),
                 _ => false,
             }
     }
@@ -204,6 +205,11 @@ impl Store {
             _ => reply,
         }
     }
+}
+
+/// The writes that `StopsOneKind` refuses.
+pub fn is_secondary(f: &Function) -> bool {
+    matches!(f.as_str(), "cas" | "dequeue" | "remove" | "delete")
 }
 
 /// The newest update that added data and is still the last one of its keys. The keys `k1` and `k2` never

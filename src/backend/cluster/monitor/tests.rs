@@ -149,7 +149,7 @@ fn a_command_and_a_foreign_sigkill_end_the_run_without_a_finding() {
 }
 
 #[test]
-fn a_wiped_node_may_keep_refusing_to_start_until_it_has_served_clients() {
+fn a_wiped_node_may_refuse_to_start_until_it_has_served_clients() {
     let wiped = || {
         let (scene, mut options) = (Scene::ready(), Options::default());
         options.set("wipe", true.into());

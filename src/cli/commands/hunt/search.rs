@@ -141,7 +141,8 @@ impl Search<'_> {
                 None => {
                     tally.clean += 1;
                     let unverified = reasons.iter().filter(|it| it.source == Source::Fault).count();
-                    self.coverage.add_run(&run, &points, unverified);
+                    let excused = summary.outcome.as_ref().map_or(&[][..], |it| &it.excused);
+                    self.coverage.add_run(&run, &points, unverified, excused);
                 }
             }
         }

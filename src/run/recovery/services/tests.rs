@@ -84,7 +84,7 @@ fn a_timeout_of_an_earlier_request_does_not_undo_a_recovery() {
 }
 
 #[test]
-fn a_former_leader_may_keep_refusing_like_a_follower_but_not_hang() {
+fn a_former_leader_may_refuse_like_a_follower_but_not_hang() {
     let after_failover = |follower, former_leader, leader| {
         let services =
             healed(|node, service| Some(follower).filter(|_| node != "n1" && service == Writes));
