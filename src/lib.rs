@@ -31,6 +31,7 @@ pub mod plan;
 pub mod report;
 pub mod run;
 pub mod sandbox;
+mod spec;
 pub mod store;
 pub mod support;
 pub mod workload;

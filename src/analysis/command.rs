@@ -7,8 +7,8 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Partition;
 
-use crate::plan::Plan;
-use crate::plan::command::UserCommand;
+use crate::spec::RunSpec;
+use crate::spec::command::UserCommand;
 use crate::store::RunFolder;
 use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLine};
 
@@ -33,7 +33,7 @@ pub struct CommandRun {
 
 impl CommandRun {
     /// `None` if the plan has no command.
-    pub(super) fn read(folder: &RunFolder, plan: &Plan) -> anyhow::Result<Option<CommandRun>> {
+    pub(super) fn read(folder: &RunFolder, plan: &RunSpec) -> anyhow::Result<Option<CommandRun>> {
         let Some(command) = plan.command() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
         let output = folder.command_output().context("command.log")?;

@@ -6,14 +6,14 @@ use std::path::Path;
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 
-use crate::plan::Target;
+use crate::spec::TargetSpec;
 use crate::store::exits::{Cause, Exit, Exits};
 use crate::store::node_logs::{LogFile, Logs, Quote};
 use crate::support::text;
 
 pub const CRASH_FREE: &str = "crash-free";
 
-pub fn check(target: &Target, exits: &Exits, logs: &Logs) -> Option<Finding> {
+pub fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding> {
     let violations = exits.crashes().count();
     let (summary, validity) = match exits.crashes().next() {
         Some(first) => {
@@ -42,7 +42,7 @@ pub fn check(target: &Target, exits: &Exits, logs: &Logs) -> Option<Finding> {
 }
 
 /// The line that explains an exit, and its log.
-pub fn panic_line(target: &Target, exit: &Exit, logs: &Logs) -> Option<(LogFile, Quote)> {
+pub fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<(LogFile, Quote)> {
     let is_its = |log: &LogFile| log.node == exit.node && log.process == exit.process;
     let log = LogFile::all(target).into_iter().find(is_its)?;
     let quote = logs.panic_line(&log, &exit.log)?;

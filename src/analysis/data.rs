@@ -16,8 +16,8 @@ use super::limits::LimitView;
 use super::{Cost, Isolation, Outcome, TriggerNote, outcome, window};
 use crate::analysis::check::Promises;
 use crate::faults::FaultRecord;
-use crate::plan::Plan;
 use crate::sandbox::LinkEvent;
+use crate::spec::RunSpec;
 use crate::support::text::assignments;
 use crate::workload::sql::SQL;
 
@@ -41,7 +41,7 @@ pub enum Purpose {
 #[derive(Debug, Clone, PartialEq)]
 pub struct RunData {
     pub scope: Scope,
-    pub plan: Plan,
+    pub plan: RunSpec,
     pub history: History,
     /// When each phase of the plan ran.
     pub phases: Vec<PhaseSpan>,

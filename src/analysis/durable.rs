@@ -20,14 +20,14 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Model;
 
 use crate::faults::{self, FaultRecord, NodeState};
-use crate::plan::{Check, Phase, Plan, Workload};
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
 use crate::support::text;
 use crate::workload::AUTO_WRITES_PER_KEY;
 use crate::workload::audit::{self, Audit, Span};
 
 /// The parts of a recorded run that durability depends on.
 pub struct Run<'r> {
-    pub plan: &'r Plan,
+    pub plan: &'r RunSpec,
     pub history: &'r History,
     /// The fault windows, including those of partitions.
     pub windows: &'r [Partition],
@@ -52,9 +52,9 @@ pub struct Durability {
 }
 
 /// Compares the nodes' replicas, for the types that have replica reads.
-pub fn convergence(plan: &Plan, history: &History) -> Option<(Convergence, Finding)> {
+pub fn convergence(plan: &RunSpec, history: &History) -> Option<(Convergence, Finding)> {
     let limit = plan.workload.phases.iter().find_map(|phase| match phase {
-        Phase::Settle { limit } => Some(*limit),
+        PhaseSpec::Settle { limit } => Some(*limit),
         _ => None,
     });
     let data = plan.workload.data_type.copies?;
@@ -155,14 +155,14 @@ pub fn unchecked_loss(run: &Run<'_>, replicas: Option<&Convergence>) -> Option<S
 }
 
 /// Whether this is an undecided `durable` that only causes a warning, as the run is about something else.
-pub fn is_advisory(plan: &Plan, finding: &Finding) -> bool {
+pub fn is_advisory(plan: &RunSpec, finding: &Finding) -> bool {
     finding.check == Check::Durable.as_str()
         && matches!(finding.validity, Validity::Unknown { .. })
         && !plan.tests_durability()
 }
 
 /// Whether a correct store may order two writes against real time, as last-write-wins replication does.
-fn allows_reordering(workload: &Workload) -> bool {
+fn allows_reordering(workload: &WorkloadSpec) -> bool {
     let is_weak = |check: &Check| match check.level() {
         Some(level) => !level.implies(Model::ParallelSnapshotIsolation),
         None => matches!(check, Check::Model(_)) && workload.data_type.is_of_registers(),

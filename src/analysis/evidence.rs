@@ -19,7 +19,7 @@ use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, 
 
 use super::{Reason, Recorded, RunData, Source, Status, baseline};
 use crate::faults::FaultRecord;
-use crate::plan::{Check, Workload, fail_fast};
+use crate::spec::{Check, WorkloadSpec, fail_fast};
 use crate::store::Ending;
 use crate::support::text;
 use crate::workload::{first_reads, is_read_only_transaction};
@@ -87,7 +87,7 @@ pub fn incomplete(recorded: &Recorded) -> Option<String> {
 
 /// `None` without clients: such a run is about its command.
 pub fn missing_work(
-    workload: &Workload,
+    workload: &WorkloadSpec,
     history: &History,
     faults: &[FaultRecord],
 ) -> Option<MissingWork> {
@@ -130,7 +130,7 @@ fn no_acknowledged_write(history: &History) -> Option<MissingWork> {
 }
 
 /// A failed operation has no effect, so a store whose `cas` never matches is linearizable.
-fn no_acknowledged_kind(workload: &Workload, history: &History) -> Option<MissingWork> {
+fn no_acknowledged_kind(workload: &WorkloadSpec, history: &History) -> Option<MissingWork> {
     let mut kinds = workload.operations.keys().filter(|f| Class::of(f) == Some(Class::Write));
     kinds.find_map(|f| {
         all_failed(&format!("`{f}`"), of_clients(history).filter(|it| it.f == *f), LEAST)
@@ -166,7 +166,7 @@ fn adds_data(Operation { f, input, .. }: &Operation) -> bool {
 }
 
 /// A store that acknowledges writes and discards them satisfies every model that allows stale reads.
-fn no_observed_write(workload: &Workload, history: &History) -> Option<MissingWork> {
+fn no_observed_write(workload: &WorkloadSpec, history: &History) -> Option<MissingWork> {
     let initial = [Value::Nil, Value::Int(0), Value::list([]), (workload.data_type.beginning)()];
     let successes = history.operations.iter().filter(|it| it.outcome == Outcome::Ok);
     let mut reads = 0;

@@ -4,7 +4,7 @@
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 
-use crate::plan::Target;
+use crate::spec::TargetSpec;
 use crate::store::exits::Exits;
 use crate::store::node_logs::{Line, LogFile, Logs, Quote};
 use crate::support::text;
@@ -26,7 +26,7 @@ pub struct Search {
     unread: Option<String>,
 }
 
-pub fn search(target: &Target, exits: &Exits, logs: &Logs) -> Search {
+pub fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
     let mut search = Search::default();
     for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
         search.logs += 1;
@@ -95,7 +95,7 @@ mod tests {
 
     use super::*;
     use crate::analysis::synthetic;
-    use crate::plan::{Process, Site};
+    use crate::spec::{Process, Site};
     use crate::store::exits::{Excuse, Reason};
     use crate::store::node_logs::tests::{append, open};
 

@@ -54,8 +54,8 @@ use splitbrain_checkers::registry;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 
 use crate::faults::{FaultRecord, TriggerRecord};
-use crate::plan::{Check, Plan};
 use crate::sandbox::LinkEvent;
+use crate::spec::{Check, RunSpec};
 use crate::store::node_logs::Logs;
 use crate::store::{RunFolder, RunRecord};
 use crate::support::screen::say;
@@ -89,7 +89,7 @@ const CHECK_STEPS: u64 = 1_000_000;
 
 /// What was recorded.
 pub(crate) struct Recorded {
-    pub plan: Plan,
+    pub plan: RunSpec,
     pub record: RunRecord,
     pub reading: Reading,
     pub partitions: Vec<Partition>,
@@ -119,7 +119,7 @@ pub(crate) struct Judged {
 ///
 /// # Errors
 /// If a file of the run cannot be read.
-pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Summary)> {
+pub fn judge_run(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<(RunData, Summary)> {
     let recorded = read(folder, plan)?;
     let mut judged = judge(&recorded);
     let target = &recorded.plan.target;
@@ -150,7 +150,7 @@ pub fn judge_run(folder: &RunFolder, plan: Plan) -> anyhow::Result<(RunData, Sum
     Ok((data, summary))
 }
 
-pub(crate) fn read(folder: &RunFolder, plan: Plan) -> anyhow::Result<Recorded> {
+pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded> {
     let path = folder.history();
     let reading =
         check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;

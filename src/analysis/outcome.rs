@@ -16,7 +16,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::crashes::CRASH_FREE;
 use super::logs::ERROR_FREE;
 use super::{COMMAND, Held, Purpose, RECOVERS, RunData, durable, evidence, regions};
-use crate::plan::{Check, expect};
+use crate::spec::{Check, expect};
 use crate::support::exit::Exit;
 
 /// Checks on the health of the servers, which no expected verdict excuses.

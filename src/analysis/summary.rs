@@ -12,7 +12,7 @@ use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
 use super::{Isolation, LimitView, Messages, Outcome, RunData, Scope, SevereLines, Source, Status};
-use crate::plan::Behaviour;
+use crate::spec::Behaviour;
 
 /// What a run came to.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::analysis::check::Promises;
 use crate::faults::partition::PARTITION;
-use crate::plan::{Clients, Phase, Plan, expect};
+use crate::spec::{Clients, PhaseSpec, RunSpec, expect};
 use crate::store::RunFolder;
 use crate::support::text;
 
@@ -101,12 +101,12 @@ fn date(started: &str) -> String {
 }
 
 /// The faults in words: `isolate n1 for 8.00 s`.
-fn faults(plan: &Plan) -> Vec<String> {
+fn faults(plan: &RunSpec) -> Vec<String> {
     plan.workload
         .phases
         .iter()
         .filter_map(|phase| match phase {
-            Phase::Faults { length, .. } => {
+            PhaseSpec::Faults { length, .. } => {
                 Some(format!("{} for {}", phase.faults_in_words(), text::duration(*length)))
             }
             _ => None,
@@ -221,7 +221,7 @@ fn how_stale(recorded: &Recorded, judged: &Judged) -> Option<String> {
 }
 
 /// Who behaved so, with the settings that were chosen: `etcd 3.4.23 with read=serializable`.
-fn subject(scope: &Scope, plan: &Plan) -> String {
+fn subject(scope: &Scope, plan: &RunSpec) -> String {
     let name = scope.target_and_version();
     let name = match plan.request.set.as_slice() {
         [] => name,

@@ -21,7 +21,6 @@ use splitbrain_injectors::clock::Course;
 use splitbrain_injectors::disk;
 
 use crate::faults::partition::{Cut, SandboxNemesis, cut_links};
-use crate::plan;
 use crate::sandbox::{
     Facts, Inside, Network, Prober, Refusal, probe_arrives, system_program, throwaway,
 };
@@ -334,7 +333,7 @@ fn proven_cut(inside: &Inside) -> Result<String, String> {
 
 fn isolate_first(network: &Network) -> Result<Cut, String> {
     let names = network.names();
-    let isolate = plan::Partition::IsolateNode(names[0].clone());
+    let isolate = crate::spec::Partition::IsolateNode(names[0].clone());
     cut_links(&isolate, &[], &names, None).map_err(|error| error.to_string())
 }
 

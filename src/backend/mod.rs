@@ -15,8 +15,8 @@ use splitbrain_targets::driver::ClientClock;
 
 use crate::faults::partition::Partitioner;
 use crate::faults::{Capabilities, Impairer, Servers};
-use crate::plan::NodePlan;
 use crate::sandbox::NodeEntry;
+use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use cluster::RunningNode;
@@ -29,7 +29,7 @@ pub(crate) trait Backend {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault>;
 
     /// How the client thread of a node enters its network.
-    fn client_entry(&self, node: &NodePlan) -> Enter;
+    fn client_entry(&self, node: &NodeSpec) -> Enter;
 
     /// How the user's command enters its host. `None` if it runs where splitbrain does.
     fn command_entry(&self) -> Result<Option<NodeEntry>, HarnessFault> {

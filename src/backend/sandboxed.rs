@@ -14,9 +14,9 @@ use super::cluster::{Reporting, RunningCluster};
 use super::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
 use crate::faults::partition::SandboxNemesis;
-use crate::plan::{NodePlan, Plan};
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Inside, Network, NodeEntry, Prober, SandboxLinks, try_links};
+use crate::spec::{NodeSpec, RunSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::{LogFile, Timestamper};
 use crate::support::clock::Clock;
@@ -28,7 +28,7 @@ const LINKS_UP: Duration = Duration::from_secs(10);
 const TEARDOWN: Duration = Duration::from_secs(10);
 
 pub(crate) struct Sandboxed<'a> {
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     folder: &'a RunFolder,
     monitor: Arc<Monitor>,
     network: Arc<Network>,
@@ -41,7 +41,7 @@ impl<'a> Sandboxed<'a> {
     /// Creates the network, starts the nodes and waits until they are ready.
     pub async fn start(
         inside: &Inside,
-        plan: &'a Plan,
+        plan: &'a RunSpec,
         folder: &'a RunFolder,
         reporting: &Reporting,
     ) -> Result<Sandboxed<'a>, HarnessFault> {
@@ -95,7 +95,7 @@ impl Backend for Sandboxed<'_> {
         })
     }
 
-    fn client_entry(&self, node: &NodePlan) -> Enter {
+    fn client_entry(&self, node: &NodeSpec) -> Enter {
         let (network, name) = (Arc::clone(&self.network), node.name.clone());
         Box::new(move || network.enter_as_client(&name).map_err(|error| error.to_string()))
     }

@@ -22,8 +22,8 @@ use tokio::time::timeout;
 
 use crate::backend::access::namespace;
 use crate::backend::attach::CUT_AT_MOST;
-use crate::plan::drivers::{self, NewTables};
-use crate::plan::{Clients, Plan, Site};
+use crate::spec::drivers::{self, NewTables};
+use crate::spec::{Clients, RunSpec, Site};
 use crate::store::RunFolder;
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
@@ -49,7 +49,7 @@ impl Sweeper {
     ///
     /// # Errors
     /// The system's.
-    pub fn start(folder: &RunFolder, plan: &Plan) -> io::Result<Sweeper> {
+    pub fn start(folder: &RunFolder, plan: &RunSpec) -> io::Result<Sweeper> {
         // Without the variables by which whoever started the run may find what it has left.
         let mut kept = vec!["PATH", "HOME", "SSL_CERT_FILE", "SSL_CERT_DIR"];
         kept.extend(variables(&plan.target.driver_config));

@@ -19,7 +19,8 @@ use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::Summary;
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::{self, Request};
+use crate::plan;
+use crate::spec::RunRequest;
 use crate::support::progress::{self, Update};
 use crate::support::screen::shows_progress;
 
@@ -34,7 +35,7 @@ pub const REPEATS: usize = 2;
 pub struct ChildRun {
     /// What its bar is called.
     pub name: String,
-    pub request: Request,
+    pub request: RunRequest,
     /// Verdicts that would be right; if there are none its exit code says only what was refuted.
     pub expect: Vec<Kind>,
     /// Where its results are kept.

@@ -12,7 +12,8 @@ use splitbrain_checkers::transactions::{Level, Model as Isolation};
 
 use super::duration;
 use crate::analysis::check::Beginning;
-use crate::plan::{CHECKS, nearest};
+use crate::plan::nearest;
+use crate::spec::CHECKS;
 use crate::support::bytes;
 
 /// The parsed options; `splitbrain check --help` describes them.

@@ -9,7 +9,7 @@ use splitbrain_targets::tools;
 
 use super::work::Work;
 use super::{Error, check};
-use crate::plan::CondaPackage;
+use crate::spec::CondaPackage;
 
 /// Programs that take the same arguments, in the order in which they are looked for.
 const CLIENTS: [&str; 3] = ["micromamba", "mamba", "conda"];

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::work::Work;
 use super::{Error, check};
-use crate::plan::GoModule;
+use crate::spec::GoModule;
 
 /// The first version of Go that fetches the version which a module asks for.
 const OLDEST: (u32, u32) = (1, 21);

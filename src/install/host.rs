@@ -2,7 +2,7 @@
 
 use splitbrain_targets::tools;
 
-use crate::plan::{Need, Origin};
+use crate::spec::{Need, Origin};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Host {

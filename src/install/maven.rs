@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::work::Work;
 use super::{Error, check, sha256};
-use crate::plan::MavenArtifacts;
+use crate::spec::MavenArtifacts;
 
 /// What copies the jars; a version of it too, so that the same happens everywhere.
 const COPY: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";

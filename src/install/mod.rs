@@ -27,7 +27,7 @@ use indicatif::MultiProgress;
 use sha2::{Digest, Sha256};
 use splitbrain_targets::tools;
 
-use crate::plan::{Need, Origin};
+use crate::spec::{Need, Origin};
 use host::Host;
 use work::Work;
 
@@ -306,7 +306,7 @@ pub fn is_installed(need: &Need) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{CondaPackage, GoModule, MavenArtifacts};
+    use crate::spec::{CondaPackage, GoModule, MavenArtifacts};
 
     const DEBIAN: Host = Host { has_apt: true };
 

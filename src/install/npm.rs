@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::work::Work;
 use super::{Error, check, sha256};
-use crate::plan::NpmPackage;
+use crate::spec::NpmPackage;
 
 /// Installs the package with a program of that name; the `node_modules` where it is then.
 ///

@@ -10,7 +10,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::limits::{Measured, measure};
 use crate::analysis::{RunData, Status, Summary};
-use crate::plan::expect::{FIGURES, Figure, Part, Quantity, Side};
+use crate::spec::expect::{FIGURES, Figure, Part, Quantity, Side};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
 use inputs::{Difference, Source};

@@ -3,8 +3,8 @@
 mod no_verdict;
 
 use crate::analysis::{RunData, Status, Summary, judge_run};
-use crate::plan::Plan;
 use crate::report::{badge, html, json, junit};
+use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
 use crate::store::{COST, FINDINGS, RunFolder, SUMMARY};
 use crate::support::exit::Exit;
@@ -20,14 +20,14 @@ pub struct Conclusion {
 
 /// Checks what the folder holds, and writes findings, verdict and reports into it. The plan is that of
 /// the run; more may be expected of it by now.
-pub fn conclude(folder: &RunFolder, plan: Plan) -> anyhow::Result<Conclusion> {
+pub fn conclude(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Conclusion> {
     conclude_keeping(folder, plan, None)
 }
 
 /// The same for a run that has just ended: if it failed, the data of its nodes is kept.
 pub fn conclude_keeping(
     folder: &RunFolder,
-    plan: Plan,
+    plan: RunSpec,
     node_data: Option<NodeData>,
 ) -> anyhow::Result<Conclusion> {
     let (mut data, summary) = judge_run(folder, plan)?;

@@ -9,7 +9,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use splitbrain_checkers::finding::Finding;
 
 use crate::analysis::{COMMAND, LimitView, Reason, RunData, Source, Status};
-use crate::plan::Plan;
+use crate::spec::RunSpec;
 
 /// The file.
 pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
@@ -32,7 +32,7 @@ pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
 
 /// The file of a run that came to no verdict.
 pub fn without_verdict(
-    plan: &Plan,
+    plan: &RunSpec,
     folder: &Path,
     reason: &str,
 ) -> Result<String, quick_junit::SerializeError> {

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::driver::Request;
 
-use crate::plan::Workload;
+use crate::spec::WorkloadSpec;
 use crate::workload::Objects;
 
 /// One client's stream of operations.
@@ -28,7 +28,7 @@ pub struct Generator {
 
 impl Generator {
     /// The stream of client number `client` (over all nodes, from 0).
-    pub fn new(workload: &Workload, seed: u64, client: u64) -> Generator {
+    pub fn new(workload: &WorkloadSpec, seed: u64, client: u64) -> Generator {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(client + 1);
         Generator {
@@ -64,8 +64,8 @@ mod tests {
     use super::*;
     use crate::workload::{Keys, REGISTER};
 
-    fn workload() -> Workload {
-        Workload {
+    fn workload() -> WorkloadSpec {
+        WorkloadSpec {
             name: "test".into(),
             data_type: &REGISTER,
             promise: None,

@@ -16,8 +16,8 @@ use tokio::time::{sleep, timeout};
 
 use super::feed::Feed;
 use crate::faults::TriggerEvent;
-use crate::plan::Plan;
-use crate::plan::drivers;
+use crate::spec::RunSpec;
+use crate::spec::drivers;
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 
@@ -55,7 +55,7 @@ pub struct LeaderSampler {
 
 impl LeaderSampler {
     pub fn start(
-        plan: &Plan,
+        plan: &RunSpec,
         folder: &RunFolder,
         feed: Arc<Feed>,
         clock: Clock,

@@ -45,8 +45,8 @@ use crate::backend::cluster::monitor::Monitor;
 use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
 use crate::faults::TriggerEvent;
-use crate::plan::{Phase, Plan, drivers};
 use crate::sandbox::{Inside, NodeEntry};
+use crate::spec::{PhaseSpec, RunSpec, drivers};
 use crate::store::node_logs::LogFile;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
@@ -73,7 +73,7 @@ use timeline::Timeline;
 /// If the harness failed, so that nothing can be judged.
 pub async fn run(
     inside: Option<&Inside>,
-    plan: &Plan,
+    plan: &RunSpec,
     folder: &RunFolder,
     progress: &Progress,
     stop: watch::Receiver<bool>,
@@ -84,7 +84,7 @@ pub async fn run(
 /// As [`run`]. A `console` takes the place of the timeline.
 pub(crate) async fn run_with(
     inside: Option<&Inside>,
-    plan: &Plan,
+    plan: &RunSpec,
     folder: &RunFolder,
     progress: &Progress,
     stop: watch::Receiver<bool>,
@@ -135,7 +135,7 @@ fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiv
 
 /// What every part of a run needs.
 struct Run<'a> {
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     folder: &'a RunFolder,
     driver: Arc<dyn Driver>,
     /// Deletes the keys; there if the cluster runs already and can forget them.
@@ -227,7 +227,7 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
-            if self.console.is_some() || self.plan.workload.phases.iter().any(Phase::is_fault) {
+            if self.console.is_some() || self.plan.workload.phases.iter().any(PhaseSpec::is_fault) {
                 recovery::observe_baseline(self.plan, &session).await;
             }
             let feed = session.shared.recorder.feed();

@@ -12,10 +12,11 @@ use tokio::sync::watch;
 
 use super::console::Console;
 use crate::backend::cluster::command;
-use crate::plan::drivers;
-use crate::plan::{Plan, TargetRef};
+use crate::plan::TargetRef;
 use crate::run;
 use crate::sandbox::{Inside, Running};
+use crate::spec::RunSpec;
+use crate::spec::drivers;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::support::error::HarnessFault;
 use crate::support::exit::Exit;
@@ -70,7 +71,7 @@ fn try_to_record(
 /// Runs, and keeps in `run.json` how that ended.
 async fn play(
     inside: Option<&Inside>,
-    plan: &Plan,
+    plan: &RunSpec,
     folder: &RunFolder,
     progress_json: bool,
     console: Option<&Console>,
@@ -104,7 +105,7 @@ async fn play(
 }
 
 /// The error's text, with the target's hint in the first line, which becomes the headline.
-fn message(fault: &HarnessFault, plan: &Plan) -> String {
+fn message(fault: &HarnessFault, plan: &RunSpec) -> String {
     let hint = match fault {
         HarnessFault::NodeDied { last_words, .. } => plan.target.first_id_hint(&last_words.node),
         _ => None,

@@ -18,7 +18,7 @@ use crate::faults::{
     Edge, Fault, FaultId, FaultSpec, Firing, NodeState, Roles, SKIPPED, Trigger, TriggerEvent,
     TriggerRecord,
 };
-use crate::plan::Phase;
+use crate::spec::PhaseSpec;
 use crate::support::error::HarnessFault;
 
 const NO_LEADER: &str = "the cluster had no leader";
@@ -46,7 +46,7 @@ struct State {
 impl<'a> Schedule<'a> {
     pub fn new(
         session: &'a Session,
-        (number, phase): (usize, &Phase),
+        (number, phase): (usize, &PhaseSpec),
         stop: &'a watch::Receiver<bool>,
     ) -> Schedule<'a> {
         let faults = phase.faults();

@@ -13,9 +13,10 @@ use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
-use crate::plan::data::{Data, Preload, has_registers};
-use crate::plan::drivers;
-use crate::plan::{Plan, TargetRef, Workload};
+use crate::plan::TargetRef;
+use crate::spec::data::{Data, Preload, has_registers};
+use crate::spec::drivers;
+use crate::spec::{RunSpec, WorkloadSpec};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::Update;
@@ -144,7 +145,7 @@ impl Run<'_> {
 
     /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
     async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
-        let Plan { workload, target, .. } = self.plan;
+        let RunSpec { workload, target, .. } = self.plan;
         let is_keyless = workload.data_type.is_keyless(&target.types);
         if target.warm_up.is_zero() || is_keyless || workload.clients == 0 {
             return Ok(());
@@ -163,7 +164,7 @@ impl Run<'_> {
 
     /// What clients work on. What is built on compare-and-set is put there first, empty.
     async fn objects(&self, cluster: &Cluster, prefix: &str) -> Result<Objects, HarnessFault> {
-        let Workload { data_type, keys, writes_per_key, transaction, hold, .. } =
+        let WorkloadSpec { data_type, keys, writes_per_key, transaction, hold, .. } =
             &self.plan.workload;
         let (keys, writes_per_key) = (*keys, *writes_per_key);
         let sweeper = self.sweeper.clone();
@@ -202,7 +203,7 @@ impl Run<'_> {
                 ))
             })?;
         }
-        let Plan { workload, target, .. } = self.plan;
+        let RunSpec { workload, target, .. } = self.plan;
         // The settings for a store with a single register, which this write would overwrite.
         let may_ignore_keys =
             target.warm_up.is_zero() && workload.keys == 1 && workload.data_type.is_of_registers();

@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 use super::clients::{NodeClients, Shared, Tally};
 use super::record::Recorder;
 use super::settle::settle;
-use crate::plan::Workload;
+use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::{Keys, Objects, REGISTER};
@@ -93,7 +93,7 @@ struct Stage {
 }
 
 impl Stage {
-    fn start(behaviour: impl FnOnce(&Path) -> Behaviour, workload: Workload) -> Stage {
+    fn start(behaviour: impl FnOnce(&Path) -> Behaviour, workload: WorkloadSpec) -> Stage {
         let folder = tempfile::tempdir().unwrap();
         let history = folder.path().join("history.jsonl");
         let clock = Clock::start();
@@ -161,8 +161,8 @@ fn events(history: &Path) -> Vec<Json> {
 }
 
 /// One client that waits for its answers.
-fn closed_loop() -> Workload {
-    Workload {
+fn closed_loop() -> WorkloadSpec {
+    WorkloadSpec {
         name: "test".into(),
         data_type: &REGISTER,
         promise: None,
@@ -242,7 +242,7 @@ async fn without_an_answer_a_read_fails_and_a_write_is_indeterminate() {
 #[tokio::test]
 async fn an_open_loop_keeps_its_rate_although_every_operation_times_out() {
     let rate = 200.0;
-    let workload = Workload { rate: Some(rate), ..closed_loop() };
+    let workload = WorkloadSpec { rate: Some(rate), ..closed_loop() };
     let stage = Stage::start(|_| Behaviour::NeverAnswers, workload);
     let events = stage.events(200).await;
     let intended: Vec<u64> = events.iter().filter_map(|event| event["intended"].as_u64()).collect();
@@ -256,7 +256,7 @@ async fn an_open_loop_keeps_its_rate_although_every_operation_times_out() {
 /// As many operations are begun as the rate wants, however few of them have ended.
 #[tokio::test]
 async fn an_open_loop_does_not_wait_for_answers() {
-    let workload = Workload { rate: Some(200.0), timeout: PATIENCE, ..closed_loop() };
+    let workload = WorkloadSpec { rate: Some(200.0), timeout: PATIENCE, ..closed_loop() };
     let stage = Stage::start(|_| Behaviour::NeverAnswers, workload);
     let events = stage.events(100).await;
     assert!(events.iter().all(|event| event["type"] == "invoke"));
@@ -268,7 +268,7 @@ async fn an_open_loop_does_not_wait_for_answers() {
 /// A run that failed must not wait for clients that wait for something themselves.
 #[tokio::test]
 async fn clients_end_at_once_when_nobody_wants_them() {
-    let workload = Workload { timeout: PATIENCE, ..closed_loop() };
+    let workload = WorkloadSpec { timeout: PATIENCE, ..closed_loop() };
     let stage = Stage::start(|_| Behaviour::NeverAnswers, workload);
     stage.events(1).await;
     let Stage { clients, folder, .. } = stage;
@@ -281,7 +281,7 @@ async fn clients_end_at_once_when_nobody_wants_them() {
 /// Whatever was due at the instant of the pause either is waited for or does not begin.
 #[tokio::test]
 async fn once_all_has_ended_nothing_begins() {
-    let workload = Workload { clients: 20, rate: Some(500.0), ..closed_loop() };
+    let workload = WorkloadSpec { clients: 20, rate: Some(500.0), ..closed_loop() };
     let stage = Stage::start(|_| Behaviour::WritesAreIndeterminate, workload);
     let history = stage.folder.path().join("history.jsonl");
     for pause in 0..300 {

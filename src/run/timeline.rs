@@ -15,7 +15,7 @@ use super::pace::Pace;
 use super::schedule::Schedule;
 use super::session::{Session, is_missing_leader};
 use super::{recovery, stopped};
-use crate::plan::{Phase, Plan, Target, Workload};
+use crate::spec::{PhaseSpec, RunSpec, TargetSpec, WorkloadSpec};
 use crate::store::{Ending, MESSAGES};
 use crate::support::duration;
 use crate::support::error::HarnessFault;
@@ -32,9 +32,9 @@ const LIGHT: f64 = 20.0;
 
 /// A run that is ready to be played.
 pub struct Timeline<'a> {
-    phases: Vec<Phase>,
+    phases: Vec<PhaseSpec>,
     total: Duration,
-    target: &'a Target,
+    target: &'a TargetSpec,
     session: &'a Session,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
@@ -54,10 +54,10 @@ struct Stretch {
 }
 
 impl<'a> Timeline<'a> {
-    pub fn new(plan: &'a Plan, session: &'a Session) -> Timeline<'a> {
+    pub fn new(plan: &'a RunSpec, session: &'a Session) -> Timeline<'a> {
         Timeline {
             phases: plan.workload.phases.clone(),
-            total: plan.workload.phases.iter().map(Phase::length).sum(),
+            total: plan.workload.phases.iter().map(PhaseSpec::length).sum(),
             target: &plan.target,
             session,
             began: Instant::now(),
@@ -78,10 +78,10 @@ impl<'a> Timeline<'a> {
     ) -> Result<Ending, HarnessFault> {
         self.began = Instant::now();
         let phases = self.phases.clone();
-        let first_cut = phases.iter().position(Phase::is_fault);
+        let first_cut = phases.iter().position(PhaseSpec::is_fault);
         for (number, phase) in phases.iter().enumerate() {
             match phase {
-                Phase::Healthy { length } => {
+                PhaseSpec::Healthy { length } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
                     let is_after_fault = first_cut.is_some_and(|first| first < number);
@@ -98,7 +98,7 @@ impl<'a> Timeline<'a> {
                     };
                     self.wait(stretch, is_well, progress, &stop).await?;
                 }
-                Phase::Faults { .. } => {
+                PhaseSpec::Faults { .. } => {
                     self.resume();
                     match self.faults((number, phase), progress, &stop).await {
                         Err(error) if is_missing_leader(&error) && first_cut < Some(number) => {
@@ -107,7 +107,7 @@ impl<'a> Timeline<'a> {
                         played => played?,
                     }
                 }
-                Phase::Settle { limit } => {
+                PhaseSpec::Settle { limit } => {
                     self.finish_command(progress, &stop).await?;
                     self.settle(*limit, progress, &stop).await?;
                 }
@@ -179,7 +179,8 @@ impl<'a> Timeline<'a> {
         if !*stop.borrow() {
             command.end_schedule()?;
             // Writes after the last fault could hide data loss from the final reads.
-            if self.phases.iter().rfind(|phase| !phase.is_settle()).is_some_and(Phase::is_fault) {
+            if self.phases.iter().rfind(|phase| !phase.is_settle()).is_some_and(PhaseSpec::is_fault)
+            {
                 self.pause().await;
                 self.session.mark("healthy", Value::Nil)?;
             }
@@ -206,7 +207,7 @@ impl<'a> Timeline<'a> {
     /// Plays a fault phase. One with only partitions goes on until availability can be judged.
     async fn faults(
         &mut self,
-        (number, phase): (usize, &Phase),
+        (number, phase): (usize, &PhaseSpec),
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
@@ -314,6 +315,6 @@ impl<'a> Timeline<'a> {
 }
 
 /// Whether it is no use to slow its clients down: they wait for answers anyway, or ask seldom.
-fn is_light(workload: &Workload) -> bool {
+fn is_light(workload: &WorkloadSpec) -> bool {
     workload.rate.is_none_or(|rate| rate * workload.clients as f64 <= LIGHT)
 }

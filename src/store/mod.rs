@@ -43,7 +43,8 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Bypass;
 
 use crate::faults::{FaultRecord, TriggerRecord};
-use crate::plan::{Plan, stored};
+use crate::plan::stored;
+use crate::spec::RunSpec;
 use crate::store::exits::Exits;
 use crate::store::recovery::Recovery;
 
@@ -148,7 +149,7 @@ impl Machine {
 
 impl RunFolder {
     /// Creates the folder of a new run, with its plan.
-    pub fn create(results: &Path, plan: &Plan) -> io::Result<RunFolder> {
+    pub fn create(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         let family = family(results, &plan.workload.name, &plan.target.name);
         let folder = RunFolder { path: create_unique(&family)? };
         let yaml = stored::to_yaml(plan).map_err(io::Error::other)?;
@@ -162,7 +163,7 @@ impl RunFolder {
     }
 
     /// The newest run of this plan's workload and target.
-    pub(crate) fn latest(results: &Path, plan: &Plan) -> io::Result<RunFolder> {
+    pub(crate) fn latest(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         RunFolder::open(&family(results, &plan.workload.name, &plan.target.name).join("latest"))
     }
 
@@ -194,7 +195,7 @@ impl RunFolder {
         &self.path
     }
 
-    pub fn plan(&self) -> io::Result<Plan> {
+    pub fn plan(&self) -> io::Result<RunSpec> {
         stored::read(&self.path.join(PLAN))
             .map_err(|mistakes| io::Error::new(io::ErrorKind::InvalidData, mistakes.to_string()))
     }

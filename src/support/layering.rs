@@ -41,7 +41,7 @@ fn no_module_uses_one_that_uses_it() {
             used_by(&file).into_iter().filter(|other| *other != module && other != "compat");
         uses.entry(module.clone()).or_default().extend(others);
     }
-    assert!(uses["run"].contains("plan"), "{uses:?}");
+    assert!(uses["run"].contains("spec"), "{uses:?}");
     // What uses nothing that is left goes, and what nothing uses, until only circles are there.
     let mut left = 0;
     while left != uses.len() {

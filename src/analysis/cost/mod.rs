@@ -18,7 +18,7 @@ use splitbrain_checkers::keys::split_by_key;
 use splitbrain_checkers::staleness::stale_reads;
 
 use crate::faults::FaultRecord;
-use crate::plan::Target;
+use crate::spec::TargetSpec;
 use crate::support::duration;
 pub use choice::Choice;
 use choice::{choice, decisive};
@@ -94,7 +94,7 @@ struct Slow {
 }
 
 /// Why no such run can be made with these nodes, if so.
-pub fn obstacle(target: &Target) -> Option<String> {
+pub fn obstacle(target: &TargetSpec) -> Option<String> {
     if target.is_attached() {
         return Some("`cost` is not supported on an existing cluster".into());
     }

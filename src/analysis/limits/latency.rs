@@ -8,7 +8,7 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 
 use super::measure::{Answer, Measured, has_class, is_in, worst};
 use crate::analysis::{RunData, faults_of};
-use crate::plan::expect::{LatencyWindow, Part};
+use crate::spec::expect::{LatencyWindow, Part};
 use crate::support::text;
 
 /// The worst of the nodes and classes. `percent` is 50, 95 or 99.

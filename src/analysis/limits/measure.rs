@@ -13,7 +13,7 @@ use splitbrain_checkers::staleness::{StaleRead, Staleness};
 use super::latency::latency;
 use crate::analysis::evidence::missing_work;
 use crate::analysis::{Downtime, RunData, downtime, durable};
-use crate::plan::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
+use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
 use crate::support::text;
 
 /// The error says why the metric is unknown.

@@ -9,7 +9,7 @@ use std::cmp::Ordering::{self, Equal, Greater, Less};
 use serde::{Deserialize, Serialize};
 
 use super::RunData;
-use crate::plan::expect::Limit;
+use crate::spec::expect::Limit;
 pub use measure::{Measured, measure};
 use measure::{doubt, measure_in};
 

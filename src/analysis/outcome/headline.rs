@@ -6,7 +6,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{ERROR_FREE, Excused, Reason, SERVER_CHECKS, Source, Status, is_model};
 use crate::analysis::{COMMAND, Purpose, RECOVERS, RunData, durable};
-use crate::plan::Check;
+use crate::spec::Check;
 use crate::support::text;
 
 /// Label and headline of a run that did not pass.

@@ -20,8 +20,8 @@ use splitbrain_checkers::verdict::Kind;
 use super::MS;
 use crate::analysis::check::{self, Promises};
 use crate::analysis::*;
-use crate::plan::{self, Check, Clients, NodePlan, Phase, Plan, Server, Site, Target};
 use crate::sandbox::{LinkEvent, LinkState};
+use crate::spec::{Check, Clients, NodeSpec, PhaseSpec, RunSpec, Server, Site, TargetSpec};
 use crate::workload::REGISTER;
 
 /// What a short history shows, in place of what the invented one would.
@@ -107,8 +107,8 @@ pub fn scope(nodes: usize) -> Scope {
     }
 }
 
-pub fn plan(nodes: &[Name]) -> Plan {
-    let node = |(i, name): (usize, &Name)| NodePlan {
+pub fn plan(nodes: &[Name]) -> RunSpec {
+    let node = |(i, name): (usize, &Name)| NodeSpec {
         name: name.clone(),
         ip: Ipv4Addr::new(10, 77, 0, i as u8 + 1),
         port: None,
@@ -125,17 +125,17 @@ pub fn plan(nodes: &[Name]) -> Plan {
         }),
     };
     let seconds = Duration::from_secs;
-    let cut = |partition| Phase::Faults {
+    let cut = |partition| PhaseSpec::Faults {
         drawn: Vec::new(),
         nodes: Vec::new(),
         partitions: vec![partition],
         length: seconds(8),
         most: seconds(8),
     };
-    Plan {
-        request: plan::Request::default(),
+    RunSpec {
+        request: crate::spec::RunRequest::default(),
         seed: 42,
-        workload: plan::Workload {
+        workload: crate::spec::WorkloadSpec {
             name: "register".to_string(),
             data_type: &REGISTER,
             promise: None,
@@ -152,16 +152,16 @@ pub fn plan(nodes: &[Name]) -> Plan {
             rate: Some(50.0),
             timeout: seconds(1),
             phases: vec![
-                Phase::Healthy { length: seconds(5) },
-                cut(plan::Partition::IsolateOne),
-                Phase::Healthy { length: seconds(3) },
-                cut(plan::Partition::IsolatePrimary),
-                Phase::Settle { limit: seconds(4) },
+                PhaseSpec::Healthy { length: seconds(5) },
+                cut(crate::spec::Partition::IsolateOne),
+                PhaseSpec::Healthy { length: seconds(3) },
+                cut(crate::spec::Partition::IsolatePrimary),
+                PhaseSpec::Settle { limit: seconds(4) },
             ],
             checks: vec![Check::Linearizable, Check::Convergent, Check::Available],
             expect: Vec::new(),
         },
-        target: Target {
+        target: TargetSpec {
             name: "etcd".to_string(),
             folder: None,
             driver: "etcd".to_string(),

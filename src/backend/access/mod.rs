@@ -20,7 +20,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
-use crate::plan::Site;
+use crate::spec::Site;
 pub(crate) use rights::as_root;
 
 /// What a program on a machine said.

@@ -13,7 +13,7 @@ use nix::sched::{CloneFlags, setns};
 
 use super::rights::run_as_root;
 use super::{AccessError, Machine, Output};
-use crate::plan::Site;
+use crate::spec::Site;
 
 /// The network namespace of a process of this host.
 #[derive(Debug)]

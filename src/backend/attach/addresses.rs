@@ -14,8 +14,8 @@ use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::sockets::NOT_IN_FILE;
 use super::{detours, peers};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
-use crate::plan::NodePlan;
 use crate::sandbox::Family;
+use crate::spec::NodeSpec;
 
 const COMMAND: [&str; 6] = ["ip", "-o", "addr", "show", "scope", "global"];
 
@@ -28,7 +28,7 @@ pub struct AddressFilter {
 /// A node with every address that is its alone.
 #[derive(Debug, Clone)]
 struct Addressed {
-    plan: NodePlan,
+    plan: NodeSpec,
     addresses: BTreeSet<IpAddr>,
     families: Vec<Family>,
     /// From where we log in there and to which port: never cut.
@@ -41,8 +41,8 @@ impl AddressFilter {
     /// # Errors
     /// If a node does not say, if nodes reach each other through somebody else, or if this host is one
     /// of the nodes: our clients would be cut off.
-    pub async fn new(nodes: &[NodePlan], keepers: &[Keeper]) -> Result<AddressFilter, KeeperError> {
-        let ask = async |(plan, keeper): (&NodePlan, &Keeper)| {
+    pub async fn new(nodes: &[NodeSpec], keepers: &[Keeper]) -> Result<AddressFilter, KeeperError> {
+        let ask = async |(plan, keeper): (&NodeSpec, &Keeper)| {
             let mut addresses = of(keeper).await?;
             addresses.insert(plan.ip.into());
             Ok::<Addressed, KeeperError>(Addressed {
@@ -80,8 +80,8 @@ impl AddressFilter {
     }
 
     /// What can be said without asking: the addresses of the target file.
-    pub fn sketch(nodes: &[NodePlan]) -> AddressFilter {
-        let addressed = |plan: &NodePlan| Addressed {
+    pub fn sketch(nodes: &[NodeSpec]) -> AddressFilter {
+        let addressed = |plan: &NodeSpec| Addressed {
             plan: plan.clone(),
             addresses: BTreeSet::from([plan.ip.into()]),
             families: vec![Family::Ipv4],
@@ -226,13 +226,13 @@ fn link(from: &Name, to: &Name) -> Link {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::Site;
+    use crate::spec::Site;
 
     fn node(number: u8, more: &[&str]) -> Addressed {
         let own = format!("10.0.0.{number}");
         let addresses = more.iter().chain([&&*own]).map(|ip| ip.parse().unwrap()).collect();
         Addressed {
-            plan: NodePlan {
+            plan: NodeSpec {
                 name: format!("n{number}").into(),
                 ip: own.parse().unwrap(),
                 port: Some(2379),

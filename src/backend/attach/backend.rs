@@ -13,13 +13,13 @@ use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
-use crate::plan::{Clients, NodePlan, Plan};
+use crate::spec::{Clients, NodeSpec, RunSpec};
 use crate::store::RunFolder;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
 pub(crate) struct Attached<'a> {
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     folder: &'a RunFolder,
     monitor: Arc<Monitor>,
     cluster: AttachedCluster,
@@ -30,7 +30,7 @@ pub(crate) struct Attached<'a> {
 impl<'a> Attached<'a> {
     /// Claims the machines. Must be [closed](Backend::close), whatever happens.
     pub async fn start(
-        plan: &'a Plan,
+        plan: &'a RunSpec,
         folder: &'a RunFolder,
         reporting: &Reporting,
     ) -> Result<Attached<'a>, HarnessFault> {
@@ -56,7 +56,7 @@ impl Backend for Attached<'_> {
         })
     }
 
-    fn client_entry(&self, node: &NodePlan) -> Enter {
+    fn client_entry(&self, node: &NodeSpec) -> Enter {
         let (beside, site) = (self.plan.target.clients == Clients::Beside, node.site.clone());
         Box::new(move || if beside { namespace::enter(&site) } else { Ok(()) })
     }

@@ -12,13 +12,13 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
 
 use super::peers::Peers;
-use crate::plan::NodePlan;
+use crate::spec::NodeSpec;
 use crate::store::RunFolder;
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::netns::{self, is_own};
 
 pub struct Recorder {
-    nodes: Vec<NodePlan>,
+    nodes: Vec<NodeSpec>,
     folder: RunFolder,
 }
 
@@ -34,7 +34,7 @@ struct Container {
 
 impl Recorder {
     /// `None` unless the nodes have network namespaces on this host.
-    pub fn new(nodes: &[NodePlan], folder: &RunFolder) -> Option<Recorder> {
+    pub fn new(nodes: &[NodeSpec], folder: &RunFolder) -> Option<Recorder> {
         let has_namespaces = nodes.iter().all(|node| node.site.namespace_process().is_some());
         has_namespaces.then(|| Recorder { nodes: nodes.to_vec(), folder: folder.clone() })
     }

@@ -14,8 +14,8 @@ use super::leftovers::held_by;
 use super::machines;
 use crate::backend::access::{AccessError, Machine};
 use crate::backend::doctor::{Check, Status};
-use crate::plan::Target;
-use crate::plan::drivers::{self, NewTables};
+use crate::spec::TargetSpec;
+use crate::spec::drivers::{self, NewTables};
 
 /// How long a node may take to answer.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
@@ -30,7 +30,7 @@ const CGROUP2: &str = "mount it: mkdir -p /sys/fs/cgroup/unified && \
 ///
 /// # Errors
 /// If there is no such driver.
-pub async fn examine(target: &Target) -> Result<Vec<Check>, String> {
+pub async fn examine(target: &TargetSpec) -> Result<Vec<Check>, String> {
     let driver = drivers::driver(target)?;
     let cluster = drivers::cluster(target);
     let local = target.is_local();

@@ -14,8 +14,8 @@ use splitbrain_injectors::links::queue_rules;
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use crate::faults::partition::rules::{CHAIN, table};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
-use crate::plan::{NodePlan, Site};
 use crate::sandbox::{Family, all_links};
+use crate::spec::{NodeSpec, Site};
 
 /// The chain in `mangle` that sends the packets between nodes to the queues of link faults.
 const QUEUES: &str = "SPLITBRAIN_QUEUES";
@@ -101,7 +101,7 @@ pub fn queues(nodes: &[Name], selectors: &[(Link, Selector)]) -> String {
 }
 
 /// The address of the link agent's probes for the node with this index. Local nodes may share their own.
-pub fn probe_address(index: usize, node: &NodePlan) -> Ipv4Addr {
+pub fn probe_address(index: usize, node: &NodeSpec) -> Ipv4Addr {
     match node.site {
         Site::Local { .. } => Ipv4Addr::new(127, 77, 0, index as u8 + 1),
         _ => node.ip,

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use super::keeper::Keeper;
 use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
-use crate::plan::{NodePlan, Site};
+use crate::spec::{NodeSpec, Site};
 use crate::store::exits::{Cause, Exit};
 use crate::support::clock::Clock;
 
@@ -67,7 +67,7 @@ impl AttachedCluster {
 
     async fn sighting(&self, number: usize) -> Option<Sighting> {
         let keeper: &Keeper = &self.keepers[number.min(self.keepers.len() - 1)];
-        let mut node: NodePlan = self.nodes[number].clone();
+        let mut node: NodeSpec = self.nodes[number].clone();
         if let Site::Local { process } = &mut node.site {
             // A process named in the target would be returned even if it is gone.
             *process = None;

@@ -22,8 +22,8 @@ use super::marks;
 use super::processes::{self, Server};
 use super::sockets::{End, Protocol, Socket};
 use crate::faults::partition::ruleset::Ruleset;
-use crate::plan::{NodePlan, Site};
 use crate::sandbox::Family;
+use crate::spec::{NodeSpec, Site};
 pub use rules::MASK;
 
 /// Times to look for processes that were started meanwhile.
@@ -34,7 +34,7 @@ const LOOKS: usize = 5;
 struct Member {
     server: Server,
     group: Group,
-    plan: NodePlan,
+    plan: NodeSpec,
 }
 
 impl Member {
@@ -42,7 +42,7 @@ impl Member {
     /// peers: until then any port at which it took connections tells who it is, and all still count.
     fn now(&self, sockets: &[Socket], parents: &BTreeMap<u32, u32>) -> Option<Server> {
         let at = |port: Option<u16>| {
-            let plan = NodePlan { port, ..self.plan.clone() };
+            let plan = NodeSpec { port, ..self.plan.clone() };
             processes::find(&[plan], sockets, parents).ok()?.pop()
         };
         let known = || self.server.ports.get(&Protocol::Tcp).into_iter().flatten();
@@ -83,7 +83,7 @@ impl LocalFilter {
     ///
     /// # Errors
     /// If a node is not found, or no group can be made.
-    pub async fn new(nodes: &[NodePlan], keeper: &Keeper) -> Result<LocalFilter, KeeperError> {
+    pub async fn new(nodes: &[NodeSpec], keeper: &Keeper) -> Result<LocalFilter, KeeperError> {
         let mut servers = find(nodes, keeper).await?;
         let mut groups = Vec::new();
         // Until no process is found that was started while we looked.
@@ -134,8 +134,8 @@ impl LocalFilter {
     }
 
     /// What can be said without looking: groups by the nodes' names, and the ports of clients.
-    pub fn sketch(nodes: &[NodePlan]) -> LocalFilter {
-        let member = |plan: &NodePlan| {
+    pub fn sketch(nodes: &[NodeSpec]) -> LocalFilter {
+        let member = |plan: &NodeSpec| {
             let path = format!("<cgroup of the process>/splitbrain-<namespace>-{}", plan.name);
             let ports = BTreeMap::from([(Protocol::Tcp, plan.port.into_iter().collect())]);
             let server = Server { name: plan.name.clone(), processes: Vec::new(), ports };
@@ -220,7 +220,7 @@ impl Filter for LocalFilter {
     }
 
     async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
-        let plans: Vec<NodePlan> = self.members.iter().map(|member| member.plan.clone()).collect();
+        let plans: Vec<NodeSpec> = self.members.iter().map(|member| member.plan.clone()).collect();
         find(&plans, &keepers[0]).await.map(std::mem::drop)
     }
 
@@ -261,7 +261,7 @@ impl Filter for LocalFilter {
     }
 }
 
-async fn find(nodes: &[NodePlan], keeper: &Keeper) -> Result<Vec<Server>, KeeperError> {
+async fn find(nodes: &[NodeSpec], keeper: &Keeper) -> Result<Vec<Server>, KeeperError> {
     let sockets = keeper.sockets().await?;
     processes::find(nodes, &sockets, &processes::parents())
         .map_err(|complaint| keeper.refused("locating the nodes", complaint))
@@ -282,7 +282,7 @@ mod tests {
             Member {
                 server: Server { name: name.clone(), processes, ports },
                 group: Group { folder: format!("/sys/fs/cgroup/{path}"), path },
-                plan: NodePlan {
+                plan: NodeSpec {
                     name,
                     ip: [127, 0, 0, 1].into(),
                     port: Some(7000 + number),

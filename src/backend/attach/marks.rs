@@ -17,7 +17,7 @@ use nix::sys::socket::{
 use nix::sys::time::{TimeVal, TimeValLike};
 
 use super::local::MASK;
-use crate::plan::quoted;
+use crate::spec::quoted;
 
 /// Types of messages: the tracker's number in the highest byte.
 const NEW: u16 = 0x0100;

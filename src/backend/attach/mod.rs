@@ -56,8 +56,8 @@ use crate::backend::access::{self, AccessError, Machine};
 pub use crate::faults::Servers;
 use crate::faults::partition::Nemesis;
 use crate::faults::{Choice, Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
-use crate::plan::{NodePlan, Plan, Site, Target};
 use crate::sandbox::link_log::LinkLog;
+use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::netns;
@@ -89,7 +89,7 @@ const BEAT: Duration = Duration::from_secs(5);
 
 /// A cluster whose machines are ours for the time of a run.
 pub struct AttachedCluster {
-    nodes: Vec<NodePlan>,
+    nodes: Vec<NodeSpec>,
     /// One entry per node; `None` if no fault kills or stops it.
     supervisors: Vec<Option<Supervisor>>,
     /// One entry per node; `None` unless it is a container that does not listen on its port.
@@ -106,12 +106,12 @@ pub struct AttachedCluster {
 
 /// The machines of a target: one for all nodes that share this host, else one for each node, or
 /// why it cannot be reached.
-pub async fn machines(target: &Target) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
+pub async fn machines(target: &TargetSpec) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
     let nodes = &target.nodes[..if target.is_local() { 1 } else { target.nodes.len() }];
     join_all(nodes.iter().map(machine)).await
 }
 
-async fn machine(node: &NodePlan) -> Result<Arc<dyn Machine>, AccessError> {
+async fn machine(node: &NodeSpec) -> Result<Arc<dyn Machine>, AccessError> {
     // An engine in a virtual machine reports process IDs that belong to unrelated processes here.
     if let Site::Docker { container, process, .. } = &node.site
         && netns::is_ours(*process)
@@ -136,7 +136,7 @@ impl AttachedCluster {
     /// If a machine is held by another run, cannot be reached or lacks something; then none is
     /// held any more.
     pub async fn attach(
-        plan: &Plan,
+        plan: &RunSpec,
         faults: &mpsc::UnboundedSender<HarnessFault>,
     ) -> Result<AttachedCluster, KeeperError> {
         let machines = machines(&plan.target).await;
@@ -186,7 +186,7 @@ impl AttachedCluster {
     /// If the file cannot be made, or nodes cannot try to connect.
     pub async fn nemesis(
         &self,
-        plan: &Plan,
+        plan: &RunSpec,
         clock: Clock,
         links: &Path,
     ) -> Result<Arc<dyn Nemesis>, HarnessFault> {
@@ -195,7 +195,7 @@ impl AttachedCluster {
 
     async fn partitioner(
         &self,
-        plan: &Plan,
+        plan: &RunSpec,
         clock: Clock,
         links: &Path,
         recorder: Option<Recorder>,
@@ -204,7 +204,7 @@ impl AttachedCluster {
         let log = LinkLog::create(links).map_err(failed)?;
         let has_link_faults = plan.workload.needs().links;
         // Probers would stay in a restarted node's old network namespace.
-        let stays = |node: &NodePlan| {
+        let stays = |node: &NodeSpec| {
             node.site.namespace_process().is_none() || signals(plan, node).is_empty()
         };
         let can_probe = self.nodes.iter().all(stays);
@@ -248,13 +248,13 @@ impl AttachedCluster {
     ///
     /// # Errors
     /// If the plan has a pause and a machine cannot pause processes.
-    pub async fn servers(&self, plan: &Plan) -> Result<Servers, KeeperError> {
+    pub async fn servers(&self, plan: &RunSpec) -> Result<Servers, KeeperError> {
         let pauses = |kind: &Fault| kind.leaves == NodeState::Frozen;
         if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
-        let server = |(number, node): (usize, &NodePlan)| {
+        let server = |(number, node): (usize, &NodeSpec)| {
             let supervisor = self.supervisors[number].clone();
             let keeper = number.min(self.keepers.len() - 1);
             let portless = self.portless[number].clone();
@@ -300,7 +300,7 @@ impl AttachedCluster {
 }
 
 async fn supervisors(
-    plan: &Plan,
+    plan: &RunSpec,
     machines: &[Arc<dyn Machine>],
 ) -> Result<Vec<Option<Supervisor>>, KeeperError> {
     let found = supervisor::find_all(&plan.target, machines, |node| signals(plan, node));
@@ -312,7 +312,7 @@ async fn supervisors(
 ///
 /// # Errors
 /// [`KeeperError::Unattended`] if a server would not be restarted, or why a machine cannot be reached.
-pub(crate) async fn signalled(plan: &Plan) -> Result<Vec<String>, KeeperError> {
+pub(crate) async fn signalled(plan: &RunSpec) -> Result<Vec<String>, KeeperError> {
     let nodes = &plan.target.nodes;
     if nodes.iter().all(|node| signals(plan, node).is_empty()) {
         return Ok(Vec::new());
@@ -324,7 +324,7 @@ pub(crate) async fn signalled(plan: &Plan) -> Result<Vec<String>, KeeperError> {
 
 /// The program of each node that is not a container, as `etcd, process 4711`, where it can be determined.
 /// Changes nothing.
-pub(crate) async fn programs(plan: &Plan) -> BTreeMap<Name, String> {
+pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
     let target = &plan.target;
     // Other hosts are asked only if a fault may hit their processes.
     let is_wanted = !target.is_remote() || plan.workload.faults().any(|it| it.shape().is_none());
@@ -332,7 +332,7 @@ pub(crate) async fn programs(plan: &Plan) -> BTreeMap<Name, String> {
         return BTreeMap::new();
     }
     let machines = machines(target).await;
-    let program = async |node: &NodePlan, machine: &Result<Arc<dyn Machine>, AccessError>| {
+    let program = async |node: &NodeSpec, machine: &Result<Arc<dyn Machine>, AccessError>| {
         let machine = machine.as_ref().ok()?;
         let (program, process) = match node.site {
             Site::Local { process: Some(process) } => {
@@ -355,7 +355,7 @@ pub(crate) async fn programs(plan: &Plan) -> BTreeMap<Name, String> {
 }
 
 /// The signals that the plan's faults may send to a node through its supervisor.
-fn signals(plan: &Plan, node: &NodePlan) -> Vec<Signal> {
+fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
     let cluster = plan.target.node_names();
     plan.workload.faults().filter_map(|fault| ends(&fault, &node.name, &cluster)).collect()
 }
@@ -372,7 +372,7 @@ fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
 }
 
 /// Who we are, in one line that no other run has.
-fn owner(plan: &Plan) -> String {
+fn owner(plan: &RunSpec) -> String {
     let here = nix::unistd::gethostname().unwrap_or_default();
     format!(
         "splitbrain run {} of process {} at {}, since {} ({:08x})",
@@ -386,7 +386,7 @@ fn owner(plan: &Plan) -> String {
 
 /// Finds out how links are told apart, and makes our chain on every machine.
 async fn make_firewall(
-    target: &Target,
+    target: &TargetSpec,
     keepers: &Arc<Vec<Keeper>>,
 ) -> Result<Firewall, KeeperError> {
     let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use super::keeper::Keeper;
 use super::{processes, tell};
 use crate::backend::access::docker;
-use crate::plan::{NodePlan, Site};
+use crate::spec::{NodeSpec, Site};
 use crate::support::engine;
 
 #[derive(Clone)]
@@ -17,7 +17,7 @@ pub struct Portless {
 
 impl Portless {
     /// `None` if the node is not a container, or if a server listens at its address.
-    pub async fn of(node: &NodePlan, keeper: &Keeper) -> Option<Portless> {
+    pub async fn of(node: &NodeSpec, keeper: &Keeper) -> Option<Portless> {
         let Site::Docker { container, socket, .. } = &node.site else { return None };
         processes::roots(node, &keeper.sockets().await.ok()?).err()?;
         let socket = engine::socket(socket.as_deref()).ok()?;

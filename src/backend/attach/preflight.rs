@@ -11,8 +11,8 @@ use super::examine::{PATIENCE, answers, connects, leads, request};
 use super::{keeper, processes};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
-use crate::plan::drivers::{self, NewTables};
-use crate::plan::{Clients, Plan};
+use crate::spec::drivers::{self, NewTables};
+use crate::spec::{Clients, RunSpec};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -21,7 +21,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 ///
 /// # Errors
 /// The failures of the first step that has any, each with its fix.
-pub(crate) fn preflight(plan: &Plan) -> Result<(), String> {
+pub(crate) fn preflight(plan: &RunSpec) -> Result<(), String> {
     // Clients inside the nodes' namespaces may reach addresses that this process cannot.
     if plan.target.clients == Clients::Beside {
         return Ok(());
@@ -37,7 +37,7 @@ pub(crate) fn preflight(plan: &Plan) -> Result<(), String> {
 }
 
 struct Preflight<'a> {
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     driver: &'a dyn Driver,
     cluster: &'a Cluster,
 }
@@ -74,7 +74,7 @@ impl Preflight<'_> {
 
     /// Other workloads must not depend on the table of the registers, nor create it.
     fn uses_registers(&self) -> bool {
-        let Plan { workload, target, .. } = self.plan;
+        let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type;
         workload.clients > 0
             && target.operations.contains(&Function::Read)

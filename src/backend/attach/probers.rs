@@ -12,9 +12,9 @@ use splitbrain_checkers::history::Time;
 use super::links::AttachedLinks;
 use crate::backend::access;
 use crate::faults::partition::verify;
-use crate::plan::NodePlan;
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Family, ProbeError, ProbeLog, Prober, Station};
+use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 
 /// How long it may take until probes get through on every link, as connections do.
@@ -63,7 +63,7 @@ impl Probes {
 /// Starts a prober on every node. `None` where they cannot run: outside namespaces of this host,
 /// without root's rights in this very process, or where nodes do not let datagrams of others
 /// through. Then the rounds of connections stand alone; the log says why.
-pub async fn start(nodes: &[NodePlan], clock: Clock, links: LinkLog) -> Option<Prober> {
+pub async fn start(nodes: &[NodeSpec], clock: Clock, links: LinkLog) -> Option<Prober> {
     let stations = stations(nodes)?;
     let started = tokio::task::spawn_blocking(move || watch(&stations, clock, links));
     match started.await.expect("starting a prober does not panic") {
@@ -88,8 +88,8 @@ fn watch(stations: &[Station], clock: Clock, mut links: LinkLog) -> Result<Probe
     }
 }
 
-fn stations(nodes: &[NodePlan]) -> Option<Vec<Station>> {
-    let station = |node: &NodePlan| {
+fn stations(nodes: &[NodeSpec]) -> Option<Vec<Station>> {
+    let station = |node: &NodeSpec| {
         let process = node.site.namespace_process()?;
         let opened = access::namespace::open(process).inspect_err(|error| {
             tracing::info!("the network namespace of process {process}: {error}")

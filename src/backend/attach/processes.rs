@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_checkers::history::Name;
 
 use super::sockets::{NOT_IN_FILE, Protocol, Socket};
-use crate::plan::{NodePlan, Site};
+use crate::spec::{NodeSpec, Site};
 
 /// Programs that hold a port on behalf of a server elsewhere. A fault would miss the server, and may hit the
 /// container engine. A final `*` matches any rest; the kernel truncates names to 15 bytes.
@@ -56,7 +56,7 @@ pub struct Server {
 /// # Errors
 /// If nobody listens at a node's address, or two nodes are one process.
 pub fn find(
-    nodes: &[NodePlan],
+    nodes: &[NodeSpec],
     sockets: &[Socket],
     parents: &BTreeMap<u32, u32>,
 ) -> Result<Vec<Server>, String> {
@@ -130,7 +130,7 @@ pub fn strangers(nodes: &[&Server], sockets: &[Socket]) -> Vec<String> {
 ///
 /// # Errors
 /// If there is none, or only one that listens for a server elsewhere.
-pub fn roots(node: &NodePlan, sockets: &[Socket]) -> Result<Vec<u32>, String> {
+pub fn roots(node: &NodeSpec, sockets: &[Socket]) -> Result<Vec<u32>, String> {
     let (name, ip, port) = (&node.name, node.ip, node.port.unwrap_or_default());
     if let Site::Local { process: Some(process) } = node.site {
         return Ok(vec![process]);
@@ -153,7 +153,7 @@ pub fn roots(node: &NodePlan, sockets: &[Socket]) -> Result<Vec<u32>, String> {
 }
 
 /// The program and ID of each process that holds the listening socket of a node.
-pub fn holders<'a>(node: &NodePlan, sockets: &'a [Socket]) -> BTreeSet<&'a (String, u32)> {
+pub fn holders<'a>(node: &NodeSpec, sockets: &'a [Socket]) -> BTreeSet<&'a (String, u32)> {
     let port = node.port.unwrap_or_default();
     let tcp = sockets.iter().filter(|socket| socket.protocol == Protocol::Tcp);
     let listening = tcp.filter(|socket| socket.listens_at(node.ip, port));
@@ -198,9 +198,9 @@ mod tests {
     use super::*;
     use crate::backend::attach::sockets::parse;
 
-    fn node(name: &str, port: u16, process: Option<u32>) -> NodePlan {
+    fn node(name: &str, port: u16, process: Option<u32>) -> NodeSpec {
         let site = Site::Local { process };
-        NodePlan { name: name.into(), ip: [127, 0, 0, 1].into(), port: Some(port), site }
+        NodeSpec { name: name.into(), ip: [127, 0, 0, 1].into(), port: Some(port), site }
     }
 
     fn listening(port: u16, program: &str, process: u32) -> String {
@@ -223,7 +223,7 @@ mod tests {
         let said = listening(7001, "store", 5) + &listening(7002, "store", 5);
         let sockets = parse(&(said + &listening(7004, "docker-proxy", 9))).unwrap();
         let none = BTreeMap::new();
-        let refused = |nodes: &[NodePlan]| find(nodes, &sockets, &none).unwrap_err();
+        let refused = |nodes: &[NodeSpec]| find(nodes, &sockets, &none).unwrap_err();
         let same = refused(&[node("n1", 7001, None), node("n2", 7002, None)]);
         assert!(same.contains("n1 and n2 are the same process"), "{same}");
         assert!(

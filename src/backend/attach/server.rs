@@ -17,7 +17,7 @@ use super::supervisor::Supervisor;
 use super::{addresses, processes};
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::faults::Server;
-use crate::plan::{NodePlan, Site};
+use crate::spec::{NodeSpec, Site};
 
 /// How long processes may take to end when they are killed, and when they are asked to.
 const KILLED_WITHIN: Duration = Duration::from_secs(5);
@@ -56,7 +56,7 @@ struct Before {
 
 /// Where a node is.
 struct Place {
-    node: NodePlan,
+    node: NodeSpec,
     /// As of the start of the run.
     portless: Option<Portless>,
     keepers: Arc<Vec<Keeper>>,
@@ -176,7 +176,7 @@ impl Place {
 impl AttachedServer {
     /// `keeper` is an index into `keepers`. Without a `supervisor` the server cannot be killed or stopped.
     pub fn new(
-        node: &NodePlan,
+        node: &NodeSpec,
         supervisor: Option<Supervisor>,
         portless: Option<Portless>,
         keepers: &Arc<Vec<Keeper>>,

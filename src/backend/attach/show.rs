@@ -12,24 +12,24 @@ use super::links;
 use super::local::LocalFilter;
 use crate::backend::access;
 use crate::faults::partition::ruleset::Ruleset;
-use crate::plan::Target;
 use crate::sandbox::PROBE_PORT;
+use crate::spec::TargetSpec;
 
 const WORDS: [&str; 6] = ["sh", "-c", "KEEPER", "keeper", "VERB", "..."];
 
 /// The rules that drop all traffic on `links`, for each machine.
-pub fn example_rules(target: &Target, links: &BTreeSet<Link>) -> String {
+pub fn example_rules(target: &TargetSpec, links: &BTreeSet<Link>) -> String {
     planned_rules(target, &Ruleset::dropping(links))
 }
 
 /// The rules for a ruleset, for each machine.
-pub(crate) fn planned_rules(target: &Target, blocked: &Ruleset) -> String {
+pub(crate) fn planned_rules(target: &TargetSpec, blocked: &Ruleset) -> String {
     let (filter, local) = sketch(target);
     listed(target, local, &filter.rules(blocked))
 }
 
 /// What link faults add to [`commands`].
-pub(crate) fn link_commands(target: &Target) -> String {
+pub(crate) fn link_commands(target: &TargetSpec) -> String {
     let (filter, local) = sketch(target);
     format!(
         "\nLink faults add these rules for the whole run. Packets pass them unchanged while no \
@@ -41,7 +41,7 @@ pub(crate) fn link_commands(target: &Target) -> String {
     )
 }
 
-fn listed(target: &Target, local: bool, rules: &[Rules]) -> String {
+fn listed(target: &TargetSpec, local: bool, rules: &[Rules]) -> String {
     let mut text = String::new();
     for (rules, node) in rules.iter().zip(&target.nodes) {
         let at = if local { "this host" } else { &node.name };
@@ -54,7 +54,7 @@ fn listed(target: &Target, local: bool, rules: &[Rules]) -> String {
 }
 
 /// How links will be told apart, as far as it can be said now.
-fn sketch(target: &Target) -> (Box<dyn Filter>, bool) {
+fn sketch(target: &TargetSpec) -> (Box<dyn Filter>, bool) {
     match target.is_local() {
         true => (Box::new(LocalFilter::sketch(&target.nodes)), true),
         false => (Box::new(AddressFilter::sketch(&target.nodes)), false),
@@ -62,7 +62,7 @@ fn sketch(target: &Target) -> (Box<dyn Filter>, bool) {
 }
 
 /// What is run on every machine, as root, word for word.
-pub fn commands(target: &Target) -> String {
+pub fn commands(target: &TargetSpec) -> String {
     let (filter, local) = sketch(target);
     let found = match local {
         true => {

@@ -14,7 +14,7 @@ use super::{keeper, processes};
 use crate::backend::access::docker::{self, RestartPolicy};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::{AccessError, Machine};
-use crate::plan::{Clients, NodePlan, Site, Target};
+use crate::spec::{Clients, NodeSpec, Site, TargetSpec};
 use crate::support::engine;
 
 #[derive(Clone)]
@@ -53,9 +53,9 @@ struct Listener {
 /// # Errors
 /// One line for each node that cannot safely receive its signals.
 pub async fn find_all(
-    target: &Target,
+    target: &TargetSpec,
     machines: &[Arc<dyn Machine>],
-    signals: impl Fn(&NodePlan) -> Vec<Signal>,
+    signals: impl Fn(&NodeSpec) -> Vec<Signal>,
 ) -> Result<Vec<Option<Supervisor>>, String> {
     let nodes = &target.nodes;
     if nodes.iter().all(|node| signals(node).is_empty()) {
@@ -98,7 +98,7 @@ pub async fn find_all(
 }
 
 impl Placement {
-    async fn of(node: &NodePlan, machine: &Arc<dyn Machine>) -> Result<Placement, String> {
+    async fn of(node: &NodeSpec, machine: &Arc<dyn Machine>) -> Result<Placement, String> {
         if let Site::Docker { container, socket, .. } = &node.site {
             let socket = engine::socket(socket.as_deref())?;
             return Ok(Placement::Container { name: container.clone(), socket });

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::command;
 use super::files::{self, Files};
 use super::process::Program;
-use crate::plan::Server;
+use crate::spec::Server;
 
 pub struct Home {
     /// `{data}`, the working directory of the node's processes.

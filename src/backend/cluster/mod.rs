@@ -21,10 +21,10 @@ use std::sync::Arc;
 use splitbrain_checkers::history::Name;
 
 use crate::faults::{self, Needs};
-use crate::plan::Configuration;
-use crate::plan::{NodePlan, Server, Site, Target};
 use crate::sandbox::data_paths::{DATA_ROOT, backing_of, data_of};
 use crate::sandbox::{Network, NodeDisk};
+use crate::spec::Configuration;
+use crate::spec::{NodeSpec, Server, Site, TargetSpec};
 use crate::support::error::HarnessFault;
 
 pub use node::RunningNode;
@@ -43,7 +43,7 @@ impl RunningCluster {
     /// Starts every node, runs the recipe's `prepare`, and waits for the ready checks.
     /// Configuration and logs go to `nodes_folder`. The nodes get what the planned faults `need`.
     pub async fn start(
-        target: &Target,
+        target: &TargetSpec,
         need: Needs,
         network: &Arc<Network>,
         nodes_folder: &Path,
@@ -152,7 +152,7 @@ async fn disk(name: &Name, number: u64, reporting: &Reporting) -> Result<NodeDis
 }
 
 /// The nodes that a run starts.
-fn servers(target: &Target) -> impl Iterator<Item = (&NodePlan, &Server)> {
+fn servers(target: &TargetSpec) -> impl Iterator<Item = (&NodeSpec, &Server)> {
     target.nodes.iter().filter_map(|node| match &node.site {
         Site::Sandbox(server) => Some((node, server)),
         _ => None,

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::command;
 use super::node::RunningNode;
-use crate::plan::{Ready, ReadyProbe};
+use crate::spec::{Ready, ReadyProbe};
 use crate::support::error::HarnessFault;
 use crate::support::text::root_cause;
 

@@ -3,10 +3,10 @@
 
 use super::result::{Cause, ScheduleResult};
 use super::scorecard::ClassResult;
-use crate::plan::Plan;
+use crate::spec::RunSpec;
 
 /// How many runs a schedule takes.
-pub fn runs(Plan { workload, target, .. }: &Plan) -> usize {
+pub fn runs(RunSpec { workload, target, .. }: &RunSpec) -> usize {
     match target.is_maelstrom() && workload.data_type.is_keyless(&target.types) {
         true => workload.phases.iter().filter(|phase| phase.is_fault()).count().max(1),
         false => 1,

@@ -15,14 +15,15 @@ use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
 use crate::campaign::child_runs::{self, ChildRun, Outcome};
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::{Plan, Request, maelstrom};
+use crate::plan::maelstrom;
 use crate::report::conclude::conclude;
+use crate::spec::{RunRequest, RunSpec};
 use crate::store::RunFolder;
 use crate::support::screen::say;
 use crate::support::text;
 
 /// A selected schedule with its plan, or with the reason why it cannot run.
-pub type Planned = (&'static Schedule, Result<Plan, Unsupported>);
+pub type Planned = (&'static Schedule, Result<RunSpec, Unsupported>);
 
 pub struct Audit<'a> {
     pub subject: Subject,
@@ -41,7 +42,7 @@ struct Job<'a> {
     /// Its position among the selected schedules.
     position: usize,
     schedule: &'static Schedule,
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     /// Its position among the runs of the schedule, and their number.
     run: usize,
     runs: usize,
@@ -201,7 +202,7 @@ impl<'a> Execution<'a> {
     fn attempt(&self, jobs: &[Job<'_>], at_once: usize, retries: u64) {
         let child = |job: &Job<'_>| ChildRun {
             name: job.name(),
-            request: Request {
+            request: RunRequest {
                 // Episodes with the same faults get different nodes.
                 seed: Some(job.plan.seed.wrapping_add(retries + job.run as u64)),
                 set: (job.plan.request.set.iter().cloned())

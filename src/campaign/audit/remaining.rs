@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use crate::plan::{Phase, Plan};
+use crate::spec::{PhaseSpec, RunSpec};
 
 /// A guess for the start of the cluster, the final reads and the checks.
 const OVERHEAD: Duration = Duration::from_secs(6);
 
 /// A first guess at the duration of a run. A phase with a trigger usually ends at the failover, which
 /// takes about half of the allowance.
-pub fn guess(plan: &Plan) -> Duration {
+pub fn guess(plan: &RunSpec) -> Duration {
     let failover = plan.target.failover_allowance / 2 + Duration::from_secs(2);
-    let length = |phase: &Phase| match phase {
-        Phase::Settle { .. } => Duration::ZERO,
+    let length = |phase: &PhaseSpec| match phase {
+        PhaseSpec::Settle { .. } => Duration::ZERO,
         _ if phase.faults().iter().any(|fault| fault.timing.until.is_some()) => {
             phase.length().min(failover)
         }

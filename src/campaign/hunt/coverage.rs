@@ -10,7 +10,7 @@ use splitbrain_checkers::partition::Proof;
 
 use crate::analysis::{Excused, Recorded};
 use crate::faults::{Edge, FaultRecord, TriggerEvent};
-use crate::plan::Check;
+use crate::spec::Check;
 use crate::store::CrashPoint;
 use crate::store::node_logs::pattern;
 use crate::support::screen::wrap_beside;

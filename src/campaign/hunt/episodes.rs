@@ -11,8 +11,9 @@ use super::menu::Menu;
 use super::novelty::Novelty;
 use crate::faults::admin::TRANSFER_LEADER;
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerEvent};
+use crate::plan::in_yaml;
 use crate::plan::search_space::{AUDIT_PHASES, SearchSpace, parse_fault};
-use crate::plan::{Partition, Phase, in_yaml};
+use crate::spec::{Partition, PhaseSpec};
 use crate::store::CrashPoint;
 use crate::workload::watch::WATCH;
 
@@ -20,7 +21,7 @@ const SECOND: Duration = Duration::from_secs(1);
 /// A fault that is meant to cause a failover lasts at least this long, unless the target needs less.
 const LONG: Duration = Duration::from_secs(5);
 /// The least time between two episodes. The run extends it until the cluster has recovered.
-pub const REST: Phase = Phase::Healthy { length: Duration::from_millis(500) };
+pub const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(500) };
 /// A point with fewer calls in a whole run is unlikely to occur unless something provokes it.
 const FREQUENT: u64 = 100;
 /// Rare points in one episode.
@@ -70,7 +71,7 @@ pub struct Episodes<'a> {
 
 impl Episodes<'_> {
     /// `None` if the pattern does not apply, or the target does not accept what was drawn.
-    pub fn draw(&mut self, family: &Family, pattern: Pattern) -> Option<Vec<Phase>> {
+    pub fn draw(&mut self, family: &Family, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
         let mut phases = match pattern {
             Pattern::Audit => self.audit(family)?,
             Pattern::Alone => self.alone(family)?,
@@ -125,21 +126,22 @@ impl Episodes<'_> {
         (fault, from + length)
     }
 
-    fn audit(&mut self, family: &Family) -> Option<Vec<Phase>> {
-        let is_usable = |phase: &&Phase| {
+    fn audit(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
+        let is_usable = |phase: &&PhaseSpec| {
             let faults = phase.faults();
             faults.iter().any(|fault| fault.fault == family.name)
                 && faults.iter().all(|fault| self.menu.has(&fault.fault))
         };
         // A schedule that repeats a phase does so because the bug it is after is a race.
-        let mut starts: Vec<(Phase, usize)> = Vec::new();
+        let mut starts: Vec<(PhaseSpec, usize)> = Vec::new();
         for phase in AUDIT_PHASES.iter().filter(is_usable).cloned() {
             match starts.last_mut().filter(|(last, _)| *last == phase) {
                 Some((_, count)) => *count += 1,
                 None => starts.push((phase, 1)),
             }
         }
-        let describe = |(phase, count): &(Phase, usize)| (phase.faults_in_words(), *count as u32);
+        let describe =
+            |(phase, count): &(PhaseSpec, usize)| (phase.faults_in_words(), *count as u32);
         let (mut phase, count) = self.novelty.choose(&starts, describe, self.random)?.clone();
         let faults = phase.faults();
         let limit = match faults.iter().any(|fault| !fault.timing.rolling.is_zero()) {
@@ -157,7 +159,7 @@ impl Episodes<'_> {
         Some(repeated(&phase, count.min(most)))
     }
 
-    fn alone(&mut self, family: &Family) -> Option<Vec<Phase>> {
+    fn alone(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
         let mut fault = self.fault(family.name)?;
         let (mut length, allowance) = (self.length(&fault), self.space.failover_allowance());
         // Where a failover takes longer than a long fault, the fault waits for it.
@@ -169,10 +171,10 @@ impl Episodes<'_> {
         // The return of a deposed leader is a race, and each repetition deposes the next one.
         let deposes = fault.shape() == Some(&Partition::IsolatePrimary) && length >= allowance;
         let count = if deposes && allowance <= LONG { self.random.random_range(2..=3) } else { 1 };
-        Some(repeated(&Phase::of_faults([fault], length), count))
+        Some(repeated(&PhaseSpec::of_faults([fault], length), count))
     }
 
-    fn overlap(&mut self, family: &Family) -> Option<Phase> {
+    fn overlap(&mut self, family: &Family) -> Option<PhaseSpec> {
         let fault = self.fault(family.name)?;
         let partner = self.partner()?;
         // A brief fault cannot be the background, and a membership change must not be disturbed at its
@@ -187,18 +189,18 @@ impl Episodes<'_> {
         let (mut inner, end) = self.starting(inner, from);
         let is_fixed = self.random.random_bool(0.7);
         (outer.timing.fixed_roles, inner.timing.fixed_roles) = (is_fixed, is_fixed);
-        Some(Phase::of_faults([outer, inner], end + margin + millis(0, 1000, self.random)))
+        Some(PhaseSpec::of_faults([outer, inner], end + margin + millis(0, 1000, self.random)))
     }
 
-    fn recovery(&mut self, family: &Family) -> Option<Vec<Phase>> {
+    fn recovery(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
         let fault = self.fault(family.name)?;
         let mut second = self.partner()?;
         let gap = millis(20, 900, self.random);
         if fault.fault == "member" {
             // The phase ends when the node has been added again.
-            let first = Phase::of_faults([fault.clone()], self.length(&fault));
+            let first = PhaseSpec::of_faults([fault.clone()], self.length(&fault));
             let (second, end) = self.starting(second, gap);
-            return Some(vec![first, Phase::of_faults([second], end)]);
+            return Some(vec![first, PhaseSpec::of_faults([second], end)]);
         }
         if let (FaultTarget::Nodes(_), FaultTarget::Nodes(_)) = (&fault.target, &second.target)
             && second.kind().is_some_and(|kind| kind.leaves == NodeState::Ended)
@@ -212,11 +214,11 @@ impl Episodes<'_> {
         let from = if first.is_brief() { gap / 4 } else { end + gap };
         let (mut second, end) = self.starting(second, from);
         (first.timing.fixed_roles, second.timing.fixed_roles) = (true, true);
-        Some(vec![Phase::of_faults([first, second], end)])
+        Some(vec![PhaseSpec::of_faults([first, second], end)])
     }
 
     /// Roles are fixed, because there may be no leader between the faults.
-    fn burst(&mut self, family: &Family) -> Option<Phase> {
+    fn burst(&mut self, family: &Family) -> Option<PhaseSpec> {
         let length = millis(4000, 7000, self.random) + self.space.failover_allowance() / 2;
         let longest_gap = *[700, 2000].choose(self.random)?;
         let (mut faults, mut from) = (Vec::new(), Duration::ZERO);
@@ -228,17 +230,17 @@ impl Episodes<'_> {
             faults.push(fault);
             from = end + millis(100, longest_gap, self.random);
             if from >= length {
-                return Some(Phase::of_faults(faults, end));
+                return Some(PhaseSpec::of_faults(faults, end));
             }
         }
     }
 
     /// A rare call may not occur at all, so several are armed at once. Most belong to maintenance, a
     /// shutdown or a start, which the episode provokes.
-    fn crash_points(&mut self, family: &Family) -> Option<Phase> {
+    fn crash_points(&mut self, family: &Family) -> Option<PhaseSpec> {
         let (point, crash) = self.crash_at(family, |_| true)?;
         if point.count >= FREQUENT {
-            return Some(Phase::of_faults([crash], SECOND));
+            return Some(PhaseSpec::of_faults([crash], SECOND));
         }
         let mut faults = vec![crash];
         for _ in 1..ARMED {
@@ -255,7 +257,7 @@ impl Episodes<'_> {
             cause.timing.from = from;
             faults.push(cause);
         }
-        Some(Phase::of_faults(faults, from + 2 * SECOND))
+        Some(PhaseSpec::of_faults(faults, from + 2 * SECOND))
     }
 
     fn crash_at(
@@ -278,17 +280,17 @@ impl Episodes<'_> {
     }
 
     /// Most watch bugs need a compaction while watchers catch up, so half of the episodes end in one.
-    fn compaction(&mut self) -> Option<Phase> {
+    fn compaction(&mut self) -> Option<PhaseSpec> {
         let applies = *self.space.plan.workload.data_type == WATCH
             && self.menu.has("admin")
             && self.space.admin_operations().contains(&"compact");
         let compact = parse_fault("admin: compact").filter(|_| applies && self.random.random())?;
-        Some(Phase::of_faults([compact], SECOND / 5))
+        Some(PhaseSpec::of_faults([compact], SECOND / 5))
     }
 
     /// The simulated disk syncs at once. With the latency of a real one, a power cut can fall between a
     /// response and the sync that should have come before it.
-    fn on_slow_disks(&mut self, phase: &Phase) -> Option<Phase> {
+    fn on_slow_disks(&mut self, phase: &PhaseSpec) -> Option<PhaseSpec> {
         if !phase.is_fault() {
             return Some(phase.clone());
         }
@@ -298,10 +300,10 @@ impl Episodes<'_> {
         let mut faults = phase.faults();
         faults.iter_mut().for_each(|fault| fault.timing.from += SECOND / 2);
         faults.push(slow);
-        Some(Phase::of_faults(faults, phase.length() + SECOND / 2))
+        Some(PhaseSpec::of_faults(faults, phase.length() + SECOND / 2))
     }
 }
 
-fn repeated(phase: &Phase, count: usize) -> Vec<Phase> {
+fn repeated(phase: &PhaseSpec, count: usize) -> Vec<PhaseSpec> {
     (0..count).flat_map(|_| [REST, phase.clone()]).skip(1).collect()
 }

@@ -14,9 +14,9 @@ use super::faults::{Family, Random};
 use super::menu::{HostCheck, Menu};
 use super::novelty::Novelty;
 use super::shrink::Case;
-use crate::plan::data::{Data, Preload};
 use crate::plan::search_space::SearchSpace;
-use crate::plan::{Check, Phase, Workload};
+use crate::spec::data::{Data, Preload};
+use crate::spec::{Check, PhaseSpec, WorkloadSpec};
 use crate::store::CrashPoint;
 use crate::workload::{AUTO_WRITES_PER_KEY, REGISTER};
 
@@ -152,7 +152,7 @@ impl<'a> Explorer<'a> {
         menu: &Menu,
         subset: &[&'static Family],
         random: &mut Random,
-    ) -> Vec<Phase> {
+    ) -> Vec<PhaseSpec> {
         let allowance = space.failover_allowance();
         let least = Duration::from_secs(8) + 2 * allowance + space.plan.target.warm_up;
         let Explorer { novelty, points, .. } = self;
@@ -170,7 +170,7 @@ impl<'a> Explorer<'a> {
                 let (pattern, _) = drawer.novelty.choose(&patterns, describe, drawer.random)?;
                 drawer.draw(family, *pattern)
             });
-            length += episode.iter().flatten().map(Phase::length).sum::<Duration>();
+            length += episode.iter().flatten().map(PhaseSpec::length).sum::<Duration>();
             episodes.extend(episode);
         }
         episodes.shuffle(drawer.random);
@@ -178,7 +178,12 @@ impl<'a> Explorer<'a> {
     }
 
     /// Varies what the user left open.
-    fn load(&mut self, space: &SearchSpace, workload: &mut Workload, random: &mut Random) -> Data {
+    fn load(
+        &mut self,
+        space: &SearchSpace,
+        workload: &mut WorkloadSpec,
+        random: &mut Random,
+    ) -> Data {
         let (fixed, target, data_type) = (space.fixed, &space.plan.target, workload.data_type);
         let mut pick = |name: &str, values: &[usize]| {
             let describe = |value: &usize| (format!("{name} {value}"), 1);

@@ -8,7 +8,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
 use crate::analysis::{Outcome, RECOVERS, Source, Status};
-use crate::plan::Phase;
+use crate::spec::PhaseSpec;
 use crate::store::node_logs::pattern;
 use crate::store::{FINDINGS, RunFolder};
 
@@ -78,11 +78,11 @@ impl Failure {
 
 /// When each phase took place. Triggers and recovery change the lengths, so the healthy phases are
 /// aligned with the times at which they `began`.
-pub fn phase_times(phases: &[Phase], began: &[Duration]) -> Vec<Range<Duration>> {
+pub fn phase_times(phases: &[PhaseSpec], began: &[Duration]) -> Vec<Range<Duration>> {
     let (mut began, mut now) = (began.iter(), Duration::ZERO);
     let mut times: Vec<Range<Duration>> = Vec::new();
     for phase in phases {
-        if matches!(phase, Phase::Healthy { .. })
+        if matches!(phase, PhaseSpec::Healthy { .. })
             && let Some(start) = began.next()
         {
             now = *start;
@@ -141,7 +141,7 @@ mod tests {
     fn a_fault_phase_ends_when_the_next_healthy_one_began() {
         let seconds = Duration::from_secs;
         let (healthy, fault) =
-            (Phase::Healthy { length: seconds(1) }, Phase::of_faults([], seconds(9)));
+            (PhaseSpec::Healthy { length: seconds(1) }, PhaseSpec::of_faults([], seconds(9)));
         let times = phase_times(&[healthy.clone(), fault, healthy], &[seconds(0), seconds(4)]);
         assert_eq!(times, [(0, 1), (1, 4), (4, 5)].map(|(from, to)| seconds(from)..seconds(to)));
     }

@@ -7,10 +7,10 @@ use rand::SeedableRng;
 
 use super::faults::{FAMILIES, Family, Random, Variant};
 use crate::plan::search_space::SearchSpace;
-use crate::plan::{Phase, Plan};
+use crate::spec::{PhaseSpec, RunSpec};
 
 /// Tells why this machine cannot inject the faults of a plan, if it cannot.
-pub type HostCheck<'a> = &'a dyn Fn(&Plan) -> Option<String>;
+pub type HostCheck<'a> = &'a dyn Fn(&RunSpec) -> Option<String>;
 
 pub struct Menu {
     variants: Vec<Variant>,
@@ -42,8 +42,8 @@ impl Menu {
                 unsupported.get_or_insert("the recipe has no admin operations".into());
                 continue;
             };
-            let phases = [Phase::of_faults([fault], Duration::from_secs(5))];
-            let plan = Plan { workload: space.with_phases(&phases, 0), ..space.plan.clone() };
+            let phases = [PhaseSpec::of_faults([fault], Duration::from_secs(5))];
+            let plan = RunSpec { workload: space.with_phases(&phases, 0), ..space.plan.clone() };
             if let Some(why) = space.fault_rejection(&phases) {
                 unsupported.get_or_insert(why);
             } else if let Some(why) = host(&plan) {

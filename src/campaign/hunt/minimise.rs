@@ -95,7 +95,7 @@ mod tests {
     use super::*;
     use crate::analysis::synthetic;
     use crate::faults::{Choice, FaultSpec};
-    use crate::plan::Phase;
+    use crate::spec::PhaseSpec;
 
     /// A case fails in the runs that `fails` selects by its number of faults and its own run count.
     struct Race {
@@ -121,7 +121,7 @@ mod tests {
     fn minimised(budget: usize, fails: fn(usize, usize) -> bool) -> (usize, String) {
         let mut workload = synthetic::consistent().plan.workload;
         let pause = FaultSpec::on_nodes("pause", Choice::Primary);
-        workload.phases = vec![Phase::of_faults([pause], Duration::from_secs(1)); 3];
+        workload.phases = vec![PhaseSpec::of_faults([pause], Duration::from_secs(1)); 3];
         (workload.clients, workload.keys) = (1, 1);
         let mut race = Race { fails, runs: Vec::new(), budget, kept: None };
         minimise(&Case::new(workload, Vec::new()), Vec::new(), &[], &mut race);

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 
 use super::shrink::{Case, set_remaining, without};
 use crate::faults::{Choice, FaultSpec, FaultTarget};
-use crate::plan::{Partition, Phase};
+use crate::spec::{Partition, PhaseSpec};
 
 /// From the nodes that stay to their names in the smaller cluster.
 type Names = BTreeMap<Name, Name>;
@@ -53,7 +53,7 @@ fn cut_off(cut: &Partition) -> Vec<&Name> {
     others.flat_map(|(_, group)| group).collect()
 }
 
-fn rename(phase: &mut Phase, names: &Names, cluster: &[Name]) {
+fn rename(phase: &mut PhaseSpec, names: &Names, cluster: &[Name]) {
     let faults = phase.faults().iter().filter_map(|fault| renamed(fault, names, cluster)).collect();
     set_remaining(phase, faults);
 }
@@ -103,7 +103,7 @@ mod tests {
             let names = |group: &&[&str]| group.iter().map(|name| Name::from(*name)).collect();
             Partition::Groups(groups.iter().map(names).collect())
         };
-        let cut = |cut| Phase::of_faults([FaultSpec::partition(cut)], Duration::from_secs(8));
+        let cut = |cut| PhaseSpec::of_faults([FaultSpec::partition(cut)], Duration::from_secs(8));
         let mut workload = synthetic::consistent().plan.workload;
         workload.phases = vec![
             cut(groups(&[&["n1", "n4", "n3"], &["n2", "n5"]])),
@@ -116,7 +116,8 @@ mod tests {
         // n4 and n5 are hit twice, n1 and n2 once.
         let smaller = with_nodes(&Case::new(workload, nodes), 2);
         assert_eq!(smaller.nodes.join(" "), "n1 n2");
-        let cuts: Vec<Partition> = smaller.workload.phases.iter().flat_map(Phase::shapes).collect();
+        let cuts: Vec<Partition> =
+            smaller.workload.phases.iter().flat_map(PhaseSpec::shapes).collect();
         let isolate = |node: &str| Partition::IsolateNode(node.into());
         assert_eq!(
             cuts,

@@ -14,7 +14,8 @@ use super::coverage::Coverage;
 use super::failure::Failure;
 use super::minimise::Rate;
 use super::shrink::Case;
-use crate::plan::{Request, command};
+use crate::plan::command;
+use crate::spec::RunRequest;
 use crate::support::duration;
 use crate::support::text::count;
 
@@ -202,10 +203,10 @@ impl Asked {
     }
 
     /// The workload and the target with a seed.
-    pub fn request(&self, seed: u64) -> Request {
+    pub fn request(&self, seed: u64) -> RunRequest {
         let (workload, target, set) =
             (self.workload.clone(), self.target.clone(), self.set.clone());
-        Request { workload, target, set, seed: Some(seed), ..Request::default() }
+        RunRequest { workload, target, set, seed: Some(seed), ..RunRequest::default() }
     }
 
     /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.

@@ -8,8 +8,8 @@ use splitbrain_checkers::history::Name;
 
 use super::nodes::with_nodes;
 use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
-use crate::plan::data::Data;
-use crate::plan::{Partition, Phase, Workload};
+use crate::spec::data::Data;
+use crate::spec::{Partition, PhaseSpec, WorkloadSpec};
 
 /// No phase becomes shorter.
 const SHORTEST: Duration = Duration::from_secs(1);
@@ -17,7 +17,7 @@ const SHORTEST: Duration = Duration::from_secs(1);
 /// What is run: a workload, on a cluster of these nodes.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Case {
-    pub workload: Workload,
+    pub workload: WorkloadSpec,
     pub nodes: Vec<Name>,
     /// `NAME=VALUE` of the stress settings that the seed drew.
     pub stress: Vec<String>,
@@ -25,7 +25,7 @@ pub struct Case {
 }
 
 impl Case {
-    pub fn new(workload: Workload, nodes: Vec<Name>) -> Case {
+    pub fn new(workload: WorkloadSpec, nodes: Vec<Name>) -> Case {
         Case { workload, nodes, stress: Vec::new(), data: Data::default() }
     }
 
@@ -92,7 +92,7 @@ pub fn around(case: &Case, times: &[Range<Duration>], violation: &Range<Duration
 }
 
 /// Does to the node that leads then what was to be done to a single one.
-fn aim_at_the_primary(phase: &mut Phase) {
+fn aim_at_the_primary(phase: &mut PhaseSpec) {
     phase.change_faults(|fault| {
         // A role or `clients` was not drawn.
         if fault.has_roles(&[]) || fault.names_clients(&[]) {
@@ -154,22 +154,22 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
 }
 
 /// Leaves out these phases, and of the rests that then meet all but the first.
-pub fn without(workload: &mut Workload, faults: &[usize]) {
+pub fn without(workload: &mut WorkloadSpec, faults: &[usize]) {
     let phases = std::mem::take(&mut workload.phases).into_iter().enumerate();
     let kept = phases.filter(|(number, _)| !faults.contains(number));
     workload.phases = kept.map(|(_, phase)| phase).collect();
-    let is_rest = |phase: &Phase| matches!(phase, Phase::Healthy { .. });
+    let is_rest = |phase: &PhaseSpec| matches!(phase, PhaseSpec::Healthy { .. });
     workload.phases.dedup_by(|later, earlier| is_rest(later) && is_rest(earlier));
 }
 
-fn without_some(phase: &mut Phase, positions: Range<usize>) {
+fn without_some(phase: &mut PhaseSpec, positions: Range<usize>) {
     let mut faults = phase.faults();
     faults.drain(positions);
     set_remaining(phase, faults);
 }
 
 /// Gives a phase the faults that are left. `until: others-end` goes with the last fault that it waits for.
-pub fn set_remaining(phase: &mut Phase, mut faults: Vec<FaultSpec>) {
+pub fn set_remaining(phase: &mut PhaseSpec, mut faults: Vec<FaultSpec>) {
     if !faults.iter().any(FaultSpec::has_own_end) {
         for fault in &mut faults {
             fault.timing.until.take_if(|until| until.event == TriggerEvent::OthersEnd);
@@ -179,12 +179,12 @@ pub fn set_remaining(phase: &mut Phase, mut faults: Vec<FaultSpec>) {
 }
 
 /// Halves the length, in whole seconds.
-fn halve(phase: &mut Phase) {
+fn halve(phase: &mut PhaseSpec) {
     let half =
         |length: Duration| Duration::from_secs(length.as_secs() / 2).max(SHORTEST).min(length);
     match phase {
-        Phase::Healthy { length } => *length = half(*length),
-        Phase::Faults { .. } => {
+        PhaseSpec::Healthy { length } => *length = half(*length),
+        PhaseSpec::Faults { .. } => {
             // A later start would no longer fit into the phase.
             let starts_at_once = |it: &FaultSpec| {
                 it.timing.from.is_zero() && it.timing.rolling.is_zero() && it.timing.when.is_none()
@@ -194,7 +194,7 @@ fn halve(phase: &mut Phase) {
             }
         }
         // It ends by itself when all agree.
-        Phase::Settle { .. } => {}
+        PhaseSpec::Settle { .. } => {}
     }
 }
 
@@ -204,24 +204,24 @@ mod tests {
     use crate::analysis::synthetic;
     use crate::campaign::hunt::phase_times;
 
-    fn cut(node: &str) -> Phase {
+    fn cut(node: &str) -> PhaseSpec {
         let fault = FaultSpec::partition(Partition::IsolateNode(node.into()));
-        Phase::of_faults([fault], Duration::from_secs(8))
+        PhaseSpec::of_faults([fault], Duration::from_secs(8))
     }
 
     #[test]
     fn two_faults_of_twelve_are_found_to_matter() {
         let mut workload = synthetic::consistent().plan.workload;
-        let healthy = Phase::Healthy { length: Duration::from_secs(3) };
+        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(3) };
         let names: Vec<Name> = (1..=12).map(|number| Name::from(format!("n{number}"))).collect();
         let cuts = names.iter().map(|name| cut(name));
         workload.phases = cuts.flat_map(|cut| [healthy.clone(), cut]).collect();
-        workload.phases.push(Phase::Settle { limit: Duration::from_secs(10) });
+        workload.phases.push(PhaseSpec::Settle { limit: Duration::from_secs(10) });
         let mut asked = 0;
         // Two faults at two nodes, and three nodes are needed.
         let mut shows = |case: &Case| {
             asked += 1;
-            let cut = |phase: &Phase| phase.shapes().first().cloned();
+            let cut = |phase: &PhaseSpec| phase.shapes().first().cloned();
             let mut cuts: Vec<_> = case.workload.phases.iter().filter_map(cut).collect();
             cuts.dedup();
             let both = case.nodes.len() < 12 || {
@@ -233,7 +233,7 @@ mod tests {
         let found = shrink(Case::new(workload, names), &[1, 2, 3, 5, 12], &mut shows);
         assert_eq!(found.steps(), 2);
         assert_eq!(found.nodes.join(" "), "n1 n2 n3");
-        assert_eq!(found.workload.phases[0], Phase::Healthy { length: SHORTEST });
+        assert_eq!(found.workload.phases[0], PhaseSpec::Healthy { length: SHORTEST });
         assert_eq!((found.workload.clients, found.workload.keys), (1, 1));
         assert!(asked < 70, "{asked} runs");
     }
@@ -241,7 +241,7 @@ mod tests {
     #[test]
     fn the_faults_of_the_violation_are_tried_first() {
         let mut workload = synthetic::consistent().plan.workload;
-        let healthy = Phase::Healthy { length: Duration::from_secs(2) };
+        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(2) };
         let cuts = ["n1", "n2", "n3", "n4", "n5"].map(cut);
         workload.phases = cuts.into_iter().flat_map(|cut| [healthy.clone(), cut]).collect();
         let case = Case::new(workload, Vec::new());
@@ -249,7 +249,8 @@ mod tests {
         let tried = |from: u64, to: u64| -> Vec<String> {
             let violation = Duration::from_secs(from)..Duration::from_secs(to);
             let faults = |case: Case| {
-                let cuts: Vec<_> = case.workload.phases.iter().flat_map(Phase::shapes).collect();
+                let cuts: Vec<_> =
+                    case.workload.phases.iter().flat_map(PhaseSpec::shapes).collect();
                 if cuts.iter().all(|cut| *cut == Partition::IsolatePrimary) {
                     return format!("{} led", cuts.len());
                 }
@@ -272,8 +273,8 @@ mod tests {
     #[test]
     fn what_needs_no_fault_is_left_without() {
         let mut workload = synthetic::consistent().plan.workload;
-        let settle = Phase::Settle { limit: Duration::from_secs(10) };
-        let healthy = Phase::Healthy { length: Duration::from_secs(3) };
+        let settle = PhaseSpec::Settle { limit: Duration::from_secs(10) };
+        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(3) };
         workload.phases = vec![healthy.clone(), cut("n1"), healthy, settle];
         let case = Case::new(workload, vec!["n1".into(), "n2".into()]);
         let found = shrink(case, &[], &mut |_| Some(true));
@@ -287,7 +288,7 @@ mod tests {
         let event = TriggerEvent::OthersEnd;
         waiting.timing.until = Some(crate::faults::Trigger { event, plus: Duration::ZERO });
         short.timing.lasts = SHORTEST;
-        let mut phase = Phase::of_faults([waiting.clone(), short.clone(), short], SHORTEST * 8);
+        let mut phase = PhaseSpec::of_faults([waiting.clone(), short.clone(), short], SHORTEST * 8);
         without_some(&mut phase, 2..3);
         assert_eq!(phase.faults()[0], waiting);
         without_some(&mut phase, 1..2);

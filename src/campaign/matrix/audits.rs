@@ -12,7 +12,7 @@ use crate::campaign::audit::report::PAGE;
 use crate::campaign::audit::{Anomaly, BATTERY, Cause, FaultClass, Schedule, Scorecard};
 use crate::campaign::child_runs;
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::{Behaviour, Plan};
+use crate::spec::{Behaviour, RunSpec};
 use crate::store::{AUDIT, PLAN, RunFolder, SUMMARY};
 
 /// A stored audit.
@@ -39,7 +39,7 @@ pub struct DueAudit {
 
 impl Audited {
     /// Reads an audit with the plan of one of its runs, which identifies the target.
-    pub fn read(directory: &Path) -> io::Result<(Audited, Plan)> {
+    pub fn read(directory: &Path) -> io::Result<(Audited, RunSpec)> {
         let card = Scorecard::read(directory)?.ok_or(io::ErrorKind::NotFound)?;
         let mut subject = card.subject;
         subject.expected.clear();

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use super::{Audited, Row, System, UncutRun, audits};
 use crate::analysis::{Cost, Summary};
-use crate::plan::{Plan, Site, Target};
+use crate::spec::{RunSpec, Site, TargetSpec};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
 
 /// A run that could be read.
 struct Finished {
-    plan: Plan,
+    plan: RunSpec,
     summary: Summary,
     /// What consistency costs, if it tells.
     cost: Option<Cost>,
@@ -115,19 +115,19 @@ fn collect_audits(
     Ok(paths)
 }
 
-fn measures_the_same(row: &Plan, run: &Plan) -> bool {
+fn measures_the_same(row: &RunSpec, run: &RunSpec) -> bool {
     row.workload.as_written() == run.workload.as_written() && has_the_same_target(row, run)
 }
 
 /// Whether the targets are the same, apart from what cannot change the measurement: the seed,
 /// the target file's location, required programs, the version query, error patterns, comments, and the
 /// scripts of admin operations.
-fn has_the_same_target(row: &Plan, run: &Plan) -> bool {
+fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
     let is_chosen =
         |name: &str| row.request.set.iter().any(|it| it.split('=').next() == Some(name));
-    let target = |plan: &Plan| {
+    let target = |plan: &RunSpec| {
         let mut target =
-            Target { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
+            TargetSpec { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
         // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
         let count = target.nodes.len();
         target.settings.retain(|_, value| value.parse() != Ok(count));

@@ -6,7 +6,8 @@ use serde::Serialize;
 
 use super::{requests, settings};
 use crate::analysis::{Isolation, Level, Summary};
-use crate::plan::{Plan, Promise, Request};
+use crate::plan::Promise;
+use crate::spec::{RunRequest, RunSpec};
 
 /// Settings of a target with the isolation that its documentation promises for them.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -26,7 +27,7 @@ pub struct Isolated {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
     #[serde(skip)]
-    pub plan: Plan,
+    pub plan: RunSpec,
 }
 
 impl Isolated {
@@ -72,7 +73,7 @@ impl Isolated {
     }
 
     /// What has to be run so that there are `times` answers, each run with a seed of its own.
-    pub fn runs_to_make(&self, times: usize, seed: u64) -> Vec<Request> {
+    pub fn runs_to_make(&self, times: usize, seed: u64) -> Vec<RunRequest> {
         requests(&self.plan, self.found().count(), self.runs.len(), times, seed)
     }
 }

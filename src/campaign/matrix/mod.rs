@@ -44,7 +44,8 @@ use standing::{is_consistent, settle};
 pub use uncut::{Uncut, UncutRun};
 
 use crate::analysis::{Scope, Summary};
-use crate::plan::{Behaviour, Claim, Plan, Request, RowLabels};
+use crate::plan::{Claim, RowLabels};
+use crate::spec::{Behaviour, RunRequest, RunSpec};
 
 /// What is measured of a choice of settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -66,7 +67,7 @@ pub struct DueRow {
     /// What would be right.
     pub expected: Vec<Behaviour>,
     pub alone: bool,
-    pub requests: Vec<Request>,
+    pub requests: Vec<RunRequest>,
 }
 
 /// A target with its rows.
@@ -124,7 +125,7 @@ pub struct Row {
     /// What was seen in cuts, and what was seen while nothing was cut.
     pub pacelc: Pacelc,
     #[serde(skip)]
-    pub plan: Plan,
+    pub plan: RunSpec,
 }
 
 impl System {
@@ -134,7 +135,7 @@ impl System {
     }
 
     /// The plan of any of its rows: they share the target.
-    pub fn plan(&self) -> Option<&Plan> {
+    pub fn plan(&self) -> Option<&RunSpec> {
         let isolated = self.isolated.iter().map(|row| &row.plan);
         self.rows.iter().map(|row| &row.plan).chain(isolated).next()
     }
@@ -216,12 +217,12 @@ impl Row {
     }
 
     /// What has to be run so that it has `times` answers in cuts, each run with a seed of its own.
-    pub fn runs_in_cuts(&self, times: usize, seed: u64) -> Vec<Request> {
+    pub fn runs_in_cuts(&self, times: usize, seed: u64) -> Vec<RunRequest> {
         requests(&self.plan, self.decided().count(), self.runs.len(), times, seed)
     }
 
     /// The same for what it costs while nothing is cut.
-    pub fn runs_uncut(&self, times: usize, seed: u64) -> Vec<Request> {
+    pub fn runs_uncut(&self, times: usize, seed: u64) -> Vec<RunRequest> {
         let Ok(plan) = &self.uncut.plan else { return Vec::new() };
         requests(plan, self.uncut.told().count(), self.uncut.runs.len(), times, seed)
     }
@@ -229,8 +230,14 @@ impl Row {
 
 /// The runs of a plan that are missing to `times` answers. Seeds are counted on from `seed` by the `runs` that
 /// there are.
-fn requests(plan: &Plan, answers: usize, runs: usize, times: usize, seed: u64) -> Vec<Request> {
+fn requests(
+    plan: &RunSpec,
+    answers: usize,
+    runs: usize,
+    times: usize,
+    seed: u64,
+) -> Vec<RunRequest> {
     let missing = times.saturating_sub(answers) as u64;
     let seeds = (0..missing).map(|number| seed.wrapping_add(runs as u64).wrapping_add(number));
-    seeds.map(|seed| Request { seed: Some(seed), ..plan.request.clone() }).collect()
+    seeds.map(|seed| RunRequest { seed: Some(seed), ..plan.request.clone() }).collect()
 }

@@ -6,7 +6,8 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::is_left_out;
 
 use super::{Isolated, Pacelc, Row, Standing, System, Uncut, settings};
-use crate::plan::{Able, Mistakes, Plan, Registry, Request, load, load_labelled_matrix};
+use crate::plan::{Able, Mistakes, Registry, load, load_labelled_matrix};
+use crate::spec::{RunRequest, RunSpec};
 
 /// The systems of these targets (names or files), or, without any, of every built-in one that says
 /// what is to be measured. `missing` says what a plan needs that is not on this machine.
@@ -16,7 +17,7 @@ use crate::plan::{Able, Mistakes, Plan, Registry, Request, load, load_labelled_m
 pub fn systems(
     targets: &[String],
     registry: &Registry,
-    missing: impl Fn(&Plan) -> Vec<String>,
+    missing: impl Fn(&RunSpec) -> Vec<String>,
 ) -> Result<Vec<System>, Mistakes> {
     // A driver that this build leaves out cannot say what it is able to do; the recipe does.
     let check_section = |driver: &str, section: &_, settings: &_| match is_left_out(driver) {
@@ -42,11 +43,11 @@ pub fn systems(
         }
         let (mut rows, mut isolated) = (Vec::new(), Vec::new());
         for (row, row_labels) in measured.rows.into_iter().zip(labels.rows) {
-            let request = Request {
+            let request = RunRequest {
                 workload: row.workload.clone(),
                 target: target.clone(),
                 set: row.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
-                ..Request::default()
+                ..RunRequest::default()
             };
             let plan = load(&request, &registry)?;
             // Of a cluster that runs already there is one, whatever the row.

@@ -7,7 +7,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Audited, Pacelc, Row, UncutRun};
 use crate::analysis::{Status, Summary};
-use crate::plan::Behaviour;
+use crate::spec::Behaviour;
 
 /// How a row came out. Another verdict outranks what is unknown, as everywhere.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]

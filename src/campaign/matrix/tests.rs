@@ -7,7 +7,8 @@ use splitbrain_checkers::verdict::Kind;
 use super::sample::{self, row, run};
 use super::{Row, Standing, System, UncutRun, collect, systems};
 use crate::analysis::{Choice, Summary};
-use crate::plan::{Able, Plan, Registry};
+use crate::plan::{Able, Registry};
+use crate::spec::RunSpec;
 use crate::store::{COST, RunFolder, SUMMARY};
 
 const TARGET: &str = "\
@@ -104,7 +105,7 @@ fn how_runs_stand_together() {
 }
 
 /// Puts a finished run of this plan below a folder.
-fn finish(results: &std::path::Path, plan: &Plan, kind: Kind) -> PathBuf {
+fn finish(results: &std::path::Path, plan: &RunSpec, kind: Kind) -> PathBuf {
     let folder = RunFolder::create(results, plan).unwrap();
     folder.write_json::<Summary>(SUMMARY, &run(kind)).unwrap();
     folder.path().to_path_buf()
@@ -147,7 +148,7 @@ fn runs_are_found_wherever_they_lie_and_put_to_their_rows() {
 }
 
 /// Stores an audit of this plan in which `violated` found stale reads. It ends after `count` schedules.
-fn audit(results: &std::path::Path, plan: &Plan, violated: &str, count: usize) {
+fn audit(results: &std::path::Path, plan: &RunSpec, violated: &str, count: usize) {
     use crate::analysis::{Held, Outcome};
     use crate::campaign::audit::{BATTERY, Schedule, Subject};
     use serde_json::json;

@@ -4,14 +4,15 @@
 use serde::Serialize;
 
 use crate::analysis::{Choice, Cost, Scope, Summary, cost};
-use crate::plan::{Plan, Registry, Request, load};
+use crate::plan::{Registry, load};
+use crate::spec::{RunRequest, RunSpec};
 
 /// What is to be run for it, and what came of that.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Uncut {
     /// Without one there is nothing to be measured, for this reason.
     #[serde(skip)]
-    pub plan: Result<Plan, String>,
+    pub plan: Result<RunSpec, String>,
     /// Whether any node may have to wait for another one.
     #[serde(skip)]
     pub has_copies: bool,
@@ -40,8 +41,8 @@ pub struct UncutRun {
 
 impl Uncut {
     /// What is to be run for the settings of this plan.
-    pub fn of(row: &Plan, is_one_copy: bool, registry: &Registry) -> Uncut {
-        let request = Request { workload: cost::WORKLOAD.into(), ..row.request.clone() };
+    pub fn of(row: &RunSpec, is_one_copy: bool, registry: &Registry) -> Uncut {
+        let request = RunRequest { workload: cost::WORKLOAD.into(), ..row.request.clone() };
         let plan = match cost::obstacle(&row.target) {
             Some(obstacle) => Err(obstacle),
             None if is_one_copy => {

@@ -8,7 +8,8 @@ use splitbrain_checkers::partition::Partition;
 use super::loading::{Planned, with_registry};
 use super::refuse;
 use crate::cli::PlanArguments;
-use crate::plan::{Plan, Request, TargetRef, WORKLOADS, as_recorded, expect, load_target, stored};
+use crate::plan::{TargetRef, WORKLOADS, as_recorded, load_target, stored};
+use crate::spec::{RunRequest, RunSpec, expect};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
@@ -72,7 +73,7 @@ pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> 
 }
 
 /// A recorded run is run as it was.
-fn refuse_changes(plan: &Plan, arguments: &PlanArguments) -> Result<(), Exit> {
+fn refuse_changes(plan: &RunSpec, arguments: &PlanArguments) -> Result<(), Exit> {
     let PlanArguments { target, set, control, fault, seed, time, .. } = arguments;
     let given = [
         ("--set", !set.is_empty()),
@@ -110,8 +111,8 @@ fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
 
 /// Where the nodes of a cluster that runs already are now is up to its file, which is checked as for
 /// a new run.
-fn find_nodes_again(plan: &mut Plan) -> Result<(), Exit> {
-    let Request { target, set, .. } = &plan.request;
+fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
+    let RunRequest { target, set, .. } = &plan.request;
     let now = with_registry(|registry| load_target(target, set, registry))?;
     let (before, names) = (plan.target.node_names(), now.node_names());
     if before != names {

@@ -13,9 +13,10 @@ use crate::campaign::audit::{
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::AuditArguments;
-use crate::plan::expect::{self, Expectation};
 use crate::plan::maelstrom::names_workload;
-use crate::plan::{EVERY_NODE, Mistakes, Plan, Request, Target, TargetRef, command, load, quoted};
+use crate::plan::{EVERY_NODE, Mistakes, TargetRef, command, load};
+use crate::spec::expect::{self, Expectation};
+use crate::spec::{RunRequest, RunSpec, TargetSpec, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -101,12 +102,12 @@ fn plans(arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
         |it: &&Schedule| arguments.only.is_empty() || arguments.only.contains(&it.class);
     with_registry(|registry| {
         let plan = |schedule: &'static Schedule| {
-            let request = Request {
+            let request = RunRequest {
                 workload: schedule.workload(),
                 target: arguments.target(),
                 set: arguments.settings(),
                 seed: Some(seed),
-                ..Request::default()
+                ..RunRequest::default()
             };
             (schedule, load(&request, registry).map_err(|errors| rejection(schedule, &errors)))
         };
@@ -119,7 +120,8 @@ fn without_leader(schedules: &[Planned]) -> Result<Vec<Planned>, Exit> {
     with_registry(|registry| {
         let replan = |(schedule, plan): &Planned| {
             let request = &plan.as_ref().ok().filter(|plan| plan.needs_leader())?.request;
-            let request = Request { workload: schedule.workload() + EVERY_NODE, ..request.clone() };
+            let request =
+                RunRequest { workload: schedule.workload() + EVERY_NODE, ..request.clone() };
             Some((*schedule, load(&request, registry).map_err(|it| rejection(schedule, &it))))
         };
         Ok(schedules.iter().filter_map(replan).collect())
@@ -141,7 +143,7 @@ fn rejection(schedule: &Schedule, errors: &Mistakes) -> Unsupported {
 
 /// What this host lacks for one schedule, such as FUSE or the program that changes membership, or what
 /// an existing cluster lacks.
-fn missing_here(plan: &Plan, arguments: &AuditArguments) -> Option<Unsupported> {
+fn missing_here(plan: &RunSpec, arguments: &AuditArguments) -> Option<Unsupported> {
     let missing = missing_programs(&plan.target).first().map(|need| {
         let target = quoted(TargetRef::parse(&arguments.target()).base);
         format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
@@ -153,7 +155,7 @@ fn missing_here(plan: &Plan, arguments: &AuditArguments) -> Option<Unsupported> 
 }
 
 /// Why the servers of an existing cluster would not come back from the plan's kills. One node is named.
-fn unsupervised(plan: &Plan) -> Option<String> {
+fn unsupervised(plan: &RunSpec) -> Option<String> {
     let runtime = plan.target.is_attached().then(runtime)?.ok()?;
     match runtime.block_on(attach::signalled(plan)) {
         Err(KeeperError::Unattended(nodes)) => {
@@ -204,9 +206,9 @@ fn expectations(written: &[String], schedules: &mut [Planned]) -> Result<Vec<Kin
 
 /// One plan with the phases of all schedules that can run, at the highest load of any. It is only for
 /// validation and for the announcement on an existing cluster.
-fn combined(schedules: &[Planned]) -> Result<Plan, Exit> {
+fn combined(schedules: &[Planned]) -> Result<RunSpec, Exit> {
     let plans = || schedules.iter().filter_map(|(_, plan)| plan.as_ref().ok());
-    let load = |plan: &Plan| plan.workload.rate.unwrap_or(0.0) * plan.workload.clients as f64;
+    let load = |plan: &RunSpec| plan.workload.rate.unwrap_or(0.0) * plan.workload.clients as f64;
     let Some(heaviest) = plans().max_by(|a, b| load(a).total_cmp(&load(b))) else {
         say("splitbrain: no schedule can run on this target:");
         for (schedule, plan) in schedules {
@@ -220,7 +222,7 @@ fn combined(schedules: &[Planned]) -> Result<Plan, Exit> {
     Ok(all)
 }
 
-fn at_once(arguments: &AuditArguments, target: &Target) -> Result<usize, Exit> {
+fn at_once(arguments: &AuditArguments, target: &TargetSpec) -> Result<usize, Exit> {
     let cpus = std::thread::available_parallelism().map_or(1, usize::from);
     match (arguments.at_once, target.is_attached()) {
         (Some(2..), true) => Err(refuse(

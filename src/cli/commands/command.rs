@@ -2,10 +2,10 @@
 
 use super::{fault, refuse};
 use crate::cli::{PlanArguments, RunOptions, SuperviseArguments};
-use crate::plan::command::UserCommand;
 use crate::plan::command::program;
-use crate::plan::{Plan, quoted};
 use crate::run::command::supervisor;
+use crate::spec::command::UserCommand;
+use crate::spec::{RunSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::text;
 
@@ -15,7 +15,7 @@ pub(super) fn given(options: &RunOptions) -> Option<UserCommand> {
 }
 
 /// Gives a recorded run the command on the command line. The recorded time limit is the default.
-pub(super) fn replace(plan: &mut Plan, options: &RunOptions) {
+pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
     if let Some(mut command) = given(options) {
         command.timeout = command.timeout.or(plan.command().and_then(|stored| stored.timeout));
         plan.set_command(command);
@@ -25,7 +25,7 @@ pub(super) fn replace(plan: &mut Plan, options: &RunOptions) {
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
 /// may come from anywhere.
 pub(super) fn check(
-    plan: &Plan,
+    plan: &RunSpec,
     arguments: &PlanArguments,
     options: &RunOptions,
 ) -> Result<(), Exit> {

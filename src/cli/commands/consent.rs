@@ -11,8 +11,9 @@ use splitbrain_checkers::history::Name;
 use super::{outlook, refuse, runtime};
 use crate::backend::attach;
 use crate::faults::{FaultSpec, Timing};
-use crate::plan::drivers;
-use crate::plan::{NodePlan, Phase, Plan, Site, ignored_containers};
+use crate::plan::ignored_containers;
+use crate::spec::drivers;
+use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::{duration, engine};
@@ -27,7 +28,7 @@ pub enum Faults {
 
 /// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
 /// user's first run against these nodes has to be confirmed, unless `--yes` was given.
-pub fn ask(plan: &Plan, faults: Faults, yes: bool) -> Result<(), Exit> {
+pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
     }
@@ -37,7 +38,7 @@ pub fn ask(plan: &Plan, faults: Faults, yes: bool) -> Result<(), Exit> {
     // On an error, the run is rejected before its first fault.
     let signalled = runtime.block_on(attach::signalled(plan)).unwrap_or_default();
     say(announcement(plan, faults, &programs, &signalled));
-    let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodePlan::address).collect();
+    let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodeSpec::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
     let agreed = agreed();
@@ -66,13 +67,13 @@ pub fn ask(plan: &Plan, faults: Faults, yes: bool) -> Result<(), Exit> {
 
 /// `signalled` lists the units and containers that faults may kill or stop.
 fn announcement(
-    plan: &Plan,
+    plan: &RunSpec,
     faults: Faults,
     programs: &BTreeMap<Name, String>,
     signalled: &[String],
 ) -> String {
     let (workload, target) = (&plan.workload, &plan.target);
-    let node = |node: &NodePlan| match (&node.site, programs.get(&node.name)) {
+    let node = |node: &NodeSpec| match (&node.site, programs.get(&node.name)) {
         (Site::Docker { container: server, .. }, _) | (_, Some(server)) => {
             format!("{} {} ({server})", node.name, node.address())
         }
@@ -145,8 +146,8 @@ fn announcement(
 }
 
 /// The faults of each phase that has any, with their longest duration.
-fn per_phase(plan: &Plan, name: impl Fn(&FaultSpec) -> Option<String>) -> Option<String> {
-    let describe = |phase: &Phase| {
+fn per_phase(plan: &RunSpec, name: impl Fn(&FaultSpec) -> Option<String>) -> Option<String> {
+    let describe = |phase: &PhaseSpec| {
         let faults: Vec<String> = phase.faults().iter().filter_map(&name).collect();
         let longest = duration::format(phase.longest());
         (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))

@@ -14,8 +14,8 @@ use crate::analysis::Summary;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::DemoArguments;
-use crate::plan::Request;
 use crate::report::demo::{DemoRow, page, table};
+use crate::spec::RunRequest;
 use crate::store::write_atomically;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -214,12 +214,12 @@ fn chosen(names: &[String], all: bool) -> Result<Vec<&'static Mode>, String> {
 fn child_run(mode: &Mode, seed: u64, results: &Path) -> ChildRun {
     ChildRun {
         name: mode.name.into(),
-        request: Request {
+        request: RunRequest {
             workload: mode.workload.into(),
             target: "reference".into(),
             set: vec![format!("mode={}", mode.name)],
             seed: Some(seed),
-            ..Request::default()
+            ..RunRequest::default()
         },
         expect: Vec::new(),
         results: results.join("demo").join(mode.name),

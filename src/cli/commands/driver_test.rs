@@ -13,10 +13,10 @@ use crate::backend::cluster::{Reporting, RunningCluster};
 use crate::backend::doctor::{Check, render};
 use crate::cli::DriverTestArguments;
 use crate::faults::Needs;
-use crate::plan::Target;
-use crate::plan::drivers::{self, NewTables};
 use crate::run::driver_test::{Subject, failed};
 use crate::sandbox::{self, Inside, Network, Side};
+use crate::spec::TargetSpec;
+use crate::spec::drivers::{self, NewTables};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
@@ -41,7 +41,7 @@ pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
 }
 
 /// Tests and says what was found. The logs are kept if anything is wrong.
-fn test(inside: Option<&Inside>, target: &Target, json: bool) -> Exit {
+fn test(inside: Option<&Inside>, target: &TargetSpec, json: bool) -> Exit {
     let folder = match tempfile::Builder::new().prefix("splitbrain-driver-test-").tempdir() {
         Ok(folder) => folder,
         Err(error) => return refuse(format!("cannot create a temporary directory: {error}")),
@@ -76,7 +76,7 @@ fn say(checks: &[Check], json: bool) -> Exit {
 
 async fn checks(
     inside: Option<&Inside>,
-    target: &Target,
+    target: &TargetSpec,
     folder: &Path,
 ) -> Result<Vec<Check>, String> {
     let driver = drivers::driver(target)?;

@@ -9,8 +9,8 @@ use super::{fault, runtime};
 use crate::backend::attach::{clear_marks, keeper, machines, mend_host};
 use crate::backend::sweeper;
 use crate::cli::HealArguments;
-use crate::plan::Target;
 use crate::sandbox::heal_memory_groups;
+use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
 
 pub fn heal(arguments: &HealArguments) -> Exit {
@@ -46,7 +46,9 @@ pub fn heal(arguments: &HealArguments) -> Exit {
 }
 
 /// The name of every machine and what was done there.
-async fn heal_cluster(target: &Target) -> Vec<Result<(String, Vec<String>), keeper::KeeperError>> {
+async fn heal_cluster(
+    target: &TargetSpec,
+) -> Vec<Result<(String, Vec<String>), keeper::KeeperError>> {
     let mut healed = Vec::new();
     for machine in machines(target).await {
         healed.push(match machine {

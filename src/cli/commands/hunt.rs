@@ -22,8 +22,9 @@ use crate::campaign::hunt::{
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::{HuntArguments, HuntOptions};
 use crate::faults::admin::ADMIN;
+use crate::plan::load_target;
 use crate::plan::search_space::{HuntInput, SearchSpace, load_for_hunt};
-use crate::plan::{Plan, Request, load_target, quoted};
+use crate::spec::{RunRequest, RunSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text::{count, plain};
@@ -63,11 +64,11 @@ fn hunted(arguments: &HuntArguments, options: &HuntOptions) -> Result<Exit, Exit
     let input_copy = OnceCell::<String>::new();
     let request = || {
         let workload = input_copy.get().unwrap_or(&asked.workload).clone();
-        Request { workload, ..asked.request(asked.seed) }
+        RunRequest { workload, ..asked.request(asked.seed) }
     };
     let reload = |stress: &[String]| with_stress(request(), stress);
     // A planned hunt runs on other machines.
-    let host = |plan: &Plan| if is_planned { None } else { missing_here(plan, &asked.target) };
+    let host = |plan: &RunSpec| if is_planned { None } else { missing_here(plan, &asked.target) };
     let explorer = || match &input {
         HuntInput::Open(space) => Some(Explorer::new(space, &reload, &host, &asked.exclude)),
         HuntInput::Scheduled(_) => None,
@@ -133,7 +134,7 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
     Ok(input)
 }
 
-fn subject(Plan { request, target, .. }: &Plan) -> Subject {
+fn subject(RunSpec { request, target, .. }: &RunSpec) -> Subject {
     let defaults = with_registry(|registry| Ok(load_target(&request.target, &[], registry).ok()));
     let defaults = defaults.ok().flatten().map(|target| target.settings).unwrap_or_default();
     let mut settings = target.settings.clone();
@@ -143,7 +144,7 @@ fn subject(Plan { request, target, .. }: &Plan) -> Subject {
     Subject { target: file.unwrap_or_else(|| request.target.clone()), settings }
 }
 
-fn with_stress(mut request: Request, stress: &[String]) -> Option<SearchSpace> {
+fn with_stress(mut request: RunRequest, stress: &[String]) -> Option<SearchSpace> {
     request.set.extend_from_slice(stress);
     match with_registry(|registry| Ok(load_for_hunt(&request, registry))).ok()?.ok()? {
         HuntInput::Open(space) => Some(*space),
@@ -152,7 +153,7 @@ fn with_stress(mut request: Request, stress: &[String]) -> Option<SearchSpace> {
 }
 
 /// What this host lacks for the faults of a plan, in one line.
-fn missing_here(plan: &Plan, target: &str) -> Option<String> {
+fn missing_here(plan: &RunSpec, target: &str) -> Option<String> {
     let needs_tools =
         plan.workload.needs().members || plan.workload.faults().any(|it| it.fault == ADMIN.name);
     let missing = missing_programs(&plan.target).first().filter(|_| needs_tools).map(|need| {

@@ -16,10 +16,11 @@ use crate::backend::access::docker;
 use crate::cli::{PlanArguments, RunOptions};
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
-    Able, Mistakes, Need, OWN_TARGETS, Plan, Registry, Request, SectionMistake, Target, TargetRef,
-    load_needs, load_target, load_with_command, quoted,
+    Able, Mistakes, OWN_TARGETS, Registry, SectionMistake, TargetRef, load_needs, load_target,
+    load_with_command,
 };
 use crate::sandbox::MemoryGroups;
+use crate::spec::{Need, RunRequest, RunSpec, TargetSpec, quoted};
 use crate::support::engine;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
@@ -27,7 +28,7 @@ use crate::workload::sql::SQL;
 
 /// What is to be run.
 pub struct Planned {
-    pub plan: Plan,
+    pub plan: RunSpec,
     /// The names of the cuts of the recorded run that this one repeats.
     pub cut_before: Vec<String>,
 }
@@ -47,7 +48,7 @@ pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<P
             "`{name}` is a target, not a workload. Try `register --target {name}`"
         )));
     }
-    let request = Request {
+    let request = RunRequest {
         workload: arguments.workload.clone(),
         target: arguments.target.clone().unwrap_or_default(),
         set: arguments.set.clone(),
@@ -73,12 +74,12 @@ impl Planned {
 }
 
 /// A target with these settings; what does not fit has been said on standard error.
-pub fn target(target: &str, set: &[String]) -> Result<Target, Exit> {
+pub fn target(target: &str, set: &[String]) -> Result<TargetSpec, Exit> {
     with_registry(|registry| load_target(target, set, registry))
 }
 
 /// A cluster that runs already; what does not fit has been said on standard error.
-pub fn attached_target(file: &str) -> Result<Target, Exit> {
+pub fn attached_target(file: &str) -> Result<TargetSpec, Exit> {
     let target = target(file, &[])?;
     if target.is_attached() {
         return Ok(target);
@@ -162,7 +163,7 @@ fn native_types(driver: &dyn Driver) -> Vec<String> {
 
 /// Refuses a target whose programs are not installed, and says how they are. `written` is how the
 /// user names it.
-pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
+pub fn programs_present(target: &TargetSpec, written: &str) -> Result<(), Exit> {
     let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
     if missing.is_empty() {
         return Ok(());
@@ -180,7 +181,7 @@ pub fn programs_present(target: &Target, written: &str) -> Result<(), Exit> {
 
 /// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
 /// outside of the sandbox is returned.
-pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
+pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, Exit> {
     if let Some(reason) = host_rejection(plan) {
         return Err(refuse(reason));
     }
@@ -188,7 +189,7 @@ pub fn faults_possible(plan: &Plan) -> Result<Option<MemoryGroups>, Exit> {
 }
 
 /// Creates the cgroups for memory pressure, if the plan has any.
-pub(super) fn memory_groups(plan: &Plan) -> Result<Option<MemoryGroups>, String> {
+pub(super) fn memory_groups(plan: &RunSpec) -> Result<Option<MemoryGroups>, String> {
     let needs = plan.workload.needs();
     let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
     groups.transpose().map_err(|reason| {
@@ -201,7 +202,7 @@ pub(super) fn memory_groups(plan: &Plan) -> Result<Option<MemoryGroups>, String>
 }
 
 /// Why this host cannot inject the plan's link, clock or disk faults, if it cannot.
-pub fn host_rejection(plan: &Plan) -> Option<String> {
+pub fn host_rejection(plan: &RunSpec) -> Option<String> {
     let needs = plan.workload.needs();
     if needs.links && plan.target.is_attached() {
         return no_attached_links();
@@ -225,6 +226,6 @@ pub fn no_attached_links() -> Option<String> {
 }
 
 /// What the target needs and this machine does not have.
-pub fn missing_programs(target: &Target) -> Vec<&Need> {
+pub fn missing_programs(target: &TargetSpec) -> Vec<&Need> {
     target.needs.iter().filter(|need| !is_found(need)).collect()
 }

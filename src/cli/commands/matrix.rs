@@ -15,7 +15,7 @@ use crate::campaign::interrupt::Interrupt;
 use crate::campaign::matrix::report::{self, Positions};
 use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
 use crate::cli::MatrixArguments;
-use crate::plan::Plan;
+use crate::spec::RunSpec;
 use crate::store::write_atomically;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
@@ -81,12 +81,12 @@ pub fn matrix(arguments: &MatrixArguments) -> Exit {
 
 /// Whether it is a built-in target that no machine can start: it lends its requests to clusters that
 /// run already.
-fn is_lent(plan: &Plan) -> bool {
+fn is_lent(plan: &RunSpec) -> bool {
     plan.target.is_attached() && splitbrain_targets::target(&plan.request.target).is_some()
 }
 
 /// What keeps a plan from being run on this machine.
-fn missing(plan: &Plan) -> Vec<String> {
+fn missing(plan: &RunSpec) -> Vec<String> {
     if is_lent(plan) {
         let name = &plan.target.name;
         return vec![format!(

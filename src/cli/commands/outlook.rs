@@ -2,7 +2,8 @@
 
 use crate::faults::partition::{Cut, CutError, are_apart, union};
 use crate::faults::{FaultSpec, Roles};
-use crate::plan::{Check, Phase, Plan, Target, cap_phases, enough, fail_fast, login};
+use crate::plan::{enough, fail_fast, login};
+use crate::spec::{Check, PhaseSpec, RunSpec, TargetSpec, cap_phases};
 use crate::support::duration;
 
 /// Why a partition that leaves a path between all nodes gives no CAP verdict.
@@ -10,12 +11,12 @@ pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
 
 /// One line for each thing to know before the run: how the workload was adapted, the risks for an
 /// attached cluster, and what prevents a verdict.
-pub fn outlook(plan: &Plan) -> Vec<String> {
+pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let mut lines: Vec<String> =
         plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
     lines.extend(fail_fast::note(plan).map(|note| format!("note: {note}")));
     let phases = &plan.workload.phases;
-    let partitions: Vec<&Phase> = phases.iter().filter(|it| it.has_partition()).collect();
+    let partitions: Vec<&PhaseSpec> = phases.iter().filter(|it| it.has_partition()).collect();
     if plan.target.is_attached()
         && let Some(longest) = partitions.iter().map(|phase| phase.longest()).max()
     {
@@ -31,10 +32,10 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
         ));
     }
     lines.extend(enough::warning(plan).map(|warning| format!("warning: {warning}")));
-    if plan.command().is_some() && !phases.iter().any(Phase::is_fault) {
+    if plan.command().is_some() && !phases.iter().any(PhaseSpec::is_fault) {
         lines.push("warning: `command` cannot pass: the workload has no fault".into());
     }
-    let judged: Vec<&Phase> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
+    let judged: Vec<&PhaseSpec> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
     if !judged.is_empty() && !plan.workload.is_of_promise() && !plan.workload.checks.is_empty() {
         let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
@@ -51,7 +52,7 @@ pub fn outlook(plan: &Plan) -> Vec<String> {
 }
 
 /// Each reason continues the sentence "no CP or AP verdict is possible".
-fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
+fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     let joined = partitions.iter().filter_map(|phase| without_sides(plan, phase));
     let mut reasons: Vec<String> =
         joined.map(|Cut { name, .. }| format!(" for `{name}`: {NO_SIDES}")).collect();
@@ -77,7 +78,7 @@ fn why_no_verdict(plan: &Plan, partitions: &[&Phase]) -> Vec<String> {
 }
 
 /// The partition of a phase, if it does not split the cluster into separate sides.
-pub fn without_sides(plan: &Plan, phase: &Phase) -> Option<Cut> {
+pub fn without_sides(plan: &RunSpec, phase: &PhaseSpec) -> Option<Cut> {
     let nodes = plan.target.node_names();
     let partitions = phase.faults().into_iter().filter(|fault| fault.is_cap_partition(&nodes));
     let cuts = partitions.map(|fault| likely_cut(&plan.target, &fault));
@@ -86,7 +87,7 @@ pub fn without_sides(plan: &Plan, phase: &Phase) -> Option<Cut> {
 }
 
 /// The links that a partition blocks. If they depend on the leader, a leader is assumed.
-pub fn likely_cut(target: &Target, partition: &FaultSpec) -> Result<Cut, CutError> {
+pub fn likely_cut(target: &TargetSpec, partition: &FaultSpec) -> Result<Cut, CutError> {
     let names = target.node_names();
     // Of a replica this is the second that was drawn, so that the first is isolated.
     let primary = partition.drawn.last().or(names.first()).cloned();

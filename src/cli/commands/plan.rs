@@ -10,8 +10,8 @@ use crate::faults::FaultSpec;
 use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
 use crate::plan::printed::printed;
-use crate::plan::{Partition, Phase, Plan};
 use crate::sandbox::Family;
+use crate::spec::{Partition, PhaseSpec, RunSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -41,7 +41,7 @@ pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
 }
 
 /// The rules of a phase, partition by partition.
-fn exact_rules(plan: &Plan, phase: &Phase) -> String {
+fn exact_rules(plan: &RunSpec, phase: &PhaseSpec) -> String {
     let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
     let rules = partitions.map(|fault| rules_of(plan, &fault));
     let note = outlook::without_sides(plan, phase)
@@ -51,7 +51,7 @@ fn exact_rules(plan: &Plan, phase: &Phase) -> String {
 
 /// The rules of a partition, as each host's `iptables-restore` gets them. If they depend on the leader,
 /// one is assumed and named.
-fn rules_of(plan: &Plan, partition: &FaultSpec) -> String {
+fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
     let cut = match outlook::likely_cut(&plan.target, partition) {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),

@@ -6,8 +6,8 @@ use super::run::print_summary;
 use super::{audit, fault, refuse};
 use crate::campaign::audit::Scorecard;
 use crate::cli::ReportArguments;
-use crate::plan::expect;
 use crate::report::conclude::conclude;
+use crate::spec::expect;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 

@@ -9,9 +9,10 @@ use super::run::{play, say};
 use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{PlanArguments, RunArguments, UpArguments};
-use crate::plan::{Mistakes, Plan, Request, load, load_admin_operations, quoted};
+use crate::plan::{Mistakes, load, load_admin_operations};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
+use crate::spec::{RunRequest, RunSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen;
 
@@ -27,17 +28,17 @@ pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
 fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
     let target = arguments.source.target(arguments.target.as_deref());
-    let request = Request {
+    let request = RunRequest {
         workload: arguments.workload.clone().unwrap_or_else(|| WORKLOAD.into()),
         target: target.unwrap_or_else(|| default_target.into()),
         set: arguments.set.clone(),
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
-        ..Request::default()
+        ..RunRequest::default()
     };
     let plan = prepared(&request, arguments)?;
     let run = run_arguments(&request, arguments);
     let planner: Planner = Arc::new(move |faults, seed| {
-        let request = Request { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
+        let request = RunRequest { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
         try_load(&request).map_err(Rejection::from)
     });
     let is_json = arguments.json;
@@ -55,7 +56,7 @@ fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
 
 /// A plan with an example of every fault that the target and this host support, so that the cluster is
 /// started with all that they need.
-fn prepared(request: &Request, arguments: &UpArguments) -> Result<Plan, Exit> {
+fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Exit> {
     let mut request = request.clone();
     request.fault = match arguments.allow.is_empty() {
         true => vec![ANY_FAULT.into()],
@@ -91,15 +92,15 @@ fn prepared(request: &Request, arguments: &UpArguments) -> Result<Plan, Exit> {
     Ok(plan)
 }
 
-fn missing(plan: &Plan) -> usize {
+fn missing(plan: &RunSpec) -> usize {
     super::loading::missing_programs(&plan.target).len()
 }
 
-fn try_load(request: &Request) -> Result<Plan, Mistakes> {
+fn try_load(request: &RunRequest) -> Result<RunSpec, Mistakes> {
     with_registry(|registry| Ok(load(request, registry))).expect("the closure does not fail")
 }
 
-fn run_arguments(request: &Request, arguments: &UpArguments) -> RunArguments {
+fn run_arguments(request: &RunRequest, arguments: &UpArguments) -> RunArguments {
     RunArguments {
         plan: PlanArguments {
             workload: request.workload.clone(),

@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::analysis::RunData;
-use crate::plan::{Plan, Site, Target};
+use crate::spec::{RunSpec, Site, TargetSpec};
 use crate::workload::sql::Script;
 
 /// Fields of a [`Target`] that are listed in another form, or that do not affect a run.
@@ -88,7 +88,7 @@ impl Inputs {
         self.0.extend(fields.map(|(name, value)| (source, name.replace('_', "-"), value)));
     }
 
-    fn add_workload(&mut self, plan: &Plan) {
+    fn add_workload(&mut self, plan: &RunSpec) {
         let (workload, extras) = (&plan.workload, plan.target.extras());
         self.add_fields(Source::Workload, json(workload.as_written()), &["name"]);
         // Its wording is only a headline, but without one the CAP verdict decides.
@@ -120,7 +120,7 @@ impl Inputs {
         }
     }
 
-    fn add_recipe(&mut self, target: &Target) {
+    fn add_recipe(&mut self, target: &TargetSpec) {
         self.add_fields(Source::Recipe, portable(target, target), &NOT_OF_THE_RECIPE);
         self.add(Source::Recipe, "driver section", portable(target, target.driver_section()));
         let addresses = target.nodes.iter().map(|node| format!("{}={}", node.name, node.address()));
@@ -150,7 +150,7 @@ fn json(value: impl Serialize) -> Value {
 }
 
 /// With `{target-dir}` for the target's directory, so that two checkouts of one file are equal.
-fn portable(target: &Target, value: impl Serialize) -> Value {
+fn portable(target: &TargetSpec, value: impl Serialize) -> Value {
     let value = json(value);
     let folder = target.folder.as_deref().filter(|it| it.parent().is_some());
     let Some(folder) = folder.and_then(|it| it.to_str()) else { return value };
@@ -175,7 +175,7 @@ fn words(value: &Value) -> String {
 mod tests {
     use super::*;
     use crate::analysis::synthetic;
-    use crate::plan::command::UserCommand;
+    use crate::spec::command::UserCommand;
     use crate::workload::sql::script::{Step, Text, Transaction};
 
     fn with_sql(run: &mut RunData, sql: &str, line: usize) {

@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::analysis::Status::{self, Fail, Pass, Unknown};
-use crate::plan::{expect, stored};
+use crate::plan::stored;
 use crate::report::terminal::terminal;
+use crate::spec::expect;
 use crate::support::screen::Screen;
 
 const SECOND: u64 = 1_000_000_000;
@@ -41,7 +42,7 @@ struct Recording {
 }
 
 impl Recording {
-    fn plan(self) -> Plan {
+    fn plan(self) -> RunSpec {
         let partitions =
             if self.apart.is_empty() { json!([]) } else { json!([{"isolate-node": "n3"}]) };
         let options = self.fired.map_or(json!({}), |_| json!({"when": {"event": "new-leader"}}));

@@ -31,7 +31,7 @@ use super::enough::Seen;
 use super::pace::Pace;
 use super::record::Recorder;
 use super::recovery::Response;
-use crate::plan::Workload;
+use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::{DataType, Objects};
@@ -43,7 +43,7 @@ pub struct Shared {
     /// Of registers, with which it is seen whether a node answers at all.
     pub registers: Arc<dyn Driver>,
     pub cluster: Cluster,
-    pub workload: Workload,
+    pub workload: WorkloadSpec,
     pub seed: u64,
     pub clock: Clock,
     pub objects: Objects,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
-use crate::plan::{NodePlan, Phase, Plan};
+use crate::spec::{NodeSpec, PhaseSpec, RunSpec};
 use crate::store::RunFolder;
 
 const PROXIES: [&str; 6] =
@@ -14,14 +14,14 @@ const PROXIES: [&str; 6] =
 
 /// `usual_port` is the driver's, for nodes that have none of their own.
 pub fn variables(
-    plan: &Plan,
+    plan: &RunSpec,
     usual_port: Option<u16>,
     leader: Option<Name>,
     folder: &RunFolder,
 ) -> Vec<(String, OsString)> {
     let nodes = &plan.target.nodes;
     let phases = plan.workload.phases.iter().filter(|phase| !phase.is_settle());
-    let seconds = phases.map(Phase::length).sum::<Duration>().as_secs_f64().ceil();
+    let seconds = phases.map(PhaseSpec::length).sum::<Duration>().as_secs_f64().ceil();
     let mut ours = of_nodes(nodes, usual_port, leader);
     ours.push(("DURATION".into(), seconds.to_string()));
     let ours = ours.into_iter().map(|(name, value)| (name, value.into()));
@@ -47,12 +47,12 @@ pub fn variables(
 
 /// The names lack their prefix.
 fn of_nodes(
-    nodes: &[NodePlan],
+    nodes: &[NodeSpec],
     usual_port: Option<u16>,
     leader: Option<Name>,
 ) -> Vec<(String, String)> {
-    let nodes: Vec<NodePlan> =
-        nodes.iter().map(|it| NodePlan { port: it.port.or(usual_port), ..it.clone() }).collect();
+    let nodes: Vec<NodeSpec> =
+        nodes.iter().map(|it| NodeSpec { port: it.port.or(usual_port), ..it.clone() }).collect();
     let variable = |name: &str| -> String {
         name.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_uppercase()
     };
@@ -64,10 +64,10 @@ fn of_nodes(
         variables.extend(node.port.map(|port| (format!("{name}_PORT"), port.to_string())));
         variables.push((name, node.address()));
     }
-    let list = |of: fn(&NodePlan) -> String| nodes.iter().map(of).collect::<Vec<_>>().join(",");
+    let list = |of: fn(&NodeSpec) -> String| nodes.iter().map(of).collect::<Vec<_>>().join(",");
     variables.push(("NODES".into(), list(|node| node.name.to_string())));
     variables.push(("HOSTS".into(), list(|node| node.ip.to_string())));
-    variables.push(("ADDRESSES".into(), list(NodePlan::address)));
+    variables.push(("ADDRESSES".into(), list(NodeSpec::address)));
     variables
 }
 
@@ -76,11 +76,11 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::plan::Site;
+    use crate::spec::Site;
 
     #[test]
     fn every_node_and_the_leader_have_an_address() {
-        let node = |name: &str, last: u8, port| NodePlan {
+        let node = |name: &str, last: u8, port| NodeSpec {
             name: name.into(),
             ip: [127, 0, 0, last].into(),
             port,

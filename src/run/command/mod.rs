@@ -25,9 +25,9 @@ use splitbrain_checkers::history::{Name, Time};
 
 use super::live::fail_fast::{FailFast, Stopper};
 use super::session::Session;
-use crate::plan::command::{OVERTIME, Timeout, UserCommand};
-use crate::plan::{Plan, drivers};
 use crate::sandbox::NodeEntry;
+use crate::spec::command::{OVERTIME, Timeout, UserCommand};
+use crate::spec::{RunSpec, drivers};
 use crate::store::RunFolder;
 use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLog, Stream};
 use crate::support::clock::Clock;
@@ -51,7 +51,7 @@ pub(super) struct RunningCommand {
 impl RunningCommand {
     /// Starts the plan's command, if it has one. `entry` leads to its host in the sandbox.
     pub async fn start(
-        plan: &Plan,
+        plan: &RunSpec,
         session: &Session,
         entry: Option<NodeEntry>,
         fail_fast: &FailFast,

@@ -26,7 +26,7 @@ use super::session::Session;
 use super::timeline::Timeline;
 use super::{Run, no_thread, or_crash, stopped};
 use crate::backend::Backend;
-use crate::plan::{Phase, Plan, drivers};
+use crate::spec::{PhaseSpec, RunSpec, drivers};
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use ports::Forward;
@@ -42,7 +42,7 @@ const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 const LONGEST_REQUEST: u64 = 1 << 20;
 
 /// Plans the run's workload with these faults at once and this seed.
-pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<Plan, Rejection> + Send + Sync>;
+pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<RunSpec, Rejection> + Send + Sync>;
 
 /// The sockets of `splitbrain up`, bound on the host.
 pub struct Console {
@@ -65,7 +65,7 @@ impl Console {
     /// # Errors
     /// If a port is taken.
     pub fn open(
-        plan: &Plan,
+        plan: &RunSpec,
         first_port: Option<u16>,
         web: Option<Web>,
         planner: Planner,
@@ -91,7 +91,11 @@ impl Console {
         Ok(Console { listener, socket_name, forwards, addresses, web, planner, announce })
     }
 
-    pub(super) fn forward(&self, plan: &Plan, backend: &dyn Backend) -> Result<(), HarnessFault> {
+    pub(super) fn forward(
+        &self,
+        plan: &RunSpec,
+        backend: &dyn Backend,
+    ) -> Result<(), HarnessFault> {
         let nodes = plan.target.nodes.iter().zip(&self.addresses);
         let nodes = nodes.filter(|(_, address)| address.is_some());
         for ((node, _), forward) in nodes.zip(&self.forwards) {
@@ -122,8 +126,8 @@ impl Console {
         served?;
         service.revert_all().await?;
         let mut ending = run.plan.clone();
-        ending.workload.phases.retain(Phase::is_settle);
-        ending.workload.phases.insert(0, Phase::Healthy { length: RECOVERY });
+        ending.workload.phases.retain(PhaseSpec::is_settle);
+        ending.workload.phases.insert(0, PhaseSpec::Healthy { length: RECOVERY });
         // Ctrl-C is the normal end here. Only a crash cuts the final reads short.
         let has_crashed = run.monitor.first_crash().is_some();
         let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));

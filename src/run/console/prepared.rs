@@ -3,10 +3,15 @@
 use serde_json::Value;
 
 use crate::faults::{FaultSpec, RecoveredBy, Timing};
-use crate::plan::Plan;
+use crate::spec::RunSpec;
 
 /// Why the only fault of `wanted` cannot be injected into the cluster that `running` started.
-pub fn rejection(running: &Plan, wanted: &Plan, spec: &FaultSpec, text: &str) -> Option<String> {
+pub fn rejection(
+    running: &RunSpec,
+    wanted: &RunSpec,
+    spec: &FaultSpec,
+    text: &str,
+) -> Option<String> {
     if (Timing { lasts: Default::default(), ..spec.timing.clone() }) != Timing::default() {
         return Some(
             "`inject` does not support `from`, `rolling`, `when` or `until`. Use a workload and \
@@ -14,12 +19,12 @@ pub fn rejection(running: &Plan, wanted: &Plan, spec: &FaultSpec, text: &str) ->
                 .into(),
         );
     }
-    let needs = |plan: &Plan| {
+    let needs = |plan: &RunSpec| {
         let it = plan.workload.needs();
         [it.clock, it.disk, it.links, it.memory, it.members, plan.names_clients()]
     };
     let lacks = needs(wanted).into_iter().zip(needs(running)).any(|(wanted, has)| wanted && !has);
-    let extras = |plan: &Plan| serde_json::to_value(plan.target.extras()).unwrap_or_default();
+    let extras = |plan: &RunSpec| serde_json::to_value(plan.target.extras()).unwrap_or_default();
     // An existing cluster's supervisors are found, and consent is asked, before the run.
     let is_supervised =
         spec.kind().is_some_and(|kind| matches!(kind.recovered_by(), RecoveredBy::Supervisor(_)));
@@ -27,7 +32,7 @@ pub fn rejection(running: &Plan, wanted: &Plan, spec: &FaultSpec, text: &str) ->
         && is_supervised
         && !running.workload.faults().any(|allowed| allowed.fault == spec.fault);
     (lacks || is_unannounced || !contains(&extras(running), &extras(wanted))).then(|| {
-        let text = crate::plan::quoted(text);
+        let text = crate::spec::quoted(text);
         format!("the cluster was not started for this fault. Start it with `up --allow {text}`")
     })
 }

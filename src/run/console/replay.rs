@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Time;
 
 use crate::faults::FaultSpec;
-use crate::plan::Phase;
+use crate::spec::PhaseSpec;
 
 /// Lengths are rounded to this, and are at least this.
 const STEP: Duration = Duration::from_millis(100);
@@ -19,7 +19,7 @@ pub struct Injected {
 }
 
 /// The phases from `start` to `end`. Faults that overlap share a phase.
-pub fn phases(faults: &[Injected], start: Time, end: Time) -> Vec<Phase> {
+pub fn phases(faults: &[Injected], start: Time, end: Time) -> Vec<PhaseSpec> {
     let mut faults: Vec<&Injected> = faults.iter().collect();
     faults.sort_by_key(|fault| fault.from);
     let (mut phases, mut now, mut rest) = (Vec::new(), start, &faults[..]);
@@ -28,15 +28,15 @@ pub fn phases(faults: &[Injected], start: Time, end: Time) -> Vec<Phase> {
         while let Some(next) = rest.get(count).filter(|next| next.from < to) {
             (to, count) = (to.max(next.to), count + 1);
         }
-        phases.push(Phase::Healthy { length: rounded(first.from.since(now)).max(STEP) });
+        phases.push(PhaseSpec::Healthy { length: rounded(first.from.since(now)).max(STEP) });
         phases.push(overlapping(&rest[..count], first.from, to));
         (now, rest) = (to, &rest[count..]);
     }
-    phases.push(Phase::Healthy { length: rounded(end.since(now)).max(STEP) });
+    phases.push(PhaseSpec::Healthy { length: rounded(end.since(now)).max(STEP) });
     phases
 }
 
-fn overlapping(faults: &[&Injected], from: Time, to: Time) -> Phase {
+fn overlapping(faults: &[&Injected], from: Time, to: Time) -> PhaseSpec {
     let offset = |time: Time| rounded(time.since(from));
     let last_start = faults.iter().map(|fault| offset(fault.from)).max().unwrap_or_default();
     let length = offset(to).max(last_start + STEP);
@@ -49,7 +49,7 @@ fn overlapping(faults: &[&Injected], from: Time, to: Time) -> Phase {
         };
         spec
     };
-    Phase::of_faults(faults.iter().map(timed), length)
+    PhaseSpec::of_faults(faults.iter().map(timed), length)
 }
 
 fn rounded(time: Duration) -> Duration {
@@ -60,7 +60,7 @@ fn rounded(time: Duration) -> Duration {
 mod tests {
     use super::*;
     use crate::faults::Choice;
-    use crate::plan::Partition;
+    use crate::spec::Partition;
     use crate::support::duration;
 
     #[test]
@@ -74,7 +74,7 @@ mod tests {
             (FaultSpec::on_nodes("restart", Choice::One), 16_000, 16_010),
         ];
         let faults = faults.map(|(spec, from, to)| Injected { spec, from: at(from), to: at(to) });
-        let words = |phase: &Phase| {
+        let words = |phase: &PhaseSpec| {
             format!("{} {}", duration::format(phase.length()), phase.faults_in_words())
         };
         let phases: Vec<String> =

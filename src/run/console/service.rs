@@ -14,9 +14,10 @@ use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response,
 use super::replay::{self, Injected};
 use super::{Console, RECOVERY, Web, ports, prepared};
 use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
-use crate::plan::{self, Check, Mistakes, Phase, Plan, stored};
+use crate::plan::{self, Mistakes, stored};
 use crate::run::session::Session;
 use crate::run::stopped;
+use crate::spec::{Check, PhaseSpec, RunSpec};
 use crate::store::PLAN;
 use crate::support::error::HarnessFault;
 
@@ -52,7 +53,7 @@ impl From<Mistakes> for Rejection {
 
 pub struct Service<'a> {
     console: &'a Console,
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     session: &'a Session,
     stop: &'a watch::Receiver<bool>,
     start: Time,
@@ -76,7 +77,7 @@ struct Entry {
 impl<'a> Service<'a> {
     pub fn new(
         console: &'a Console,
-        plan: &'a Plan,
+        plan: &'a RunSpec,
         session: &'a Session,
         stop: &'a watch::Receiver<bool>,
     ) -> Service<'a> {
@@ -242,7 +243,7 @@ impl<'a> Service<'a> {
     /// Validates a fault as the planner would, and looks up the roles that it needs.
     async fn prepare(&self, text: &str) -> Result<(FaultSpec, Roles, Resolved), Rejection> {
         let wanted = self.planned(vec![text.into()]).await?;
-        let first = wanted.workload.phases.iter().flat_map(Phase::faults).next();
+        let first = wanted.workload.phases.iter().flat_map(PhaseSpec::faults).next();
         let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
         if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
             return Err(reason.into());
@@ -262,7 +263,7 @@ impl<'a> Service<'a> {
         Ok((spec, roles, resolved.map_err(|error| error.to_string())?))
     }
 
-    async fn planned(&self, faults: Vec<String>) -> Result<Plan, Rejection> {
+    async fn planned(&self, faults: Vec<String>) -> Result<RunSpec, Rejection> {
         self.requests.set(self.requests.get() + 1);
         let seed = self.plan.seed.wrapping_add(self.requests.get());
         let planner = Arc::clone(&self.console.planner);

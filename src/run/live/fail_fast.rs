@@ -12,11 +12,11 @@ use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
 
 use super::{LiveCheck, follow};
-use crate::plan::Plan;
-use crate::plan::fail_fast::{self, MARK};
 use crate::run::record::Entry;
 use crate::run::session::Session;
 use crate::run::stopped;
+use crate::spec::RunSpec;
+use crate::spec::fail_fast::{self, MARK};
 use crate::support::screen::say;
 use crate::support::text;
 
@@ -42,7 +42,7 @@ impl FailFast {
     }
 
     /// Starts the live check if the plan asks for it. Call before the first operation.
-    pub fn start(&self, plan: &Plan, session: &Session) -> io::Result<()> {
+    pub fn start(&self, plan: &RunSpec, session: &Session) -> io::Result<()> {
         if !fail_fast::is_armed(plan) {
             return Ok(());
         }

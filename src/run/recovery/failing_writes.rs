@@ -9,7 +9,7 @@ use splitbrain_checkers::history::{Kind, Name, Time};
 use splitbrain_targets::driver::Request;
 
 use super::{Response, is_conflict};
-use crate::plan::Workload;
+use crate::spec::WorkloadSpec;
 use crate::store::recovery::Stalled;
 use crate::workload::written_keys;
 
@@ -40,7 +40,12 @@ pub struct Completion<'a> {
 }
 
 impl FailingWrites {
-    pub fn observe(&mut self, workload: &Workload, request: &Request, completion: Completion<'_>) {
+    pub fn observe(
+        &mut self,
+        workload: &WorkloadSpec,
+        request: &Request,
+        completion: Completion<'_>,
+    ) {
         let Completion { kind, error, time } = completion;
         let has_failed = error.is_some_and(|error| match Response::of_error(error) {
             Response::Failed(_) => true,
@@ -110,7 +115,8 @@ mod tests {
     fn suspects(data_type: &str, writes: &str) -> Vec<Stalled> {
         let data_type = DataType::find(data_type).unwrap();
         let operations = data_type.functions().map(|f| (f, 1)).collect();
-        let workload = Workload { data_type, operations, ..synthetic::consistent().plan.workload };
+        let workload =
+            WorkloadSpec { data_type, operations, ..synthetic::consistent().plan.workload };
         let mut failing = FailingWrites::default();
         for (time, write) in (0..).zip(writes.split(", ")) {
             let words: Vec<&str> = write.split(' ').collect();

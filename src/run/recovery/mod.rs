@@ -31,7 +31,7 @@ use super::clients::{NodeClients, Probe, ServiceProbe, Shared};
 use super::session::Session;
 use crate::backend::cluster::RunningNode;
 use crate::backend::cluster::monitor::Monitor;
-use crate::plan::{Phase, Plan, Target};
+use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::RunFolder;
 use crate::store::recovery::{Outage, Recovery, Service};
 use crate::support::error::HarnessFault;
@@ -48,19 +48,19 @@ const PAUSE: Duration = Duration::from_millis(250);
 const LAST_PROBES: (Duration, usize) = (Duration::from_secs(5), 3);
 
 /// How long a cluster may take to serve again after a heal.
-pub fn allowance(target: &Target) -> Duration {
+pub fn allowance(target: &TargetSpec) -> Duration {
     2 * target.failover_allowance + BACK_WITHIN
 }
 
 /// How long after a heal TCP may wait to retransmit, on hosts whose settings the run does not control.
-fn tcp_backoff(phases: &[Phase]) -> Duration {
-    let longest = phases.iter().filter(|phase| phase.is_fault()).map(Phase::longest).max();
+fn tcp_backoff(phases: &[PhaseSpec]) -> Duration {
+    let longest = phases.iter().filter(|phase| phase.is_fault()).map(PhaseSpec::longest).max();
     longest.unwrap_or_default().clamp(BACK_WITHIN, TCP_RTO_MAX)
 }
 
 /// Probes the services that the workload does not use. Clients that are routed to the leader cannot see a
 /// follower that never rejoins. Call before the first fault.
-pub async fn observe_baseline(plan: &Plan, session: &Session) {
+pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
     let (workload, prober) = (&plan.workload, Prober::of(&plan.target, session));
     if plan.target.is_attached() {
         return;
@@ -72,7 +72,7 @@ pub async fn observe_baseline(plan: &Plan, session: &Session) {
     }
     // An external driver needs to know replica reads only for `settle`.
     let is_supported =
-        plan.target.driver != "external" || workload.phases.iter().any(Phase::is_settle);
+        plan.target.driver != "external" || workload.phases.iter().any(PhaseSpec::is_settle);
     if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
         let each = session.nodes.iter().map(|node| (node.clone(), Service::ReplicaReads));
         prober.probe(each.collect(), &[], None).await;
@@ -83,7 +83,7 @@ pub async fn observe_baseline(plan: &Plan, session: &Session) {
 ///
 /// # Errors
 /// If the record cannot be written.
-pub async fn confirm(target: &Target, session: &Session) -> Result<bool, HarnessFault> {
+pub async fn confirm(target: &TargetSpec, session: &Session) -> Result<bool, HarnessFault> {
     restarts::confirm(session).await;
     let is_decided = session.monitor.first_crash().is_some()
         || session.nodes.iter().any(|node| restarts::is_given_up(&session.monitor, node));
@@ -97,7 +97,7 @@ pub async fn confirm(target: &Target, session: &Session) -> Result<bool, Harness
 
 /// Sends the probes of a run.
 pub(super) struct Prober<'a> {
-    pub target: &'a Target,
+    pub target: &'a TargetSpec,
     pub shared: &'a Shared,
     pub clients: &'a [NodeClients],
     /// Empty for an attached cluster.
@@ -118,7 +118,7 @@ pub(super) struct Patience {
 }
 
 impl<'a> Prober<'a> {
-    fn of(target: &'a Target, session: &'a Session) -> Prober<'a> {
+    fn of(target: &'a TargetSpec, session: &'a Session) -> Prober<'a> {
         let Session { shared, clients, handles, monitor, heart, folder, .. } = session;
         // A lock whose release was lost stays taken until its lease expires.
         let lease = shared.workload.data_type.is_held().then(|| shared.cluster.lock_lease());

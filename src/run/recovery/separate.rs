@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
 
-use crate::plan::{Target, drivers};
+use crate::spec::{TargetSpec, drivers};
 
 pub struct Separate {
     driver: Arc<dyn Driver>,
@@ -17,7 +17,7 @@ pub struct Separate {
 
 impl Separate {
     /// `None` for SQL, whose clients share nothing, and for Maelstrom, whose client IDs must be unique.
-    pub fn start(target: &Target, cluster: &Cluster) -> Option<Arc<dyn Driver>> {
+    pub fn start(target: &TargetSpec, cluster: &Cluster) -> Option<Arc<dyn Driver>> {
         if target.extras().sql.is_some() || target.is_maelstrom() {
             return None;
         }

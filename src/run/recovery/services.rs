@@ -15,7 +15,7 @@ use splitbrain_targets::driver::Request;
 
 use super::failing_writes::{Completion, FailingWrites};
 use crate::analysis::baseline;
-use crate::plan::Workload;
+use crate::spec::WorkloadSpec;
 use crate::store::node_logs::pattern;
 use crate::store::recovery::{Extent, Outage, Service, Stalled};
 use crate::workload;
@@ -146,7 +146,7 @@ impl Services {
     /// Records a write of the workload for its keys and its kind.
     pub fn observe_write(
         &self,
-        workload: &Workload,
+        workload: &WorkloadSpec,
         request: &Request,
         completion: Completion<'_>,
     ) {

@@ -18,11 +18,12 @@ use super::store::{Store, StoreDriver};
 use super::{Fault, Sabotage};
 use crate::analysis::{RunData, judge_run};
 use crate::backend::cluster::monitor::Monitor;
-use crate::plan::{self, Able, Check, Phase, Plan, Registry, Request, drivers};
+use crate::plan::{self, Able, Registry};
 use crate::run::clients::{NodeClients, Shared, Tally};
 use crate::run::final_reads::final_reads;
 use crate::run::record::{Entry, Recorder};
 use crate::run::recovery::{Patience, Prober};
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, drivers};
 use crate::store::RunFolder;
 use crate::store::exits::{Exit, Exits};
 use crate::store::recovery::Recovery;
@@ -45,7 +46,7 @@ ready: { command: echo up, contains: up, within: 1s }
 ";
 
 /// `more`: further lines of the workload file.
-pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> Plan {
+pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("sabotage.yaml");
     let hold = if data_type.is_held() { "hold: 1ms" } else { "" };
@@ -73,7 +74,7 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> Plan {
         find_container: &|_, _| Err("no containers".into()),
     };
     let (workload, target) = (path.to_str().unwrap().into(), "memory".into());
-    let request = Request { workload, target, seed: Some(1), ..Request::default() };
+    let request = RunRequest { workload, target, seed: Some(1), ..RunRequest::default() };
     let mut plan = plan::load(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"));
     // No request is sent during the fault.
     plan.workload.checks.retain(|check| *check != Check::Available);
@@ -81,22 +82,22 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> Plan {
 }
 
 /// Runs the plan against a store that implements `native`, and judges the run.
-pub async fn run(plan: &Plan, native: &'static DataType, sabotage: Sabotage) -> RunData {
+pub async fn run(plan: &RunSpec, native: &'static DataType, sabotage: Sabotage) -> RunData {
     run_and(plan, native, sabotage, |_| {}).await
 }
 
 /// As [`run`]. `tamper` can change the recording before it is judged.
 pub async fn run_and(
-    plan: &Plan,
+    plan: &RunSpec,
     native: &'static DataType,
     sabotage: Sabotage,
     tamper: impl FnOnce(&RunFolder),
 ) -> RunData {
     let mut plan = plan.clone();
     let limit = settle_limit(plan.workload.data_type, sabotage);
-    let settles = matches!(plan.workload.phases.last(), Some(Phase::Settle { .. }));
+    let settles = matches!(plan.workload.phases.last(), Some(PhaseSpec::Settle { .. }));
     if sabotage == Sabotage::FreezesAReplica {
-        *plan.workload.phases.last_mut().unwrap() = Phase::Settle { limit };
+        *plan.workload.phases.last_mut().unwrap() = PhaseSpec::Settle { limit };
     }
     let results = tempfile::tempdir().unwrap();
     let folder = RunFolder::create(results.path(), &plan).unwrap();
@@ -185,7 +186,7 @@ fn record_fault(folder: &RunFolder, kind: &str, [began, heal_commanded, healed]:
 }
 
 async fn shared(
-    plan: &Plan,
+    plan: &RunSpec,
     folder: &RunFolder,
     store: &Arc<Store>,
     native: &DataType,

@@ -10,8 +10,8 @@ use tokio::time::timeout;
 
 use crate::backend::cluster::RunningNode;
 use crate::faults::admin::Operator;
-use crate::plan::admin::{Commands, SUCCESSOR, takes_successor};
 use crate::run::clients::Shared;
+use crate::spec::admin::{Commands, SUCCESSOR, takes_successor};
 use crate::support::text;
 
 const COMMAND_WITHIN: Duration = Duration::from_secs(60);

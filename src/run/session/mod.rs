@@ -29,7 +29,7 @@ use crate::faults::{
     Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState, Ongoing,
     Resolved, Roles,
 };
-use crate::plan::Plan;
+use crate::spec::RunSpec;
 use crate::store::RunFolder;
 use crate::store::exits::Exit;
 use crate::support::error::HarnessFault;
@@ -74,7 +74,7 @@ struct ActiveFault {
 
 impl Session {
     pub fn new(
-        plan: &Plan,
+        plan: &RunSpec,
         folder: &RunFolder,
         handles: Handles,
         monitor: Arc<Monitor>,

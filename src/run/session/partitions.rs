@@ -7,9 +7,9 @@ use splitbrain_checkers::history::Value;
 
 use super::mark;
 use crate::faults::partition::{Change, Cut};
-use crate::plan::{Clients, Plan};
 use crate::run::clients::Shared;
 use crate::run::enough::Begun;
+use crate::spec::{Clients, RunSpec};
 use crate::store::RunFolder;
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
@@ -25,7 +25,7 @@ pub struct PartitionLog {
 
 impl PartitionLog {
     pub fn new(
-        plan: &Plan,
+        plan: &RunSpec,
         folder: &RunFolder,
         shared: &Arc<Shared>,
         heart: &Arc<Heart>,

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use splitbrain_checkers::convergence::DataType::{Counter, Set};
 use splitbrain_checkers::history::{History, Name, Outcome, Value};
 
-use crate::plan::{Check, Workload};
+use crate::spec::{Check, WorkloadSpec};
 use crate::workload::DataType;
 use crate::workload::audit::{self, Trail};
 
@@ -23,7 +23,7 @@ enum State {
 }
 
 impl Expected {
-    pub fn applies_to(workload: &Workload) -> bool {
+    pub fn applies_to(workload: &WorkloadSpec) -> bool {
         matches!(workload.data_type.copies, Some(Set | Counter))
             && !workload.checks.contains(&Check::Linearizable)
     }

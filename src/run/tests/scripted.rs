@@ -74,7 +74,7 @@ impl Nodes {
             driver: data_type.driver(registers.clone(), &[]),
             registers,
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),
-            workload: Workload { data_type, timeout: PATIENCE, ..closed_loop() },
+            workload: WorkloadSpec { data_type, timeout: PATIENCE, ..closed_loop() },
             seed: 1,
             clock,
             objects: objects("k"),

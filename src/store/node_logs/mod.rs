@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_checkers::history::{Name, Time};
 
-use crate::plan::{Site, Target};
+use crate::spec::{Site, TargetSpec};
 use crate::support::text;
 pub use panic_line::Quote;
 pub use severity::{Severity, pattern};
@@ -42,7 +42,7 @@ pub struct LogFile {
 
 impl LogFile {
     /// Every log of a target, in the order in which the processes start. Attached nodes have none.
-    pub fn all(target: &Target) -> Vec<LogFile> {
+    pub fn all(target: &TargetSpec) -> Vec<LogFile> {
         let mut logs = Vec::new();
         for node in &target.nodes {
             let Site::Sandbox(server) = &node.site else { continue };

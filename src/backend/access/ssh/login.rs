@@ -11,8 +11,8 @@ use openssh::{ControlPersist, Error, KnownHosts, Session, SessionBuilder};
 
 use super::sockets;
 use super::words::command_line;
-use crate::plan::SshHost;
 use crate::sandbox::system_program;
+use crate::spec::SshHost;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Three silent ones end the session.

@@ -21,8 +21,8 @@ use tokio::time::timeout;
 
 use super::rights::refusal;
 use super::{AccessError, Machine, Output, program};
-use crate::plan::SshHost;
 use crate::sandbox::system_program;
+use crate::spec::SshHost;
 
 pub use words::command_line;
 

@@ -26,9 +26,9 @@ use super::follow;
 use super::keeper::Keeper;
 use super::rounds::Rounds;
 use crate::faults::{Heal, Impairer};
-use crate::plan::{NodePlan, Plan};
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Observed, ObservedLink, Probe, ProbeLog, QualityError, Stream};
+use crate::spec::{NodeSpec, RunSpec};
 use crate::support::clock::Clock;
 use client::LinkAgent;
 pub use client::command;
@@ -43,7 +43,7 @@ pub struct AttachedLinks {
 
 /// What an agent is started with.
 struct Cluster {
-    nodes: Vec<NodePlan>,
+    nodes: Vec<NodeSpec>,
     keepers: Arc<Vec<Keeper>>,
     clock: Clock,
     seed: u64,
@@ -60,7 +60,7 @@ impl Cluster {
         // A watchdog is in its node's current network namespace, even while the node is down.
         let watchdogs = try_join_all(self.keepers.iter().map(Keeper::watchdog)).await;
         let watchdogs = watchdogs.map_err(io::Error::other)?;
-        let host = |(index, node): (usize, &NodePlan)| Host {
+        let host = |(index, node): (usize, &NodeSpec)| Host {
             node: node.name.clone(),
             process: watchdogs[index.min(watchdogs.len() - 1)],
             ip: probe_address(index, node),
@@ -77,7 +77,7 @@ impl AttachedLinks {
     /// Starts the link agent and installs the queue rules. Links that go down or come up are written to
     /// `log`. Must be [stopped](AttachedLinks::stop).
     pub async fn start(
-        plan: &Plan,
+        plan: &RunSpec,
         clock: Clock,
         keepers: Arc<Vec<Keeper>>,
         firewall: Arc<Firewall>,
@@ -129,7 +129,7 @@ impl AttachedLinks {
     /// Replaces the agent if a node has a new network namespace, because its sockets are in the old one.
     async fn agent_after(&self, restarts: usize) -> io::Result<Arc<LinkAgent>> {
         let mut current = self.current.lock().await;
-        let has_namespace = |node: &NodePlan| node.site.namespace_process().is_some();
+        let has_namespace = |node: &NodeSpec| node.site.namespace_process().is_some();
         if current.restarts < restarts && self.cluster.nodes.iter().any(has_namespace) {
             current.agent.stop().await;
             *current = Current { agent: self.cluster.start_agent(None).await?, restarts };

@@ -11,8 +11,8 @@ use super::client::command;
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::{Machine, namespace};
 use crate::backend::doctor::{Check, Status};
-use crate::plan::Target;
 use crate::sandbox::{Family, Station, try_queue};
+use crate::spec::TargetSpec;
 
 const MODULES: &str =
     "sudo modprobe -a nfnetlink_queue xt_NFQUEUE xt_mark iptable_mangle ip6table_mangle";
@@ -47,7 +47,7 @@ pub async fn rejection() -> Option<String> {
 }
 
 /// The check of `doctor`. `None` without root privileges, which another check reports.
-pub async fn examine(target: &Target) -> Option<Check> {
+pub async fn examine(target: &TargetSpec) -> Option<Check> {
     const NAME: &str = "link faults";
     if target.is_remote() {
         let fix = "use the sandbox or a cluster on this host for `link`";

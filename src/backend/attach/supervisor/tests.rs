@@ -51,15 +51,15 @@ async fn of_n2(
     machines: &[Arc<dyn Machine>],
     signal: Signal,
 ) -> Result<String, String> {
-    let node = |n: u16| NodePlan {
+    let node = |n: u16| NodeSpec {
         name: format!("n{n}").into(),
         ip: Ipv4Addr::LOCALHOST,
         port: Some(7000 + n),
         site: site.clone(),
     };
     let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
-    let target = Target { nodes, clients, ..synthetic::stale_reads().plan.target };
-    let signals = |node: &NodePlan| if &*node.name == "n2" { vec![signal] } else { Vec::new() };
+    let target = TargetSpec { nodes, clients, ..synthetic::stale_reads().plan.target };
+    let signals = |node: &NodeSpec| if &*node.name == "n2" { vec![signal] } else { Vec::new() };
     let found = find_all(&target, machines, signals).await?;
     assert!(found[0].is_none() && found[2].is_none());
     Ok(found[1].as_ref().expect("n2 has signals").to_string())

@@ -12,9 +12,9 @@ use super::sparkline::{self, Sparkline, sparklines};
 use super::{behaved, remark, summary, uncut_in_words};
 use crate::analysis::{Choice, Scope, Summary};
 use crate::campaign::matrix::{Pacelc, Row, System};
-use crate::plan::Behaviour;
 use crate::report::html::{HtmlError, STYLE};
 use crate::report::labels::State;
+use crate::spec::Behaviour;
 
 const MATRIX_STYLE: &str = concat!(include_str!("map/map.css"), include_str!("matrix.css"));
 

@@ -6,7 +6,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::*;
 use crate::campaign::matrix::sample::{self, row, system, systems};
-use crate::plan::Behaviour;
+use crate::spec::Behaviour;
 
 const FOLDER: &str = "/results";
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use crate::campaign::hunt::Case;
 use crate::cli::commands::loading::with_registry;
 use crate::plan::extras::Extras;
-use crate::plan::{Plan, Registry, in_yaml, load_target, written};
+use crate::plan::{Registry, in_yaml, load_target, written};
+use crate::spec::RunSpec;
 
 /// The target of a hunt, with its settings for each number of nodes.
 pub struct Clusters {
@@ -18,8 +19,8 @@ pub struct Clusters {
 impl Clusters {
     /// The number of nodes can shrink if it is the value of a setting, and a smaller value gives that
     /// many nodes.
-    pub fn of(plan: &Plan, is_drawn: bool) -> Clusters {
-        let Plan { request, target, .. } = plan;
+    pub fn of(plan: &RunSpec, is_drawn: bool) -> Clusters {
+        let RunSpec { request, target, .. } = plan;
         let count = target.nodes.len();
         let mut set = BTreeMap::from([(count, request.set.clone())]);
         let is_number = |(_, value): &(&String, &String)| value.parse() == Ok(count);
@@ -67,14 +68,15 @@ impl Clusters {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{Request, load};
+    use crate::plan::load;
+    use crate::spec::RunRequest;
 
     #[test]
     fn a_cluster_can_be_smaller_where_a_setting_is_its_number_of_nodes() {
         let sizes = |target: &str, set: &[&str]| {
             let set = set.iter().map(|set| set.to_string()).collect();
             let (workload, target) = ("hunt".into(), target.into());
-            let request = Request { workload, target, set, ..Request::default() };
+            let request = RunRequest { workload, target, set, ..RunRequest::default() };
             let plan = with_registry(|registry| load(&request, registry)).expect("it fits");
             Clusters::of(&plan, false).set
         };

@@ -13,7 +13,7 @@ use crate::campaign::hunt::{
     minimise, phase_times,
 };
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::Request;
+use crate::spec::RunRequest;
 use crate::store::RunFolder;
 use crate::support::text;
 
@@ -147,7 +147,7 @@ impl Trials for Reruns<'_, '_> {
         let text = clusters.written(case, "The case that `splitbrain hunt` is trying.");
         fs::write(&path, text).map_err(|error| self.error = Some(error)).ok()?;
         let workload = path.to_string_lossy().into_owned();
-        let request = Request { workload, seed: Some(*seed), ..Request::default() };
+        let request = RunRequest { workload, seed: Some(*seed), ..RunRequest::default() };
         let faults = text::count(case.workload.faults().count(), "fault", "faults");
         let child = |number| ChildRun {
             name: format!("{faults}, run {number}"),

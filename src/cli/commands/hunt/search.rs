@@ -14,7 +14,8 @@ use crate::campaign::hunt::{
     verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::{Request, Workload, as_drawn};
+use crate::plan::as_drawn;
+use crate::spec::{RunRequest, WorkloadSpec};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -24,7 +25,7 @@ pub struct Search<'a> {
     pub asked: &'a Asked,
     pub part: Part,
     /// The workload and the target. A finding that is the workload has been replaced by its copy.
-    pub request: Request,
+    pub request: RunRequest,
     pub directory: &'a HuntDirectory,
     pub interrupt: &'a Interrupt,
     pub clusters: &'a Clusters,
@@ -152,7 +153,7 @@ impl Search<'_> {
         }
         let nodes = run.plan.target.node_names();
         let phases = as_drawn(&run.plan.workload.phases, &nodes);
-        let workload = Workload { phases, ..run.plan.workload.clone() };
+        let workload = WorkloadSpec { phases, ..run.plan.workload.clone() };
         let case =
             Case { stress, data: run.plan.target.extras().data, ..Case::new(workload, nodes) };
         let has_failed = !failures.is_empty();
@@ -173,15 +174,15 @@ impl Search<'_> {
     }
 
     /// The run of a seed, and the stress settings that it drew.
-    fn request(&mut self, seed: u64) -> io::Result<(Request, Vec<String>)> {
+    fn request(&mut self, seed: u64) -> io::Result<(RunRequest, Vec<String>)> {
         let Some(explorer) = &mut self.explorer else {
-            return Ok((Request { seed: Some(seed), ..self.request.clone() }, Vec::new()));
+            return Ok((RunRequest { seed: Some(seed), ..self.request.clone() }, Vec::new()));
         };
         let case = explorer.draw(seed).map_err(io::Error::other)?;
         let path = self.directory.path().join("drawn.yaml");
         fs::write(&path, self.clusters.written(&case, &format!("Drawn for seed {seed}.")))?;
         let workload = path.to_string_lossy().into_owned();
-        Ok((Request { workload, seed: Some(seed), ..Request::default() }, case.stress))
+        Ok((RunRequest { workload, seed: Some(seed), ..RunRequest::default() }, case.stress))
     }
 
     fn record(&self, ended: Ended) -> Record {

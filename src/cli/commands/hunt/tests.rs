@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::campaign::hunt::{Case, FAMILIES};
 use crate::faults::{Call, FaultSpec, TriggerEvent};
-use crate::plan::{Check, Phase, Request, load};
+use crate::plan::load;
+use crate::spec::{Check, PhaseSpec, RunRequest};
 use crate::store::CrashPoint;
 
 fn input(workload: &str, target: &str, set: &[String]) -> HuntInput {
     let (workload, target, set) = (workload.into(), target.into(), set.to_vec());
-    let request = Request { workload, target, set, ..Request::default() };
+    let request = RunRequest { workload, target, set, ..RunRequest::default() };
     with_registry(|registry| load_for_hunt(&request, registry)).expect("it is valid")
 }
 
@@ -64,7 +65,7 @@ fn every_drawn_case_loads_as_a_workload_file() {
         for case in cases(workload, target, set, 15) {
             let text = clusters.written(&case, "");
             let file = file(&text);
-            let request = Request { workload: path(&file).into(), ..Request::default() };
+            let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
             let plan = with_registry(|registry| load(&request, registry)).expect(&text);
             assert_eq!(plan.workload.faults().count(), case.workload.faults().count(), "{text}");
             let extras = plan.target.extras();
@@ -79,7 +80,7 @@ fn seeds_draw_different_subsets_and_together_reach_everything() {
     assert_eq!(all, cases("hunt", "reference", "find-by=name", 30));
     assert_eq!(names(&all).len(), FAMILIES.len());
     assert!(all.chunks(1).all(|case| names(case).len() < FAMILIES.len() - 3));
-    let phases = || all.iter().flat_map(|case| &case.workload.phases).map(Phase::faults);
+    let phases = || all.iter().flat_map(|case| &case.workload.phases).map(PhaseSpec::faults);
     let lasts_all_phase = |it: &FaultSpec| it.timing.lasts.is_zero() && !it.is_brief();
     assert!(phases().any(|faults| faults.len() > 1 && faults.iter().any(lasts_all_phase)));
     assert!(phases().any(|faults| {
@@ -122,7 +123,7 @@ fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
     let etcd = splitbrain_targets::target("etcd").unwrap().recipe;
     let exclusion = "{ faults: [kill], setting: { read: serializable }, because: it forgets }";
     let recipe = file(&etcd.replace("\nhunt:\n", &format!("\nhunt:\n  exclude: [{exclusion}]\n")));
-    let host = |plan: &Plan| plan.workload.needs().disk.then(|| "no FUSE".to_string());
+    let host = |plan: &RunSpec| plan.workload.needs().disk.then(|| "no FUSE".to_string());
     let excluded = settings("pause");
     let skipped = |set| {
         let space = space("hunt", path(&recipe), &settings(set));

@@ -18,9 +18,9 @@ use tokio::sync::mpsc;
 
 use super::protocol::NodeCondition;
 use super::service::Service;
-use crate::plan::Plan;
 use crate::run::live;
 use crate::run::session::Session;
+use crate::spec::RunSpec;
 use crate::support::error::HarnessFault;
 use crate::workload::REGISTER;
 use action::{Action, FAULTS, ManualKeys};
@@ -40,8 +40,8 @@ impl Web {
     ///
     /// # Errors
     /// If the plan has no registers for the page to read and write, or the port is taken.
-    pub fn bind(plan: &Plan, port: Option<u16>) -> Result<Web, String> {
-        let Plan { workload, target, .. } = plan;
+    pub fn bind(plan: &RunSpec, port: Option<u16>) -> Result<Web, String> {
+        let RunSpec { workload, target, .. } = plan;
         if workload.data_type != &REGISTER {
             return Err(format!(
                 "`--web` requires a register workload, but `{}` has type `{}`. Omit the workload to \
@@ -77,7 +77,7 @@ impl Web {
     /// operation.
     pub(super) fn start<'a>(
         &self,
-        plan: &'a Plan,
+        plan: &'a RunSpec,
         session: &'a Session,
         calls: mpsc::Sender<Call>,
     ) -> io::Result<Page<'a>> {
@@ -96,7 +96,7 @@ impl Web {
 
 /// Handles the page's requests.
 pub(super) struct Page<'a> {
-    plan: &'a Plan,
+    plan: &'a RunSpec,
     session: &'a Session,
     activity: Arc<Mutex<Activity>>,
     keys: RefCell<ManualKeys>,

@@ -7,8 +7,8 @@ use super::{Block, escaped};
 use crate::campaign::matrix::report::audit::{self, NOT_AUDITED};
 use crate::campaign::matrix::report::{claimed, remark};
 use crate::campaign::matrix::{Pacelc, Row, Standing, System, is_consistent, settings, settle};
-use crate::plan::Behaviour;
 use crate::report::labels::State;
+use crate::spec::Behaviour;
 
 const SETTINGS: usize = 1;
 const VERDICT: usize = 2;

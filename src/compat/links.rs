@@ -1,0 +1,20 @@
+//! Released methods of the link injector.
+
+use splitbrain_checkers::partition::Link;
+use splitbrain_injectors::links::Quality;
+
+use crate::sandbox::{LinkSeen, QualityError, SandboxLinks, Worse};
+
+#[doc(hidden)]
+impl SandboxLinks {
+    pub fn worsen(&self, qualities: Vec<(Link, Quality)>) -> Result<Worse, QualityError> {
+        let impairments = qualities.into_iter().map(|(link, quality)| (link, quality.into()));
+        Ok(self.inject(&impairments.collect::<Vec<_>>())?)
+    }
+
+    pub fn mend(&self, worse: Worse) -> Result<Vec<LinkSeen>, QualityError> {
+        let observed = self.heal(worse)?;
+        let seen = observed.links.into_iter().map(|link| link.seen).collect();
+        observed.doubt.map_or(Ok(seen), Err)
+    }
+}
