@@ -7,7 +7,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Outcome, Value};
 use splitbrain_targets::driver::Request;
 use tokio::time::{Instant, sleep_until};
 
-use super::clients::{NodeClients, Shared};
+use super::clients::{ClientContext, NodeClients};
 use super::settle::{Expected, settle};
 use crate::analysis::check;
 use crate::support::error::HarnessFault;
@@ -29,7 +29,7 @@ const BATCH: usize = 32;
 /// If the history cannot be read.
 pub async fn final_reads(
     clients: &[NodeClients],
-    shared: &Shared,
+    shared: &ClientContext,
     history: &Path,
     limit: Duration,
 ) -> Result<(), HarnessFault> {

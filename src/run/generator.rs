@@ -28,7 +28,7 @@ pub struct Generator {
 
 impl Generator {
     /// The stream of client number `client` (over all nodes, from 0).
-    pub fn new(workload: &WorkloadSpec, seed: u64, client: u64) -> Generator {
+    pub(crate) fn for_client(workload: &WorkloadSpec, seed: u64, client: u64) -> Generator {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(client + 1);
         Generator {
@@ -89,7 +89,7 @@ mod tests {
 
     fn stream(seed: u64, client: u64) -> Vec<Request> {
         let objects = registers();
-        let mut generator = Generator::new(&workload(), seed, client);
+        let mut generator = Generator::for_client(&workload(), seed, client);
         (0..1000).map(|_| generator.next_request(&objects)).collect()
     }
 
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn pauses_keep_the_rate() {
-        let mut generator = Generator::new(&workload(), 3, 0);
+        let mut generator = Generator::for_client(&workload(), 3, 0);
         let total: Duration = (0..1000).map(|_| generator.next_pause()).sum();
         assert!((19.0..21.0).contains(&total.as_secs_f64()), "{total:?} for 1000 at 50/s");
     }

@@ -1,7 +1,6 @@
 //! Client startup: the objects that clients work on, their first responses, and the warm-up.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures::future::select_ok;
@@ -9,7 +8,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::Cluster;
 use tokio::sync::mpsc;
 
-use super::clients::{NodeClients, Shared, Tally};
+use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
@@ -38,7 +37,7 @@ impl Run<'_> {
         clock: Clock,
         faults: mpsc::UnboundedSender<HarnessFault>,
         backend: &dyn Backend,
-    ) -> Result<(Arc<Shared>, Vec<NodeClients>), HarnessFault> {
+    ) -> Result<(Arc<ClientContext>, Vec<NodeClients>), HarnessFault> {
         let plan = self.plan;
         let recorder = Recorder::create(&self.folder.history(), clock)
             .map_err(|error| HarnessFault::History(error.to_string()))?;
@@ -70,26 +69,26 @@ impl Run<'_> {
         // A SQL run must not create the table of registers, even to probe the nodes.
         let database = sql.map_or(self.driver.clone(), |sql| sql as _);
         let driver = plan.workload.data_type.driver(database.clone(), &plan.target.operations);
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(ClientContext {
             driver: with_value_size(driver, plan.target.extras().data.value_size),
             registers: database,
             cluster,
             workload: plan.workload.clone(),
             seed: plan.seed,
             clock,
-            objects,
-            warm_up_objects,
-            recorder,
-            tally: Tally::default(),
+            objects: objects.into(),
+            warm_up_objects: warm_up_objects.into(),
+            recorder: recorder.into(),
+            tally: Default::default(),
             faults,
-            next_process: AtomicU64::new(0),
+            next_process: Default::default(),
         });
         let observed = Arc::clone(&shared);
         self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
         let mut clients = Vec::new();
         for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
             clients.push(
-                NodeClients::start(shared.clone(), node.clone(), backend.client_entry(plan))
+                NodeClients::spawn(shared.clone(), node.clone(), backend.client_entry(plan))
                     .map_err(no_thread)?,
             );
         }

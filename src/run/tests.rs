@@ -16,7 +16,7 @@ use tempfile::TempDir;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
-use super::clients::{NodeClients, Shared, Tally};
+use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
 use super::settle::settle;
 use crate::spec::WorkloadSpec;
@@ -86,7 +86,7 @@ impl Client for Behaviour {
 
 /// Clients beside one node that run until the value is dropped.
 struct Stage {
-    shared: Arc<Shared>,
+    shared: Arc<ClientContext>,
     clients: NodeClients,
     faults: mpsc::UnboundedReceiver<HarnessFault>,
     folder: TempDir,
@@ -101,7 +101,7 @@ impl Stage {
         let node = node(1);
         let cluster = Cluster::new(vec![node.clone()], [].into());
         let driver: Arc<dyn Driver> = Arc::new(behaviour(&history));
-        let shared = Shared {
+        let shared = ClientContext {
             registers: driver.clone(),
             driver,
             cluster,
@@ -111,20 +111,22 @@ impl Stage {
                 &REGISTER,
                 Keys::new("k", workload.keys, None, None),
                 &Default::default(),
-            ),
+            )
+            .into(),
             warm_up_objects: Objects::new(
                 &REGISTER,
                 Keys::new("warm-up-", workload.keys, None, None),
                 &Default::default(),
-            ),
+            )
+            .into(),
             workload,
-            recorder: Recorder::create(&history, clock).unwrap(),
-            tally: Tally::default(),
+            recorder: Recorder::create(&history, clock).unwrap().into(),
+            tally: Default::default(),
             faults,
-            next_process: AtomicU64::new(0),
+            next_process: AtomicU64::new(0).into(),
         };
         let shared = Arc::new(shared);
-        let clients = NodeClients::start(shared.clone(), node, || Ok(())).unwrap();
+        let clients = NodeClients::spawn(shared.clone(), node, || Ok(())).unwrap();
         clients.resume();
         Stage { shared, clients, faults: receiver, folder }
     }
@@ -304,7 +306,7 @@ async fn nodes_that_still_differ_are_read_one_after_another() {
     stage.clients.pause();
     stage.clients.drained().await;
     let clients = [1, 2]
-        .map(|index| NodeClients::start(stage.shared.clone(), node(index), || Ok(())).unwrap());
+        .map(|index| NodeClients::spawn(stage.shared.clone(), node(index), || Ok(())).unwrap());
     let keys: Vec<Name> = (0..KEYS).map(|number| format!("last{number}").into()).collect();
     settle(&clients, &keys, &Default::default(), Duration::ZERO).await;
     let mut events = stage.events(2 * KEYS).await;

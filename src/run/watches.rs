@@ -8,14 +8,14 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Function, Kind, Outcome};
 use tokio::time::{Instant, sleep_until};
 
-use super::clients::{NodeClients, Shared};
+use super::clients::{ClientContext, NodeClients};
 
 /// The pause before the final writes are retried at the next node.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Writes once more to each prefix and lets all watchers catch up. That write turns events that a
 /// subscription dropped at its end into a gap.
-pub(super) async fn drain(clients: &[NodeClients], shared: &Shared, limit: Duration) {
+pub(super) async fn drain(clients: &[NodeClients], shared: &ClientContext, limit: Duration) {
     let deadline = Instant::now() + limit;
     let (objects, put) = (&shared.objects, Function::from_name("put"));
     let mut random = ChaCha8Rng::seed_from_u64(shared.seed);

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 use super::process::{LogicalProcess, Task};
 use super::watchers::RunningWatcher;
-use super::{Command, Mode, Shared, Told};
+use super::{ClientContext, Command, Mode, Told};
 use crate::run::generator::Generator;
 use crate::run::pace::Pace;
 use crate::support::error::HarnessFault;
@@ -31,7 +31,7 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(10);
 
 /// Runs the clients of `node` on this thread until their handle is dropped.
 pub(super) fn serve(
-    shared: Arc<Shared>,
+    shared: Arc<ClientContext>,
     node: Node,
     enter: impl FnOnce() -> Result<(), String>,
     told: Told,
@@ -63,7 +63,7 @@ pub(super) fn serve(
 
 /// The clients beside one node, on their thread.
 pub(super) struct Beside {
-    pub shared: Arc<Shared>,
+    pub shared: Arc<ClientContext>,
     pub node: Node,
     pub idle: RefCell<Vec<LogicalProcess>>,
     pub in_flight: Cell<usize>,
@@ -77,7 +77,7 @@ pub(super) struct Beside {
 }
 
 impl Beside {
-    fn new(shared: Arc<Shared>, node: Node, pace: watch::Receiver<Pace>) -> Rc<Beside> {
+    fn new(shared: Arc<ClientContext>, node: Node, pace: watch::Receiver<Pace>) -> Rc<Beside> {
         let workload = &shared.workload;
         let by_rate = workload.rate.map_or(0.0, |rate| {
             // Little's law: what the rate needs if every operation takes the whole time-out; and
@@ -156,10 +156,10 @@ impl Beside {
 
     /// One client: begins operations while the run says so.
     async fn client(self: Rc<Self>, number: u64, mut mode: watch::Receiver<Mode>) {
-        let Shared { workload, seed, .. } = &*self.shared;
-        let mut generator = Generator::new(workload, *seed, number);
+        let ClientContext { workload, seed, .. } = &*self.shared;
+        let mut generator = Generator::for_client(workload, *seed, number);
         // A stream of its own, so that the recorded one does not depend on the warm-up.
-        let mut warm_up = Generator::new(workload, !*seed, number);
+        let mut warm_up = Generator::for_client(workload, !*seed, number);
         while mode.wait_for(|&mode| mode != Mode::Paused).await.is_ok() {
             let now = *mode.borrow_and_update();
             match now {

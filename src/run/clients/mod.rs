@@ -1,6 +1,7 @@
 //! The clients beside the nodes.
 //!
 //! - [`NodeClients`]: the handle of one node's clients, for the timeline
+//! - `context`: the state that all clients share
 //! - `beside`: the thread beside the node, on which they run
 //! - `probe`: readiness checks before the workload
 //! - `shared_keys`: whether the store ignores keys
@@ -9,6 +10,7 @@
 //! - `service`: probes for recovery after the workload
 
 mod beside;
+mod context;
 mod probe;
 mod process;
 mod service;
@@ -22,45 +24,17 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
-use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
+use splitbrain_targets::driver::{Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
+pub(crate) use self::context::{ClientContext, MaybeOwned};
 pub(super) use self::service::{Probe, ServiceProbe};
 use super::enough::Seen;
 use super::pace::Pace;
-use super::record::Recorder;
 use super::recovery::Response;
-use crate::spec::WorkloadSpec;
-use crate::support::clock::Clock;
-use crate::support::error::HarnessFault;
-use crate::workload::{DataType, Objects};
-
-/// What all clients of a run share.
-pub struct Shared {
-    /// Of the workload's data type.
-    pub driver: Arc<dyn Driver>,
-    /// Of registers, with which it is seen whether a node answers at all.
-    pub registers: Arc<dyn Driver>,
-    pub cluster: Cluster,
-    pub workload: WorkloadSpec,
-    pub seed: u64,
-    pub clock: Clock,
-    pub objects: Objects,
-    pub warm_up_objects: Objects,
-    pub recorder: Recorder,
-    pub tally: Tally,
-    /// Whatever ends the run without a verdict.
-    pub faults: mpsc::UnboundedSender<HarnessFault>,
-    pub next_process: AtomicU64,
-}
-
-impl Shared {
-    /// What is recorded has objects of its own.
-    fn objects(&self, recorded: bool) -> &Objects {
-        if recorded { &self.objects } else { &self.warm_up_objects }
-    }
-}
+pub use crate::compat::clients::Shared;
+use crate::workload::DataType;
 
 /// Operations so far: how many, for the progress line, and what they tell of the cluster.
 #[derive(Debug, Default)]
@@ -127,8 +101,8 @@ pub struct NodeClients {
 
 impl NodeClients {
     /// Starts the thread; `enter` is called on it first (to enter the node's namespace).
-    pub fn start(
-        shared: Arc<Shared>,
+    pub(crate) fn spawn(
+        shared: Arc<ClientContext>,
         node: Node,
         enter: impl FnOnce() -> Result<(), String> + Send + 'static,
     ) -> std::io::Result<NodeClients> {

@@ -15,7 +15,7 @@ use splitbrain_checkers::history::{
 use splitbrain_targets::driver::{Client, Driver, Reply, Request};
 use tokio::time::{Instant, timeout_at};
 
-use super::Shared;
+use super::ClientContext;
 use super::beside::Beside;
 use crate::run::record::Entry;
 use crate::run::recovery::{Completion, Response, service_of};
@@ -40,7 +40,7 @@ pub(super) struct LogicalProcess {
 }
 
 impl LogicalProcess {
-    pub fn new(shared: &Shared) -> LogicalProcess {
+    pub fn new(shared: &ClientContext) -> LogicalProcess {
         LogicalProcess { number: shared.next_process.fetch_add(1, Ordering::Relaxed), client: None }
     }
 }

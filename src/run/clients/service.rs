@@ -11,7 +11,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Kind, MISMATCH, Name, Value};
 use splitbrain_targets::driver::{Driver, Reply, Request};
 
-use super::Shared;
+use super::ClientContext;
 use super::beside::Beside;
 use super::process::LogicalProcess;
 use crate::run::recovery::{Response, is_conflict, service_of};
@@ -112,7 +112,7 @@ impl Beside {
     }
 
     async fn probe_operation(&self, f: &Function) -> Response {
-        let Shared { objects, driver, .. } = &*self.shared;
+        let ClientContext { objects, driver, .. } = &*self.shared;
         let mut connection = self.connection(driver.clone());
         if *f == Function::Cas {
             // Only this probe knows which value to expect.
@@ -185,12 +185,12 @@ fn failed(refusal: String) -> Response {
     Response::Failed(if refusal == MISMATCH { REFUSED.into() } else { refusal })
 }
 
-fn random(shared: &Shared) -> ChaCha8Rng {
+fn random(shared: &ClientContext) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(shared.clock.now().0)
 }
 
 /// A request for this service on one of these objects.
-fn request(shared: &Shared, service: Service, objects: &Objects) -> Option<Request> {
+fn request(shared: &ClientContext, service: Service, objects: &Objects) -> Option<Request> {
     let (workload, mut random) = (&shared.workload, random(shared));
     let slot = shared.clock.now().0 as usize % objects.slots().max(1);
     let key = || objects.keys().into_iter().nth(slot);

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use super::{Mode, Shared};
+use super::{ClientContext, Mode};
 use crate::run::recovery::Response;
 use crate::workload::watch::{Role, WATCH, Watcher, revision_of};
 
@@ -29,7 +29,7 @@ pub(super) struct RunningWatcher {
 
 impl RunningWatcher {
     /// The watchers of a node. Other data types have none.
-    pub fn all(shared: &Shared, node: &Node) -> Vec<RunningWatcher> {
+    pub fn all(shared: &ClientContext, node: &Node) -> Vec<RunningWatcher> {
         if *shared.workload.data_type != WATCH || shared.workload.clients == 0 {
             return Vec::new();
         }
@@ -95,7 +95,7 @@ impl Beside {
 
     /// Lets a watcher take one unrecorded step after a new write. Describes its silence, if that was in vain.
     async fn silence(&self, RunningWatcher { slot, state }: &RunningWatcher) -> Option<String> {
-        let Shared { objects, driver, workload, clock, .. } = &*self.shared;
+        let ClientContext { objects, driver, workload, clock, .. } = &*self.shared;
         let acknowledged = objects.acknowledged(*slot)?;
         let (watcher, process) = &mut *state.lock().await;
         let awaited = watcher.awaited(acknowledged)?;

@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep};
 
 pub use self::failing_writes::Completion;
 pub use self::services::{Response, Services, is_conflict, service_of};
-use super::clients::{NodeClients, Probe, ServiceProbe, Shared};
+use super::clients::{ClientContext, NodeClients, Probe, ServiceProbe};
 use super::session::Session;
 use crate::backend::cluster::RunningNode;
 use crate::backend::cluster::monitor::Monitor;
@@ -98,7 +98,7 @@ pub async fn confirm(target: &TargetSpec, session: &Session) -> Result<bool, Har
 /// Sends the probes of a run.
 pub(super) struct Prober<'a> {
     pub target: &'a TargetSpec,
-    pub shared: &'a Shared,
+    pub shared: &'a ClientContext,
     pub clients: &'a [NodeClients],
     /// Empty for an attached cluster.
     pub servers: &'a [Arc<RunningNode>],

@@ -5,7 +5,6 @@
 //! so the result does not depend on timing.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use serde_json::json;
@@ -19,7 +18,7 @@ use super::{Fault, Sabotage};
 use crate::analysis::{RunData, judge_run};
 use crate::backend::cluster::monitor::Monitor;
 use crate::plan::{self, Able, Registry};
-use crate::run::clients::{NodeClients, Shared, Tally};
+use crate::run::clients::{ClientContext, NodeClients};
 use crate::run::final_reads::final_reads;
 use crate::run::record::{Entry, Recorder};
 use crate::run::recovery::{Patience, Prober};
@@ -103,7 +102,7 @@ pub async fn run_and(
     let folder = RunFolder::create(results.path(), &plan).unwrap();
     let store = Store::new(native, sabotage);
     let shared = shared(&plan, &folder, &store, native).await;
-    let start = |node| NodeClients::start(shared.clone(), node, || Ok(())).unwrap();
+    let start = |node| NodeClients::spawn(shared.clone(), node, || Ok(())).unwrap();
     let clients: Vec<NodeClients> = shared.cluster.nodes.iter().cloned().map(start).collect();
     let mark = |f: &str| shared.recorder.record(Entry::nemesis(f, Value::Nil)).unwrap();
     let healthy = async || {
@@ -190,7 +189,7 @@ async fn shared(
     folder: &RunFolder,
     store: &Arc<Store>,
     native: &DataType,
-) -> Arc<Shared> {
+) -> Arc<ClientContext> {
     let workload = plan.workload.clone();
     let data_type = workload.data_type;
     let registers: Arc<dyn Driver> = Arc::new(StoreDriver(store.clone()));
@@ -206,18 +205,18 @@ async fn shared(
     let objects =
         |keys| Objects::new(data_type, keys, &workload.transaction).held_for(workload.hold);
     let clock = Clock::start();
-    Arc::new(Shared {
+    Arc::new(ClientContext {
         driver: data_type.driver(registers.clone(), &plan.target.operations),
         registers,
         cluster,
         seed: plan.seed,
         clock,
-        objects: objects(keys),
-        warm_up_objects: objects(Keys::new("warm-up-", 1, None, None)).for_warm_up(),
+        objects: objects(keys).into(),
+        warm_up_objects: objects(Keys::new("warm-up-", 1, None, None)).for_warm_up().into(),
         workload: workload.clone(),
-        recorder: Recorder::create(&folder.history(), clock).unwrap(),
-        tally: Tally::default(),
+        recorder: Recorder::create(&folder.history(), clock).unwrap().into(),
+        tally: Default::default(),
         faults: mpsc::unbounded_channel().0,
-        next_process: AtomicU64::new(0),
+        next_process: Default::default(),
     })
 }

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use crate::backend::cluster::RunningNode;
 use crate::faults::admin::Operator;
-use crate::run::clients::Shared;
+use crate::run::clients::ClientContext;
 use crate::spec::admin::{Commands, SUCCESSOR, takes_successor};
 use crate::support::text;
 
@@ -21,7 +21,7 @@ const OUTPUT_WIDTH: usize = 200;
 pub struct RecipeOperator {
     pub commands: Commands,
     pub nodes: Vec<Arc<RunningNode>>,
-    pub shared: Arc<Shared>,
+    pub shared: Arc<ClientContext>,
 }
 
 impl RecipeOperator {

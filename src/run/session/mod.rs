@@ -18,7 +18,7 @@ use splitbrain_checkers::history::{Name, Time, Value};
 use splitbrain_checkers::partition::{Link, Pulse};
 use tokio::task::JoinHandle;
 
-use super::clients::{NodeClients, Shared};
+use super::clients::{ClientContext, NodeClients};
 use super::feed::Events;
 use super::record::Entry;
 use crate::backend::Handles;
@@ -44,7 +44,7 @@ pub(crate) struct Session {
     pub handles: Handles,
     pub monitor: Arc<Monitor>,
     pub heart: Arc<Heart>,
-    pub shared: Arc<Shared>,
+    pub shared: Arc<ClientContext>,
     pub clients: Vec<NodeClients>,
     /// The names of the nodes, in cluster order.
     pub nodes: Vec<Name>,
@@ -78,7 +78,7 @@ impl Session {
         folder: &RunFolder,
         handles: Handles,
         monitor: Arc<Monitor>,
-        shared: Arc<Shared>,
+        shared: Arc<ClientContext>,
         clients: Vec<NodeClients>,
     ) -> Session {
         let heart = Arc::new(Heart::start(shared.clock));
@@ -322,7 +322,7 @@ impl Session {
     }
 }
 
-fn mark(shared: &Shared, f: &str, value: Value) -> Result<(), HarnessFault> {
+fn mark(shared: &ClientContext, f: &str, value: Value) -> Result<(), HarnessFault> {
     tracing::info!(%value, "{f}");
     shared.recorder.record(Entry::nemesis(f, value)).map(drop).map_err(HarnessFault::unwritten)
 }

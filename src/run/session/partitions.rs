@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Value;
 
 use super::mark;
 use crate::faults::partition::{Change, Cut};
-use crate::run::clients::Shared;
+use crate::run::clients::ClientContext;
 use crate::run::enough::Begun;
 use crate::spec::{Clients, RunSpec};
 use crate::store::RunFolder;
@@ -16,7 +16,7 @@ use crate::support::pulse::Heart;
 
 pub struct PartitionLog {
     folder: RunFolder,
-    shared: Arc<Shared>,
+    shared: Arc<ClientContext>,
     heart: Arc<Heart>,
     /// Whether the clients reach every node throughout.
     clients_are_outside: bool,
@@ -27,7 +27,7 @@ impl PartitionLog {
     pub fn new(
         plan: &RunSpec,
         folder: &RunFolder,
-        shared: &Arc<Shared>,
+        shared: &Arc<ClientContext>,
         heart: &Arc<Heart>,
     ) -> PartitionLog {
         PartitionLog {

@@ -57,7 +57,7 @@ impl Client for Scripted {
 }
 
 struct Nodes {
-    shared: Arc<Shared>,
+    shared: Arc<ClientContext>,
     clients: Vec<NodeClients>,
     directory: TempDir,
 }
@@ -70,22 +70,24 @@ impl Nodes {
         let (directory, clock) = (tempfile::tempdir().unwrap(), Clock::start());
         let objects =
             |prefix| Objects::new(data_type, Keys::new(prefix, 1, None, None), &Default::default());
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(ClientContext {
             driver: data_type.driver(registers.clone(), &[]),
             registers,
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),
             workload: WorkloadSpec { data_type, timeout: PATIENCE, ..closed_loop() },
             seed: 1,
             clock,
-            objects: objects("k"),
-            warm_up_objects: objects("warm-up-").for_warm_up(),
-            recorder: Recorder::create(&directory.path().join("history.jsonl"), clock).unwrap(),
-            tally: Tally::default(),
+            objects: objects("k").into(),
+            warm_up_objects: objects("warm-up-").for_warm_up().into(),
+            recorder: Recorder::create(&directory.path().join("history.jsonl"), clock)
+                .unwrap()
+                .into(),
+            tally: Default::default(),
             faults: mpsc::unbounded_channel().0,
-            next_process: AtomicU64::new(1),
+            next_process: AtomicU64::new(1).into(),
         });
         let start =
-            |node: &Node| NodeClients::start(shared.clone(), node.clone(), || Ok(())).unwrap();
+            |node: &Node| NodeClients::spawn(shared.clone(), node.clone(), || Ok(())).unwrap();
         Nodes { clients: shared.cluster.nodes.iter().map(start).collect(), shared, directory }
     }
 

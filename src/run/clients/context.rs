@@ -1,0 +1,69 @@
+//! The state that all clients of a run share.
+
+use std::ops::Deref;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use splitbrain_targets::driver::{Cluster, Driver};
+use tokio::sync::mpsc;
+
+use super::Tally;
+use crate::run::record::Recorder;
+use crate::spec::WorkloadSpec;
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::workload::Objects;
+
+pub(crate) struct ClientContext {
+    /// The driver for the workload's data type.
+    pub driver: Arc<dyn Driver>,
+    /// The driver for registers, which the probes use.
+    pub registers: Arc<dyn Driver>,
+    pub cluster: Cluster,
+    pub workload: WorkloadSpec,
+    pub seed: u64,
+    pub clock: Clock,
+    pub objects: MaybeOwned<Objects>,
+    pub warm_up_objects: MaybeOwned<Objects>,
+    pub recorder: MaybeOwned<Recorder>,
+    pub tally: MaybeOwned<Tally>,
+    /// Receives the errors that end the run without a verdict.
+    pub faults: mpsc::UnboundedSender<HarnessFault>,
+    pub next_process: MaybeOwned<AtomicU64>,
+}
+
+impl ClientContext {
+    /// The objects for recorded operations, or for unrecorded ones.
+    pub(super) fn objects(&self, recorded: bool) -> &Objects {
+        if recorded { &self.objects } else { &self.warm_up_objects }
+    }
+}
+
+/// Mutable state that the run owns, or that belongs to a library user's [`Shared`](super::Shared).
+pub(crate) enum MaybeOwned<T> {
+    Owned(T),
+    Borrowed(Box<dyn Deref<Target = T> + Send + Sync>),
+}
+
+impl<T> Deref for MaybeOwned<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        match self {
+            MaybeOwned::Owned(value) => value,
+            MaybeOwned::Borrowed(value) => value,
+        }
+    }
+}
+
+impl<T> From<T> for MaybeOwned<T> {
+    fn from(value: T) -> Self {
+        MaybeOwned::Owned(value)
+    }
+}
+
+impl<T: Default> Default for MaybeOwned<T> {
+    fn default() -> Self {
+        T::default().into()
+    }
+}
