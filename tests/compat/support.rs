@@ -1,0 +1,70 @@
+//! The program in a fixed environment, and plans from the public API.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+
+use serde_json::Value;
+use splitbrain::plan::{self, Able, Mistakes, Plan, Registry, Request, SectionMistake};
+use splitbrain_checkers::history::Function;
+use splitbrain_targets::sql::Dialect;
+use splitbrain_targets::{DriverError, Mistake};
+
+use crate::shared::binary;
+
+/// Runs the program without a terminal, colours, or the user's settings and installed tools.
+pub fn splitbrain(directory: &Path, arguments: &[&str]) -> Output {
+    let mut command = Command::new(binary().canonicalize().unwrap());
+    command.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", directory);
+    command.current_dir(directory).args(arguments).stdin(Stdio::null()).output().unwrap()
+}
+
+/// Standard error, standard output, and the exit code unless it is 0.
+pub fn transcript(output: &Output) -> String {
+    let text = String::from_utf8([&output.stderr[..], &output.stdout].concat()).unwrap();
+    if output.status.success() { text } else { format!("{text}[{}]\n", output.status) }
+}
+
+/// A value of any type, for code that is compiled but never run.
+pub fn any<T>() -> T {
+    unreachable!("only the type matters")
+}
+
+/// Plans with the built-in targets and drivers, as a user of the library does.
+pub fn load(request: &Request) -> Result<Plan, Mistakes> {
+    let targets = splitbrain_targets::TARGETS.iter().map(|target| (target.name, target.recipe));
+    let targets: Vec<_> = targets.chain(plan::OWN_TARGETS.iter().copied()).collect();
+    let registry = Registry {
+        targets: &targets,
+        drivers: &splitbrain_targets::drivers(),
+        check_section: &check_section,
+        find_container: &|_, name| Err(format!("no container {name}")),
+    };
+    plan::load(request, &registry)
+}
+
+fn check_section(
+    name: &str,
+    section: &Value,
+    settings: &BTreeMap<String, String>,
+) -> Result<Able, Vec<SectionMistake>> {
+    let convert = |Mistake { path, message, accepted }| SectionMistake { path, message, accepted };
+    let driver = match splitbrain_targets::make_driver(name, section, settings) {
+        Ok(driver) => driver,
+        Err(DriverError::Unknown { .. }) => return Err(Vec::new()),
+        Err(DriverError::Mistakes(all)) => return Err(all.into_iter().map(convert).collect()),
+    };
+    let remove = Function::from_name("remove");
+    let mut types = Vec::new();
+    for name in driver.types() {
+        types.push(name.to_string());
+        if name == "set" && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
+            types.push(format!("grow-only-{name}"));
+        }
+        if !driver.has_keys(name) {
+            types.push(format!("keyless-{name}"));
+        }
+    }
+    types.extend(Dialect::of_driver(name).map(|_| "sql".to_string()));
+    Ok(Able { operations: driver.operations(), types, primary: driver.knows_primary() })
+}
