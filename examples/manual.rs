@@ -1,27 +1,34 @@
-//! Generates the man pages and shell completions for `make package`. It is a separate program so
-//! that
+//! Generates the man pages and shell completions for `make package`. It is a separate program so that
 //! splitbrain itself does not depend on the generators.
 
 use std::path::PathBuf;
 use std::{env, fs, io};
 
-use clap::{Command, CommandFactory};
+use clap::Command;
 use clap_complete::Shell;
-use splitbrain::cli::CommandLine;
 
 fn main() -> io::Result<()> {
     let Some(folder) = env::args_os().nth(1).map(PathBuf::from) else {
         return Err(io::Error::other("usage: manual DIRECTORY"));
     };
     fs::create_dir_all(&folder)?;
-    let program = CommandLine::command();
+    let program = splitbrain::cli::definition();
     clap_mangen::generate_to(program.clone(), &folder)?;
-    // Hidden commands are internal and get no completions.
-    let shown = program.get_subcommands().filter(|command| !command.is_hide_set());
-    let mut shown =
-        Command::new("splitbrain").args(program.get_arguments()).subcommands(shown.cloned());
+    let mut shown = without_hidden(&program);
     for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
         clap_complete::generate_to(shell, &mut shown, "splitbrain", &folder)?;
     }
     Ok(())
+}
+
+/// The completion generators would also offer the hidden commands and flags, which are internal or
+/// unsupported.
+fn without_hidden(command: &Command) -> Command {
+    // clap takes only static names.
+    let name: &'static str = command.get_name().to_string().leak();
+    let commands = command.get_subcommands().filter(|command| !command.is_hide_set());
+    Command::new(name)
+        .about(command.get_about().cloned().unwrap_or_default())
+        .args(command.get_arguments().filter(|argument| !argument.is_hide_set()))
+        .subcommands(commands.map(without_hidden))
 }

@@ -32,7 +32,12 @@ pub fn to_stdout(text: Arguments<'_>) {
     if cfg!(test) {
         return std::print!("{text}");
     }
-    if let Err(error) = io::stdout().write_fmt(text)
+    record(io::stdout().write_fmt(text));
+}
+
+/// Keeps the first error of a write to standard output. A closed pipe is not an error.
+pub fn record(written: io::Result<()>) {
+    if let Err(error) = written
         && error.kind() != io::ErrorKind::BrokenPipe
     {
         FAILURE.get_or_init(|| error);

@@ -1,14 +1,14 @@
-//! The arguments of `splitbrain check`.
+//! The flags of `splitbrain check`.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{ArgMatches, Args, Command, FromArgMatches};
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::format::parse_value;
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::{Level, Model as Isolation};
+use splitbrain_checkers::transactions::Level;
 
 use super::duration;
 use crate::analysis::check::Beginning;
@@ -16,107 +16,44 @@ use crate::plan::nearest;
 use crate::spec::CHECKS;
 use crate::support::bytes;
 
-/// The parsed options; `splitbrain check --help` describes them.
-#[derive(Debug)]
-pub struct CheckArguments {
-    pub history: PathBuf,
-    pub model: Option<&'static Checker>,
-    pub time_limit: Duration,
-    pub memory_limit: usize,
-    pub observe_failed_cas: bool,
-    pub initial: Beginning,
-    pub together: bool,
-    pub negative_balances: bool,
-    /// `None` also for a level that is no `Model`. `model` then checks that level.
-    pub isolation: Option<Isolation>,
-    pub shrink: Option<PathBuf>,
-    pub json: bool,
-}
-
 // Separate from `CheckArguments`, whose public `isolation` cannot hold every level.
 #[derive(Debug, Args)]
-struct Flags {
+pub(crate) struct CheckFlags {
     /// History file, or a directory to check every file in it
-    history: PathBuf,
+    pub history: PathBuf,
     /// Consistency model to check (see `splitbrain list checkers`)
     #[arg(long, value_parser = model)]
-    model: Option<&'static Checker>,
+    pub model: Option<&'static Checker>,
     /// Time limit for checking one file, not counting parsing
     #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration)]
-    time_limit: Duration,
+    pub time_limit: Duration,
     /// Memory limit for the search
     #[arg(long, value_name = "SIZE", default_value = "4GiB", value_parser = bytes::parse)]
-    memory_limit: usize,
+    pub memory_limit: usize,
     /// Treat a failed compare-and-set as evidence that the value differed
     #[arg(long)]
-    observe_failed_cas: bool,
+    pub observe_failed_cas: bool,
     /// Initial value, such as 0, nil, "text" or [1 2]. With `unknown` it is inferred from the first
     /// reads; write '"unknown"' for that string
     #[arg(long, value_name = "VALUE", default_value = "nil", value_parser = beginning)]
     #[arg(allow_negative_numbers = true)]
-    initial: Beginning,
+    pub initial: Beginning,
     /// Merge the files in the directory into one history, for example one file per client
     #[arg(long)]
-    together: bool,
+    pub together: bool,
     /// Allow negative account balances in the bank model
     #[arg(long)]
-    negative_balances: bool,
+    pub negative_balances: bool,
     /// Isolation level for list-append and rw-register, such as snapshot-isolation (see
     /// `splitbrain list checkers`) [default: serializable]
     #[arg(long, value_name = "LEVEL", value_parser = isolation(), hide_possible_values = true)]
-    isolation: Option<Level>,
+    pub isolation: Option<Level>,
     /// Write a minimal history that reproduces the violation, as JSON lines or Plume text
     #[arg(long, value_name = "FILE")]
-    shrink: Option<PathBuf>,
+    pub shrink: Option<PathBuf>,
     /// Print the result as JSON (a list for a directory)
     #[arg(long)]
-    json: bool,
-}
-
-impl From<Flags> for CheckArguments {
-    fn from(flags: Flags) -> Self {
-        let (model, isolation) = match flags.model.zip(flags.isolation) {
-            Some((checker, level)) => {
-                let (checker, isolation) = level.select(checker);
-                (Some(checker), isolation)
-            }
-            None => (flags.model, None),
-        };
-        CheckArguments {
-            history: flags.history,
-            model,
-            time_limit: flags.time_limit,
-            memory_limit: flags.memory_limit,
-            observe_failed_cas: flags.observe_failed_cas,
-            initial: flags.initial,
-            together: flags.together,
-            negative_balances: flags.negative_balances,
-            isolation,
-            shrink: flags.shrink,
-            json: flags.json,
-        }
-    }
-}
-
-impl FromArgMatches for CheckArguments {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Flags::from_arg_matches(matches).map(Self::from)
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
-impl Args for CheckArguments {
-    fn augment_args(command: Command) -> Command {
-        Flags::augment_args(command)
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        Flags::augment_args(command)
-    }
+    pub json: bool,
 }
 
 /// The checker of that name. The error translates workload checks and isolation levels into models.

@@ -1,65 +1,73 @@
 //! From a parsed command line to its command.
 
-use super::{AnyCommand, BasicCommand, Command, CommandLine, TargetsCommand, commands};
+use super::{CommandArgs, Invocation, TargetsArgs, WithTarget, commands};
 use crate::output;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
-impl CommandLine {
+impl Invocation {
     /// Runs the command. No thread may have been started, because `run` has yet to enter its sandbox.
-    pub fn execute(self) -> Exit {
-        let exit = self.dispatch();
-        let Some(error) = output::failure() else { return exit };
-        say(format!("splitbrain: cannot write to standard output: {error}"));
-        if exit == Exit::Valid { Exit::HarnessFault } else { exit }
-    }
-
-    fn dispatch(self) -> Exit {
-        match self.command {
-            AnyCommand::Basic(command) => basic(*command, self.verbose),
-            AnyCommand::Audit(arguments) => commands::audit::audit(&arguments),
-            AnyCommand::Up(arguments) => commands::up::up(&arguments, self.verbose),
-            AnyCommand::Inject(arguments) => commands::control::inject(&arguments),
-            AnyCommand::Status(arguments) => commands::control::status(&arguments),
-            AnyCommand::LinkAgent { check } => commands::link_agent::link_agent(check),
-            AnyCommand::Revert(arguments) => commands::control::revert(&arguments),
-            AnyCommand::Supervise(arguments) => commands::command::supervise(&arguments),
-        }
+    pub(crate) fn execute(self) -> Exit {
+        with_output_error(dispatch(self.command, self.verbose))
     }
 }
 
-fn basic(BasicCommand { command, options, hunt }: BasicCommand, verbose: u8) -> Exit {
+/// Reports a failed write to standard output, which turns a pass into a harness fault.
+pub(super) fn with_output_error(exit: Exit) -> Exit {
+    let Some(error) = output::failure() else { return exit };
+    say(format!("splitbrain: cannot write to standard output: {error}"));
+    if exit == Exit::Valid { Exit::HarnessFault } else { exit }
+}
+
+fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
     match command {
-        Command::Demo(arguments) => commands::demo::demo(&arguments),
-        Command::Run(arguments) => commands::run::run_with(&arguments, &options, verbose),
-        Command::Check(arguments) => commands::check::check(&arguments),
-        Command::Report(arguments) => commands::report::report(&arguments),
-        Command::Compare(arguments) => commands::compare::compare(&arguments),
-        Command::Plan(arguments) => commands::plan::plan_with(&arguments, &options),
-        Command::Matrix(arguments) => commands::matrix::matrix(&arguments),
-        Command::Cost(arguments) => commands::cost::cost(&arguments, verbose),
-        Command::Hunt(arguments) => commands::hunt::hunt_with(&arguments, &hunt),
-        Command::List(arguments) => commands::list::list(&arguments),
-        Command::Schema { kind } => commands::schema::schema(kind),
-        Command::Targets { command: TargetsCommand::Install(arguments) } => {
-            commands::targets::install(&arguments)
+        CommandArgs::Demo(arguments) => commands::demo::demo(&arguments),
+        CommandArgs::Run(WithTarget { target, arguments }) => {
+            commands::run::execute(&target, &arguments.run, &arguments.options, verbose)
         }
-        Command::Doctor(mut arguments) => {
-            arguments.target = options.source.target(arguments.target.as_deref());
-            commands::doctor::doctor(&arguments)
+        CommandArgs::Audit(WithTarget { target, arguments }) => {
+            commands::audit::execute(&target, &arguments)
         }
-        Command::DriverTest(arguments) => commands::driver_test::driver_test(&arguments),
-        Command::Heal(mut arguments) => {
-            arguments.target = options.source.target(arguments.target.as_deref());
-            commands::heal::heal(&arguments)
+        CommandArgs::Matrix(WithTarget { target, arguments }) => {
+            commands::matrix::execute(&target, &arguments)
         }
-        Command::Shell(arguments) => commands::shell::shell(&arguments),
-        Command::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
-        Command::ReferenceMember(arguments) => commands::reference_node::change(&arguments),
-        Command::Disk { folder, behind } => commands::disk::serve(&folder, &behind),
-        Command::Clock => commands::clock::clock(),
-        Command::TakeMemory { bytes } => commands::memory::take(bytes),
-        Command::Unmark { ports } => commands::heal::unmark(&ports),
-        Command::Sweep { run } => commands::heal::sweep(&run),
+        CommandArgs::Cost(arguments) => commands::cost::execute(&arguments, verbose),
+        CommandArgs::Inject(arguments) => commands::control::inject(&arguments),
+        CommandArgs::Revert(arguments) => commands::control::revert(&arguments),
+        CommandArgs::Status(arguments) => commands::control::status(&arguments),
+        CommandArgs::Up(WithTarget { target, arguments }) => {
+            commands::up::execute(&target, &arguments, verbose)
+        }
+        CommandArgs::Hunt(WithTarget { target, arguments }) => {
+            commands::hunt::execute(&target, &arguments.hunt, &arguments.options)
+        }
+        CommandArgs::Check(arguments) => commands::check::check(&arguments),
+        CommandArgs::Report(arguments) => commands::report::report(&arguments),
+        CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
+        CommandArgs::Plan(WithTarget { target, arguments }) => {
+            commands::plan::execute(&target, &arguments.plan, &arguments.options)
+        }
+        CommandArgs::List(arguments) => commands::list::list(&arguments),
+        CommandArgs::Schema { kind } => commands::schema::schema(kind),
+        CommandArgs::Targets { command: TargetsArgs::Install(install) } => {
+            commands::targets::execute(&install.target, &install.arguments)
+        }
+        CommandArgs::Doctor(WithTarget { target, arguments }) => {
+            commands::doctor::execute(&target, arguments.json)
+        }
+        CommandArgs::DriverTest(arguments) => commands::driver_test::execute(&arguments),
+        CommandArgs::Heal(WithTarget { target, .. }) => commands::heal::execute(&target),
+        CommandArgs::Shell(arguments) => commands::shell::shell(&arguments),
+        CommandArgs::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
+        CommandArgs::ReferenceMember(arguments) => commands::reference_node::change(&arguments),
+        CommandArgs::ReferenceAdmin(arguments) => commands::reference_node::admin(&arguments),
+        CommandArgs::Maelstrom(arguments) => commands::reference_node::serve_maelstrom(arguments),
+        CommandArgs::Disk { folder, behind } => commands::disk::serve(&folder, &behind),
+        CommandArgs::Clock => commands::clock::clock(),
+        CommandArgs::TakeMemory { bytes } => commands::memory::take(bytes),
+        CommandArgs::Unmark { ports } => commands::heal::unmark(&ports),
+        CommandArgs::Sweep { run } => commands::heal::sweep(&run),
+        CommandArgs::LinkAgent { check } => commands::link_agent::link_agent(check),
+        CommandArgs::Supervise(arguments) => commands::command::supervise(&arguments),
     }
 }

@@ -1,14 +1,19 @@
-//! The top level of the command line.
+//! The program's parser: one enum for all commands, in the order of `--help`.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
+use splitbrain_targets::{maelstrom, reference};
 
 use super::{
-    AuditArguments, BasicCommand, ControlArguments, InjectArguments, RevertArguments,
-    SuperviseArguments, UpArguments,
+    AuditArguments, CheckArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments,
+    DoctorArguments, DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments,
+    ListArguments, MatrixArguments, PlanArgs, ReportArguments, RevertArguments, RunArgs,
+    ShellArguments, SuperviseArguments, TargetUse, UpArguments, WithTarget,
 };
+use crate::plan::Kind;
 use crate::support::screen::COLUMNS;
 
 /// Fault injection testing for distributed databases
@@ -19,27 +24,125 @@ use crate::support::screen::COLUMNS;
 /// under partitions as CP, AP or neither.
 #[derive(Debug, Parser)]
 #[command(name = "splitbrain", version, max_term_width = COLUMNS, after_help = AFTER_HELP)]
-#[non_exhaustive]
-pub struct CommandLine {
+pub(crate) struct Invocation {
     /// Log to standard error (-v: events, -vv: everything)
     #[arg(short, long, action = clap::ArgAction::Count, global = true)]
     pub verbose: u8,
     #[command(subcommand)]
-    pub command: AnyCommand,
+    pub command: CommandArgs,
 }
 
 #[derive(Debug, Subcommand)]
-#[non_exhaustive]
-pub enum AnyCommand {
-    #[command(flatten)]
-    Basic(Box<BasicCommand>),
+pub(crate) enum CommandArgs {
+    /// Compare replication designs under partitions; no database is needed
+    ///
+    /// Runs the built-in reference cluster in eight of its modes (all with `--all`), prints a table
+    /// of their CAP verdicts and writes an HTML report.
+    Demo(DemoArguments),
+    /// Run a workload against a target, inject faults and check the results
+    ///
+    /// To reproduce an earlier run, pass its directory instead of a workload.
+    Run(WithTarget<RunArgs>),
     /// Test a target with a battery of fault schedules and print a scorecard
     ///
     /// Runs schedules with network, process, clock and disk faults and with operations such as a
     /// leadership transfer. They find stale reads and lost writes that clean partitions miss. Each
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
-    #[command(display_order = 3)]
-    Audit(Box<AuditArguments>),
+    Audit(WithTarget<AuditArguments>),
+    /// Test many targets and settings, and compare the results with their claims
+    ///
+    /// Each row gets a run with partitions, and a run without them that measures the latency cost
+    /// of consistency. Rows that already have a verdict are skipped, so the command can be
+    /// interrupted and resumed. A run without a verdict is retried twice.
+    #[command(mut_args(|flag| TargetUse::Matrix.adapt(flag)))]
+    Matrix(WithTarget<MatrixArguments>),
+    /// Measure the latency cost of consistency, in round trips per operation
+    ///
+    /// Adds delay between the nodes in steps while clients read and write at every node. No
+    /// partition is injected.
+    #[command(mut_args(|flag| TargetUse::Cost.adapt(flag)), mut_arg("target", |flag| flag.required_unless_present("source")))]
+    Cost(CostArgs),
+    /// Inject a fault into the cluster of `up`
+    Inject(InjectArguments),
+    /// Heal one or all faults of the cluster of `up`
+    Revert(RevertArguments),
+    /// Show the nodes, the leader and the faults of the cluster of `up`
+    Status(ControlArguments),
+    /// Start a cluster and keep it up, to inject faults by hand
+    ///
+    /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
+    /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
+    /// report and a workload that replays the faults.
+    Up(WithTarget<UpArguments>),
+    /// Search for a fault schedule that fails, then shrink it
+    ///
+    /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
+    #[command(mut_args(|flag| TargetUse::Hunt.adapt(flag)), mut_arg("target", |flag| flag.required_unless_present("source")))]
+    Hunt(WithTarget<HuntArgs>),
+    /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
+    Check(CheckArguments),
+    /// Check a recorded run again and regenerate its reports
+    ///
+    /// For the directory of an audit, prints its scorecard again.
+    Report(ReportArguments),
+    /// Show the differences between two recorded runs
+    ///
+    /// Both runs are checked again, so that the same rules apply to them. Their directories are not
+    /// modified.
+    Compare(CompareArguments),
+    /// Print the timeline and firewall rules of a run without starting it
+    Plan(WithTarget<PlanArgs>),
+    /// List targets, workloads, faults, checkers, metrics or data types
+    List(ListArguments),
+    /// Print the JSON schema of workload or target files
+    Schema {
+        /// Kind of file
+        #[arg(value_enum)]
+        kind: Kind,
+    },
+    /// Manage the software that targets require
+    Targets {
+        #[command(subcommand)]
+        command: TargetsArgs,
+    },
+    /// Check prerequisites on this host or an existing cluster and suggest fixes
+    #[command(mut_args(|flag| TargetUse::Doctor.adapt(flag)))]
+    Doctor(WithTarget<DoctorArguments>),
+    /// Verify that a target's driver reports operation outcomes correctly
+    #[command(mut_args(|flag| TargetUse::DriverTest.adapt(flag)))]
+    DriverTest(DriverTestArgs),
+    /// Remove firewall rules and other state that a run left on an existing cluster
+    #[command(mut_args(|flag| TargetUse::Heal.adapt(flag)))]
+    Heal(WithTarget<HealArguments>),
+    /// Open a shell or run a command in a node's namespaces during a run
+    Shell(ShellArguments),
+    /// Run one node of the reference cluster
+    #[command(hide = true)]
+    ReferenceNode(reference::Arguments),
+    /// Add or remove a member of the reference cluster
+    #[command(hide = true)]
+    ReferenceMember(reference::MemberArguments),
+    /// Run an admin operation on the reference cluster
+    #[command(hide = true)]
+    ReferenceAdmin(reference::AdminArguments),
+    /// Run a process of the `maelstrom` target
+    #[command(hide = true)]
+    Maelstrom(maelstrom::Arguments),
+    /// Serve a node's FUSE file system
+    #[command(hide = true)]
+    Disk { folder: PathBuf, behind: PathBuf },
+    /// Print the wall clock's offset from the host's, in nanoseconds
+    #[command(hide = true)]
+    Clock,
+    /// Allocate memory and hold it until killed
+    #[command(hide = true)]
+    TakeMemory { bytes: usize },
+    /// Remove splitbrain's marks from connections to these ports
+    #[command(hide = true)]
+    Unmark { ports: Vec<u16> },
+    /// At the end of standard input, delete the keys it listed from the run's cluster
+    #[command(hide = true)]
+    Sweep { run: PathBuf },
     /// Serve the link faults of a run on an existing cluster
     #[command(hide = true)]
     LinkAgent {
@@ -47,36 +150,25 @@ pub enum AnyCommand {
         #[arg(long)]
         check: bool,
     },
-    /// Start a cluster and keep it up, to inject faults by hand
-    ///
-    /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
-    /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
-    /// report and a workload that replays the faults.
-    #[command(display_order = 4)]
-    Up(Box<UpArguments>),
-    /// Inject a fault into the cluster of `up`
-    #[command(display_order = 4)]
-    Inject(InjectArguments),
-    /// Show the nodes, the leader and the faults of the cluster of `up`
-    #[command(display_order = 4)]
-    Status(ControlArguments),
-    /// Heal one or all faults of the cluster of `up`
-    #[command(display_order = 4)]
-    Revert(RevertArguments),
     /// Run the command of `run -- COMMAND`, and kill all its processes afterwards
     #[command(hide = true)]
     Supervise(SuperviseArguments),
 }
 
-impl CommandLine {
-    /// Parses the command line. The error has a tip for common mistakes.
-    pub fn read(
-        arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
-    ) -> Result<CommandLine, clap::Error> {
-        parse(arguments)
-    }
+#[derive(Debug, Subcommand)]
+pub(crate) enum TargetsArgs {
+    /// Install the software that targets require
+    ///
+    /// Debian packages are installed as root. Everything else goes into your user's cache
+    /// directory.
+    #[command(mut_args(|flag| TargetUse::Install.adapt(flag)))]
+    #[command(mut_arg("names", |names| {
+        names.required(false).required_unless_present_any(["target", "source"])
+    }))]
+    Install(WithTarget<InstallArguments>),
 }
 
+/// Parses a command line. The error has a tip for common mistakes.
 pub(crate) fn parse<P: Parser>(
     arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
 ) -> Result<P, clap::Error> {
@@ -98,7 +190,7 @@ pub(crate) fn parse<P: Parser>(
     })
 }
 
-const AFTER_HELP: &str = "\
+pub(crate) const AFTER_HELP: &str = "\
 Examples:
   splitbrain demo
   splitbrain run register --target etcd --expect CP
@@ -124,9 +216,26 @@ mod tests {
             ("splitbrain install etcd", "tip: use `splitbrain targets install NAME`"),
             ("splitbrain chek x", "'check'"),
         ] {
-            let error = CommandLine::read(line.split(' ')).expect_err(line).to_string();
+            let error = parse::<Invocation>(line.split(' ')).expect_err(line).to_string();
             assert!(error.contains(meant), "{line}: {error}");
             assert_eq!(error.matches("tip:").count(), 1, "{error}");
+        }
+    }
+
+    #[test]
+    fn the_definition_is_consistent() {
+        crate::cli::definition().debug_assert();
+    }
+
+    #[test]
+    fn the_commands_of_built_in_recipes_are_parsed() {
+        let read = |line: &str| parse::<Invocation>(line.split(' ')).expect(line).command;
+        let admin = read("splitbrain reference-admin --at 127.0.0.1:8000 transfer-leader n2");
+        assert!(matches!(admin, CommandArgs::ReferenceAdmin(_)));
+        let node = "splitbrain maelstrom node --index 1 --addresses 127.0.0.1 --first-id n1 \
+                    --workload lin-kv --topology grid -- ./node -v";
+        for line in [node, "splitbrain maelstrom services"] {
+            assert!(matches!(read(line), CommandArgs::Maelstrom(_)), "{line}");
         }
     }
 }

@@ -7,7 +7,6 @@ use splitbrain_checkers::partition::Partition;
 
 use super::loading::{Planned, with_registry};
 use super::refuse;
-use crate::cli::PlanArguments;
 use crate::plan::{TargetRef, WORKLOADS, as_recorded, load_target, stored};
 use crate::spec::{RunRequest, RunSpec, expect};
 use crate::store::{PLAN, RunFolder};
@@ -36,7 +35,7 @@ pub fn recorded(workload: &str) -> Option<PathBuf> {
 
 /// The plan that does the same as the run with this `plan.yaml`; what does not fit has been said on
 /// standard error.
-pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> {
+pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     let shown = file.display();
     let folder = file.parent().unwrap_or(Path::new("."));
     if !file.is_file() {
@@ -56,10 +55,10 @@ pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> 
         )));
     }
     let mut plan = with_registry(|_| stored::parse(&shown.to_string(), &text))?;
-    refuse_changes(&plan, arguments)?;
+    refuse_changes(&plan, request)?;
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     as_recorded(&mut plan, &cuts);
-    with_registry(|_| expect::add_to_plan(&mut plan, &arguments.expect))?;
+    with_registry(|_| expect::add_to_plan(&mut plan, &request.expect))?;
     let TargetRef { base, flag } = TargetRef::parse(&plan.request.target);
     if let (Some(folder), Some(name)) = (&plan.target.folder, Path::new(base).file_name()) {
         // What was written began in the folder where the run was started.
@@ -73,8 +72,8 @@ pub fn planned(file: &Path, arguments: &PlanArguments) -> Result<Planned, Exit> 
 }
 
 /// A recorded run is run as it was.
-fn refuse_changes(plan: &RunSpec, arguments: &PlanArguments) -> Result<(), Exit> {
-    let PlanArguments { target, set, control, fault, seed, time, .. } = arguments;
+fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
+    let RunRequest { target, set, control, fault, seed, time, .. } = request;
     let given = [
         ("--set", !set.is_empty()),
         ("--control", *control),
@@ -83,8 +82,7 @@ fn refuse_changes(plan: &RunSpec, arguments: &PlanArguments) -> Result<(), Exit>
         ("--time", time.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
-    let same = |target: &String| *target == plan.request.target || *target == plan.target.name;
-    if !target.as_ref().is_none_or(same) {
+    if !(target.is_empty() || *target == plan.request.target || *target == plan.target.name) {
         given.push("a different --target");
     }
     if given.is_empty() {
@@ -149,25 +147,11 @@ mod tests {
 
     const RECORDED: &str = include_str!("../../plan/tests/stored/etcd/plan.yaml");
 
-    fn arguments(workload: &Path) -> PlanArguments {
+    fn replan(workload: &Path, change: impl FnOnce(&mut RunRequest)) -> Result<Planned, Exit> {
         let workload = workload.to_string_lossy().into_owned();
-        let (set, expect) = Default::default();
-        PlanArguments {
-            workload,
-            target: None,
-            set,
-            control: false,
-            seed: None,
-            time: None,
-            expect,
-            fault: Vec::new(),
-        }
-    }
-
-    fn replan(workload: &Path, change: impl FnOnce(&mut PlanArguments)) -> Result<Planned, Exit> {
-        let mut arguments = arguments(workload);
-        change(&mut arguments);
-        planned(&recorded(&arguments.workload).expect("a recorded run"), &arguments)
+        let mut request = RunRequest { workload, ..RunRequest::default() };
+        change(&mut request);
+        planned(&recorded(&request.workload).expect("a recorded run"), &request)
     }
 
     #[test]
@@ -183,13 +167,13 @@ mod tests {
             let planned = replan(path, |_| {}).expect("a plan");
             assert_eq!((planned.plan.seed, planned.cut_before.len()), (289_573_478, 0));
         }
-        assert!(replan(&plan, |arguments| arguments.target = Some("etcd".into())).is_ok());
-        let changes: [fn(&mut PlanArguments); 5] = [
-            |arguments| arguments.target = Some("redis".into()),
-            |arguments| arguments.set = vec!["read=serializable".into()],
-            |arguments| arguments.control = true,
-            |arguments| arguments.seed = Some(1),
-            |arguments| arguments.time = Some("30s".into()),
+        assert!(replan(&plan, |request| request.target = "etcd".into()).is_ok());
+        let changes: [fn(&mut RunRequest); 5] = [
+            |request| request.target = "redis".into(),
+            |request| request.set = vec!["read=serializable".into()],
+            |request| request.control = true,
+            |request| request.seed = Some(1),
+            |request| request.time = Some("30s".into()),
         ];
         for change in changes {
             assert!(replan(&plan, change).is_err_and(|exit| exit == Exit::BadArguments));

@@ -12,8 +12,9 @@ use crate::campaign::audit::{
     Audit, BATTERY, Planned, Schedule, Scorecard, Subject, Unsupported, report,
 };
 use crate::campaign::interrupt::Interrupt;
-use crate::cli::AuditArguments;
-use crate::plan::maelstrom::names_workload;
+use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::audit;
+use crate::plan::maelstrom::{names_workload, workload_setting};
 use crate::plan::{EVERY_NODE, Mistakes, TargetRef, command, load};
 use crate::spec::expect::{self, Expectation};
 use crate::spec::{RunRequest, RunSpec, TargetSpec, quoted};
@@ -25,25 +26,34 @@ use crate::support::text;
 /// More clusters than this are not started by default, whatever the number of CPUs: each needs memory.
 const MOST_AT_ONCE: usize = 4;
 
-pub fn audit(arguments: &AuditArguments) -> Exit {
-    audited(arguments).unwrap_or_else(|exit| exit)
+pub(crate) fn execute(target: &TargetArgs, arguments: &AuditArguments) -> Exit {
+    let request = base_request(target, arguments);
+    request.and_then(|request| audited(&request, arguments)).unwrap_or_else(|exit| exit)
 }
 
-fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
-    let target = loading::target(&arguments.target(), &arguments.settings())?;
-    if target.is_maelstrom() && !names_workload(&arguments.settings()) {
+/// The target and the settings that all schedules share.
+fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRequest, Exit> {
+    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    let workload = arguments.workload.as_deref().map(workload_setting);
+    let set = workload.into_iter().chain(set).collect();
+    Ok(RunRequest { target: target.unwrap_or_default(), set, ..RunRequest::default() })
+}
+
+fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> {
+    let target = loading::target(&base.target, &base.set)?;
+    if target.is_maelstrom() && !names_workload(&base.set) {
         return Err(refuse(
             "the audit of a Maelstrom program needs its workload. For example: splitbrain audit \
              broadcast --node ./my-node",
         ));
     }
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
-    let mut schedules = plans(arguments, seed)?;
+    let mut schedules = plans(base, arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
     let at_once = at_once(arguments, &target)?;
-    programs_present(&target, &arguments.target())?;
+    programs_present(&target, &base.target)?;
     for (_, plan) in &mut schedules {
-        if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, arguments)) {
+        if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, base)) {
             *plan = Err(why);
         }
     }
@@ -63,13 +73,13 @@ fn audited(arguments: &AuditArguments) -> Result<Exit, Exit> {
     let subject = Subject {
         target: target.name,
         version: None,
-        set: arguments.settings(),
+        set: base.set.clone(),
         settings: target.settings,
         only: arguments.only.clone(),
         expected,
         seed,
         date: now(),
-        command: command(&words(arguments, seed)),
+        command: command(&words(base, arguments, seed)),
     };
     let (schedules, interrupt) = (&schedules, &Interrupt::listen().map_err(fault)?);
     let audit = Audit { subject, schedules, without_leader, folder: &folder, at_once, interrupt };
@@ -97,18 +107,13 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
 
 /// The selected schedules. The target is known to be valid, so whatever the planner rejects is a
 /// schedule that the target does not support.
-fn plans(arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
+fn plans(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
     let is_selected =
         |it: &&Schedule| arguments.only.is_empty() || arguments.only.contains(&it.class);
     with_registry(|registry| {
         let plan = |schedule: &'static Schedule| {
-            let request = RunRequest {
-                workload: schedule.workload(),
-                target: arguments.target(),
-                set: arguments.settings(),
-                seed: Some(seed),
-                ..RunRequest::default()
-            };
+            let request =
+                RunRequest { workload: schedule.workload(), seed: Some(seed), ..base.clone() };
             (schedule, load(&request, registry).map_err(|errors| rejection(schedule, &errors)))
         };
         Ok(BATTERY.iter().filter(is_selected).map(plan).collect())
@@ -143,9 +148,9 @@ fn rejection(schedule: &Schedule, errors: &Mistakes) -> Unsupported {
 
 /// What this host lacks for one schedule, such as FUSE or the program that changes membership, or what
 /// an existing cluster lacks.
-fn missing_here(plan: &RunSpec, arguments: &AuditArguments) -> Option<Unsupported> {
+fn missing_here(plan: &RunSpec, base: &RunRequest) -> Option<Unsupported> {
     let missing = missing_programs(&plan.target).first().map(|need| {
-        let target = quoted(TargetRef::parse(&arguments.target()).base);
+        let target = quoted(TargetRef::parse(&base.target).base);
         format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
     });
     match missing.or_else(|| host_rejection(plan)) {
@@ -234,11 +239,11 @@ fn at_once(arguments: &AuditArguments, target: &TargetSpec) -> Result<usize, Exi
 }
 
 /// The arguments that repeat the audit.
-fn words(arguments: &AuditArguments, seed: u64) -> Vec<String> {
+fn words(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Vec<String> {
     let mut words = vec!["audit".to_string()];
-    words.extend(TargetRef::parse(&arguments.target()).words());
+    words.extend(TargetRef::parse(&base.target).words());
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
-    arguments.settings().iter().for_each(|setting| option("--set", setting));
+    base.set.iter().for_each(|setting| option("--set", setting));
     arguments.only.iter().for_each(|class| option("--only", class.as_str()));
     option("--seed", &seed.to_string());
     arguments.expect.iter().for_each(|expected| option("--expect", expected));
@@ -250,13 +255,13 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::cli::{AnyCommand, CommandLine};
+    use crate::cli::{CommandArgs, Invocation, parse};
     use crate::plan::{AUDIT_PREFIX, WORKLOADS, enough};
 
     fn planned(options: &str) -> Vec<Planned> {
-        let line = CommandLine::read(format!("splitbrain audit {options}").split(' ')).unwrap();
-        let AnyCommand::Audit(arguments) = line.command else { panic!("{options}") };
-        plans(&arguments, 1).unwrap()
+        let line: Invocation = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
+        let CommandArgs::Audit(audit) = line.command else { panic!("{options}") };
+        plans(&base_request(&audit.target, &audit.arguments).unwrap(), &audit.arguments, 1).unwrap()
     }
 
     fn unsupported(options: &str) -> Vec<(&'static str, String)> {

@@ -1,7 +1,7 @@
 //! `-- COMMAND` of `run` and `plan`, and the hidden `splitbrain supervise`.
 
 use super::{fault, refuse};
-use crate::cli::{PlanArguments, RunOptions, SuperviseArguments};
+use crate::cli::{RunOptions, SuperviseArguments};
 use crate::plan::command::program;
 use crate::run::command::supervisor;
 use crate::spec::command::UserCommand;
@@ -24,15 +24,10 @@ pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
 
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
 /// may come from anywhere.
-pub(super) fn check(
-    plan: &RunSpec,
-    arguments: &PlanArguments,
-    options: &RunOptions,
-) -> Result<(), Exit> {
+pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Result<(), Exit> {
     let Some(command) = plan.command() else { return Ok(()) };
     if options.command.is_empty() {
-        let line =
-            format!("splitbrain run {} {}", quoted(&arguments.workload), command.as_options());
+        let line = format!("splitbrain run {} {}", quoted(workload), command.as_options());
         return Err(refuse(format!(
             "the recorded run had a command, and a stored command is never executed. To reproduce \
              the run, pass it again:\n  | {}",

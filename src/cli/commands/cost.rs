@@ -2,47 +2,42 @@
 
 use serde::Serialize;
 
-use super::run::played_for;
+use super::run::{RunSettings, play};
 use super::{fault, loading, refuse};
 use crate::analysis::cost::{WORKLOAD, obstacle};
 use crate::analysis::{Purpose, RunData, Status, regions};
-use crate::cli::{CostArguments, PlanArguments, RunArguments};
+use crate::cli::{CostArgs, RunOptions, Selection, TargetUse};
+pub use crate::compat::cli::commands::cost;
 use crate::report;
 use crate::report::conclude::Conclusion;
+use crate::spec::RunRequest;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
 /// The workload that places nodes in regions.
 const REGIONS: &str = "regions";
 
-pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {
-    match loading::target(&arguments.target, &arguments.set).map(|target| obstacle(&target)) {
-        Ok(Some(obstacle)) => return refuse(obstacle),
-        Ok(None) => {}
-        Err(exit) => return exit,
+pub(crate) fn execute(arguments: &CostArgs, verbose: u8) -> Exit {
+    measure(arguments, verbose).unwrap_or_else(|exit| exit)
+}
+
+fn measure(arguments: &CostArgs, verbose: u8) -> Result<Exit, Exit> {
+    let Selection { target, set } = arguments.target.select(TargetUse::Cost).map_err(refuse)?;
+    let target = target.unwrap_or_default();
+    if let Some(obstacle) = obstacle(&loading::target(&target, &set)?) {
+        return Err(refuse(obstacle));
     }
     let (workload, fault) = match &arguments.regions[..] {
         [] => (WORKLOAD, Vec::new()),
         regions => (REGIONS, vec![format!("link: {{ regions: [{}] }}", regions.join(", "))]),
     };
-    let plan = PlanArguments {
-        workload: workload.into(),
-        target: Some(arguments.target.clone()),
-        set: arguments.set.clone(),
-        control: false,
-        fault,
-        seed: arguments.seed,
-        time: None,
-        expect: Vec::new(),
-    };
-    let (results, json) = (arguments.results.clone(), arguments.json);
-    let run =
-        RunArguments { plan, results, yes: false, cuts_per_year: None, json, progress_json: false };
-    match played_for(&run, Purpose::Measure, verbose) {
-        Ok(Conclusion { data, .. }) if workload == REGIONS => say_regions(&data, json),
-        Ok(Conclusion { data, .. }) => say_cost(&data, json),
-        Err(exit) => exit,
-    }
+    let (seed, json) = (arguments.seed, arguments.json);
+    let request =
+        RunRequest { workload: workload.into(), target, set, fault, seed, ..RunRequest::default() };
+    let planned = loading::planned_with(&request, &RunOptions::default())?;
+    let settings = RunSettings::new(&arguments.results, json, verbose);
+    let Conclusion { data, .. } = play(planned, &settings, Purpose::Measure, None)?;
+    Ok(if workload == REGIONS { say_regions(&data, json) } else { say_cost(&data, json) })
 }
 
 fn say_cost(data: &RunData, json: bool) -> Exit {

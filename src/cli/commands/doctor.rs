@@ -1,26 +1,24 @@
 //! `splitbrain doctor`: checks prerequisites on this host or an existing cluster and
 //! suggests fixes.
 
-use super::loading::attached_target;
+use super::loading::existing_cluster;
 use super::{fault, runtime};
 use crate::backend::attach;
 use crate::backend::doctor::{Check, Status, examine, render};
-use crate::cli::DoctorArguments;
+use crate::cli::{TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::doctor;
+use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
-pub fn doctor(arguments: &DoctorArguments) -> Exit {
-    let checks = match &arguments.target {
-        None => match of_this_host() {
-            Ok(checks) => checks,
-            Err(exit) => return exit,
-        },
-        Some(file) => match of_a_cluster(file) {
-            Ok(checks) => checks,
-            Err(exit) => return exit,
-        },
+pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
+    let checks = existing_cluster(target, TargetUse::Doctor)
+        .and_then(|cluster| cluster.as_ref().map_or_else(of_this_host, of_a_cluster));
+    let checks = match checks {
+        Ok(checks) => checks,
+        Err(exit) => return exit,
     };
-    if arguments.json {
+    if json {
         match serde_json::to_string_pretty(&checks) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
@@ -42,10 +40,9 @@ fn of_this_host() -> Result<Vec<Check>, Exit> {
     Ok(checks)
 }
 
-fn of_a_cluster(file: &str) -> Result<Vec<Check>, Exit> {
-    let target = attached_target(file)?;
+fn of_a_cluster(target: &TargetSpec) -> Result<Vec<Check>, Exit> {
     let runtime = runtime()?;
-    let mut checks = runtime.block_on(attach::examine(&target)).map_err(fault)?;
-    checks.extend(runtime.block_on(attach::links::support::examine(&target)));
+    let mut checks = runtime.block_on(attach::examine(target)).map_err(fault)?;
+    checks.extend(runtime.block_on(attach::links::support::examine(target)));
     Ok(checks)
 }

@@ -11,7 +11,8 @@ use super::loading::{programs_present, target};
 use super::{fault, refuse};
 use crate::backend::cluster::{Reporting, RunningCluster};
 use crate::backend::doctor::{Check, render};
-use crate::cli::DriverTestArguments;
+use crate::cli::{DriverTestArgs, TargetUse};
+pub use crate::compat::cli::commands::driver_test;
 use crate::faults::Needs;
 use crate::run::driver_test::{Subject, failed};
 use crate::sandbox::{self, Inside, Network, Side};
@@ -20,12 +21,16 @@ use crate::spec::drivers::{self, NewTables};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
-pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
-    let target = match target(&arguments.target, &arguments.set) {
+pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
+    let name = match arguments.target.select_all(arguments.name.as_slice(), TargetUse::DriverTest) {
+        Ok(mut names) => names.pop().unwrap_or_default(),
+        Err(error) => return refuse(error),
+    };
+    let target = match target(&name, &arguments.target.set) {
         Ok(target) => target,
         Err(exit) => return exit,
     };
-    if let Err(exit) = programs_present(&target, &arguments.target) {
+    if let Err(exit) = programs_present(&target, &name) {
         return exit;
     }
     if target.is_attached() {

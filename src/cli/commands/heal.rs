@@ -4,17 +4,18 @@
 use std::io::{self, Write};
 use std::path::Path;
 
-use super::loading::attached_target;
+use super::loading::existing_cluster;
 use super::{fault, runtime};
 use crate::backend::attach::{clear_marks, keeper, machines, mend_host};
 use crate::backend::sweeper;
-use crate::cli::HealArguments;
+use crate::cli::{TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::heal;
 use crate::sandbox::heal_memory_groups;
 use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
 
-pub fn heal(arguments: &HealArguments) -> Exit {
-    let target = match arguments.target.as_deref().map(attached_target).transpose() {
+pub(crate) fn execute(target: &TargetArgs) -> Exit {
+    let target = match existing_cluster(target, TargetUse::Heal) {
         Ok(target) => target,
         Err(exit) => return exit,
     };

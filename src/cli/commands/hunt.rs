@@ -20,7 +20,8 @@ use crate::campaign::hunt::{
     Asked, Coverage, Explorer, HuntDirectory, Part, Shown, Subject, again,
 };
 use crate::campaign::interrupt::Interrupt;
-use crate::cli::{HuntArguments, HuntOptions};
+use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::{hunt, hunt_with};
 use crate::faults::admin::ADMIN;
 use crate::plan::load_target;
 use crate::plan::search_space::{HuntInput, SearchSpace, load_for_hunt};
@@ -31,28 +32,35 @@ use crate::support::text::{count, plain};
 use clusters::Clusters;
 use search::Search;
 
-pub fn hunt(arguments: &HuntArguments) -> Exit {
-    hunt_with(arguments, &HuntOptions::default())
-}
-
-/// [`hunt`] with all options of the command line.
-pub fn hunt_with(arguments: &HuntArguments, options: &HuntOptions) -> Exit {
+pub(crate) fn execute(
+    target: &TargetArgs,
+    arguments: &HuntArguments,
+    options: &HuntOptions,
+) -> Exit {
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
         return refuse(format!("--collect: no such directory: {}", folder.display()));
     }
     if !arguments.collect.is_empty() {
+        if !target.is_empty() {
+            say("splitbrain: note: `--collect` merges all hunts and ignores the target flags");
+        }
         return collected::print(&arguments.collect);
     }
-    hunted(arguments, options).unwrap_or_else(|exit| exit)
+    hunted(target, arguments, options).unwrap_or_else(|exit| exit)
 }
 
-fn hunted(arguments: &HuntArguments, options: &HuntOptions) -> Result<Exit, Exit> {
+fn hunted(
+    target: &TargetArgs,
+    arguments: &HuntArguments,
+    options: &HuntOptions,
+) -> Result<Exit, Exit> {
+    let Selection { target, set } = target.select(TargetUse::Hunt).map_err(refuse)?;
     let is_planned = arguments.planning.plan.is_some();
     let part = arguments.part.unwrap_or(Part::WHOLE);
     let asked = Asked {
         workload: arguments.workload.clone(),
-        target: arguments.target.clone().unwrap_or_default(),
-        set: arguments.set.clone(),
+        target: target.unwrap_or_default(),
+        set,
         length: arguments.length,
         seed: arguments.seed.unwrap_or_else(|| rand::random::<u32>().into()),
         parts: if is_planned { arguments.parts } else { part.of },

@@ -13,7 +13,7 @@ use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, command, refuse};
 use crate::backend::access::docker;
-use crate::cli::{PlanArguments, RunOptions};
+use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::install::{for_this_host, is_found};
 use crate::plan::{
     Able, Mistakes, OWN_TARGETS, Registry, SectionMistake, TargetRef, load_needs, load_target,
@@ -33,33 +33,36 @@ pub struct Planned {
     pub cut_before: Vec<String>,
 }
 
-/// The validated plan. Errors have been printed to standard error.
-pub fn planned_with(arguments: &PlanArguments, options: &RunOptions) -> Result<Planned, Exit> {
-    let target = options.source.target(arguments.target.as_deref());
-    let arguments = &PlanArguments { target, ..arguments.clone() };
-    if let Some(file) = again::recorded(&arguments.workload) {
-        let mut planned = again::planned(&file, arguments)?;
-        command::replace(&mut planned.plan, options);
-        return Ok(planned);
-    }
-    if arguments.target.is_none() && splitbrain_targets::target(&arguments.workload).is_some() {
-        let name = &arguments.workload;
-        return Err(refuse(format!(
-            "`{name}` is a target, not a workload. Try `register --target {name}`"
-        )));
-    }
-    let request = RunRequest {
+/// The request of `run` or `plan`. An error has been printed to standard error.
+pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequest, Exit> {
+    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    Ok(RunRequest {
         workload: arguments.workload.clone(),
-        target: arguments.target.clone().unwrap_or_default(),
-        set: arguments.set.clone(),
+        target: target.unwrap_or_default(),
+        set,
         control: arguments.control,
         seed: arguments.seed,
         time: arguments.time.clone(),
         expect: arguments.expect.clone(),
         fault: arguments.fault.clone(),
-    };
+    })
+}
+
+/// The validated plan. Errors have been printed to standard error.
+pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planned, Exit> {
+    if let Some(file) = again::recorded(&request.workload) {
+        let mut planned = again::planned(&file, request)?;
+        command::replace(&mut planned.plan, options);
+        return Ok(planned);
+    }
+    if request.target.is_empty() && splitbrain_targets::target(&request.workload).is_some() {
+        let name = &request.workload;
+        return Err(refuse(format!(
+            "`{name}` is a target, not a workload. Try `register --target {name}`"
+        )));
+    }
     let plan =
-        with_registry(|registry| load_with_command(&request, registry, command::given(options)))?;
+        with_registry(|registry| load_with_command(request, registry, command::given(options)))?;
     Ok(Planned { plan, cut_before: Vec::new() })
 }
 
@@ -78,11 +81,19 @@ pub fn target(target: &str, set: &[String]) -> Result<TargetSpec, Exit> {
     with_registry(|registry| load_target(target, set, registry))
 }
 
-/// A cluster that runs already; what does not fit has been said on standard error.
-pub fn attached_target(file: &str) -> Result<TargetSpec, Exit> {
-    let target = target(file, &[])?;
+/// The existing cluster that `doctor` or `heal` works on. `None` stands for this host. An error has
+/// been printed to standard error.
+pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<TargetSpec>, Exit> {
+    let Selection { target: file, set } = flags.select(usage).map_err(refuse)?;
+    let Some(file) = file else {
+        return match set.is_empty() {
+            true => Ok(None),
+            false => Err(refuse("`--set` needs a target. Add `--target`, or remove the flag")),
+        };
+    };
+    let target = target(&file, &set)?;
     if target.is_attached() {
-        return Ok(target);
+        return Ok(Some(target));
     }
     Err(refuse(format!(
         "{file} does not describe an existing cluster: add `--attach` or `--compose`, or use \

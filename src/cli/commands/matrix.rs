@@ -14,7 +14,8 @@ use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::matrix::report::{self, Positions};
 use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
-use crate::cli::MatrixArguments;
+use crate::cli::{MatrixArguments, TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::matrix;
 use crate::spec::RunSpec;
 use crate::store::write_atomically;
 use crate::support::exit::Exit;
@@ -24,8 +25,12 @@ use crate::support::text;
 /// The stored positions of the maps beside the file of `--readme`.
 const POSITIONS: &str = "maps.json";
 
-pub fn matrix(arguments: &MatrixArguments) -> Exit {
-    let found = with_registry(|registry| systems(&arguments.targets, registry, missing));
+pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit {
+    let targets = match target.select_all(&arguments.targets, TargetUse::Matrix) {
+        Ok(targets) => targets,
+        Err(error) => return refuse(error),
+    };
+    let found = with_registry(|registry| systems(&targets, registry, missing));
     let mut systems = match found {
         Ok(systems) => systems,
         Err(exit) => return exit,

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::loading::{Planned, planned_with};
+use super::loading::{Planned, planned_with, request};
 use super::outlook;
 use crate::backend::attach;
-use crate::cli::{PlanArguments, RunOptions};
+use crate::cli::{PlanArguments, RunOptions, TargetArgs};
+pub use crate::compat::cli::commands::{plan, plan_with};
 use crate::faults::FaultSpec;
 use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
@@ -15,13 +16,13 @@ use crate::spec::{Partition, PhaseSpec, RunSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
-pub fn plan(arguments: &PlanArguments) -> Exit {
-    plan_with(arguments, &RunOptions::default())
-}
-
-/// [`plan`] with all options of the command line.
-pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
-    match planned_with(arguments, options).and_then(|it| it.with_fail_fast(options)) {
+pub(crate) fn execute(
+    target: &TargetArgs,
+    arguments: &PlanArguments,
+    options: &RunOptions,
+) -> Exit {
+    let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
+    match planned.and_then(|it| it.with_fail_fast(options)) {
         Ok(Planned { plan, .. }) => {
             for told in outlook::outlook(&plan) {
                 say(format!("splitbrain: {told}"));

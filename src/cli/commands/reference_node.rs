@@ -3,13 +3,13 @@
 
 use std::fmt::Display;
 
-use clap::Parser;
 use splitbrain_targets::maelstrom;
 use splitbrain_targets::reference::{
     AdminArguments, Arguments, MemberArguments, administer, change_member, serve as serve_node,
 };
 
 use super::fault;
+pub use crate::compat::cli::commands::hidden;
 use crate::support::exit::Exit;
 
 pub fn serve(arguments: Arguments) -> Exit {
@@ -20,19 +20,13 @@ pub fn change(arguments: &MemberArguments) -> Exit {
     run(change_member(arguments))
 }
 
-/// Runs `reference-admin` or `maelstrom` if the command line names it. They are not in
-/// [`Command`](crate::cli::Command), because outside code matches on that enum exhaustively.
-pub fn hidden() -> Option<Exit> {
-    let mut words = std::env::args_os().skip(1).peekable();
-    match words.peek()?.to_str()? {
-        "reference-admin" => Some(run(administer(&AdminArguments::parse_from(words)))),
-        // A bridge passes on the exit code of its program.
-        maelstrom::NAME => Some(run(async {
-            let code = maelstrom::serve(maelstrom::Arguments::parse_from(words)).await;
-            code.map(|code| std::process::exit(code))
-        })),
-        _ => None,
-    }
+pub(crate) fn admin(arguments: &AdminArguments) -> Exit {
+    run(administer(arguments))
+}
+
+pub(crate) fn serve_maelstrom(arguments: maelstrom::Arguments) -> Exit {
+    // A bridge passes on the exit code of its program.
+    run(async { maelstrom::serve(arguments).await.map(|code| std::process::exit(code)) })
 }
 
 fn run<E: Display>(work: impl Future<Output = Result<(), E>>) -> Exit {

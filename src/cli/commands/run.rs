@@ -1,14 +1,17 @@
 //! `splitbrain run`: plan, record inside the sandbox, conclude outside of it.
 
+use std::path::Path;
+
 use nix::sys::signal::Signal;
 
 use super::consent::Faults;
-use super::loading::{Planned, faults_possible, planned_with, programs_present};
+use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::outlook;
 use super::{again, command, consent, fault, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
-use crate::cli::{PlanArguments, RunArguments, RunOptions};
+use crate::cli::{RunArguments, RunOptions, TargetArgs};
+pub use crate::compat::cli::commands::{played, run, run_with};
 use crate::plan::TargetRef;
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
@@ -21,46 +24,66 @@ use crate::store::{RunFolder, SQL_ERRORS};
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 
-pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
-    run_with(arguments, &RunOptions::default(), verbose)
+/// Where a run keeps its results, and how it prints them.
+pub(super) struct RunSettings<'a> {
+    pub results: &'a Path,
+    /// Skip the confirmation on an existing cluster.
+    pub yes: bool,
+    pub json: bool,
+    pub progress_json: bool,
+    pub cuts_per_year: Option<u32>,
+    pub verbose: u8,
 }
 
-/// [`run`] with all options of the command line.
-pub fn run_with(arguments: &RunArguments, options: &RunOptions, verbose: u8) -> Exit {
-    let planned = runnable(&arguments.plan, options).and_then(|it| it.with_fail_fast(options));
-    match planned.and_then(|planned| play(planned, arguments, Purpose::Test, None, verbose)) {
-        Ok(conclusion) => say(arguments, &conclusion),
+impl<'a> RunSettings<'a> {
+    pub fn new(results: &'a Path, json: bool, verbose: u8) -> Self {
+        RunSettings {
+            results,
+            yes: false,
+            json,
+            progress_json: false,
+            cuts_per_year: None,
+            verbose,
+        }
+    }
+
+    fn of(arguments: &'a RunArguments, verbose: u8) -> Self {
+        let RunArguments { ref results, yes, json, progress_json, cuts_per_year, .. } = *arguments;
+        RunSettings { results, yes, json, progress_json, cuts_per_year, verbose }
+    }
+}
+
+pub(crate) fn execute(
+    target: &TargetArgs,
+    arguments: &RunArguments,
+    options: &RunOptions,
+    verbose: u8,
+) -> Exit {
+    match test(target, arguments, options, verbose) {
+        Ok(conclusion) => say(&RunSettings::of(arguments, verbose), &conclusion),
         Err(exit) => exit,
     }
 }
 
-/// Records the run and judges it. On `Err`, the cause has been printed to standard error.
-pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit> {
-    played_for(arguments, Purpose::Test, verbose)
-}
-
-/// [`played`] for a test or a measurement.
-pub(super) fn played_for(
+/// Plans, records and judges the run. On `Err`, the cause has been printed to standard error.
+pub(crate) fn test(
+    target: &TargetArgs,
     arguments: &RunArguments,
-    purpose: Purpose,
+    options: &RunOptions,
     verbose: u8,
 ) -> Result<Conclusion, Exit> {
-    play(runnable(&arguments.plan, &RunOptions::default())?, arguments, purpose, None, verbose)
-}
-
-/// The plan, if its command may be executed.
-fn runnable(arguments: &PlanArguments, options: &RunOptions) -> Result<Planned, Exit> {
-    let planned = planned_with(arguments, options)?;
-    command::check(&planned.plan, arguments, options).map(|()| planned)
+    let planned = planned_with(&request(target, &arguments.plan)?, options)?;
+    command::check(&planned.plan, &arguments.plan.workload, options)?;
+    let planned = planned.with_fail_fast(options)?;
+    play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, None)
 }
 
 /// Records and judges a planned run. A `console` takes the place of its timeline.
 pub(super) fn play(
     Planned { plan, cut_before }: Planned,
-    arguments: &RunArguments,
+    settings: &RunSettings,
     purpose: Purpose,
     console: Option<Console>,
-    verbose: u8,
 ) -> Result<Conclusion, Exit> {
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
@@ -68,20 +91,25 @@ pub(super) fn play(
         screen::say(format!("splitbrain: {told}"));
     }
     let faults = if console.is_some() { Faults::Interactive } else { Faults::Planned };
-    consent::ask(&plan, faults, arguments.yes)?;
+    consent::ask(&plan, faults, settings.yes)?;
     // The parent of a child run has done this, and the cluster may still be recovering since.
-    if TargetRef::parse(&plan.request.target).attaches() && !arguments.progress_json {
+    if TargetRef::parse(&plan.request.target).attaches() && !settings.progress_json {
         attach::preflight(&plan).map_err(refuse)?;
     }
-    let folder = RunFolder::create(&arguments.results, &plan)
-        .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
+    let folder = RunFolder::create(settings.results, &plan)
+        .map_err(|error| refuse(format!("{}: {error}", settings.results.display())))?;
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
     }
     let node_data = (!plan.target.is_attached()).then(NodeData::new).transpose().map_err(fault)?;
     let exit_code = if plan.target.is_attached() {
-        let exit =
-            recording::record(None, &folder, arguments.progress_json, console.as_ref(), verbose);
+        let exit = recording::record(
+            None,
+            &folder,
+            settings.progress_json,
+            console.as_ref(),
+            settings.verbose,
+        );
         recording::end_by_interrupts_again();
         exit as i32
     } else {
@@ -93,9 +121,9 @@ pub(super) fn play(
                 let exit = recording::record(
                     Some(&inside),
                     &folder,
-                    arguments.progress_json,
+                    settings.progress_json,
                     console.as_ref(),
-                    verbose,
+                    settings.verbose,
                 );
                 // If this fails, the supervisor reports it when it needs the data.
                 let _ = node_data.as_ref().map(|data| data.share(&plan.target.node_names()));
@@ -105,7 +133,7 @@ pub(super) fn play(
             Err(refusal) => {
                 let why = format!("{refusal}\nrun `splitbrain doctor` for details");
                 fault(&why);
-                return Err(without_verdict(arguments, &folder, Exit::HarnessFault, &why));
+                return Err(without_verdict(settings, &folder, Exit::HarnessFault, &why));
             }
         }
     };
@@ -116,7 +144,7 @@ pub(super) fn play(
     let plan = console.map_or(Ok(plan), |_| folder.plan().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
         screen::say(format!("splitbrain: {why}"));
-        return Err(without_verdict(arguments, &folder, exit, &why));
+        return Err(without_verdict(settings, &folder, exit, &why));
     }
     match conclude_keeping(&folder, plan, node_data) {
         Ok(conclusion) => {
@@ -130,7 +158,7 @@ pub(super) fn play(
         Err(error) => {
             let why = format!("{}: {error:#}", folder.path().display());
             fault(&why);
-            Err(without_verdict(arguments, &folder, Exit::HarnessFault, &why))
+            Err(without_verdict(settings, &folder, Exit::HarnessFault, &why))
         }
     }
 }
@@ -157,12 +185,12 @@ fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, Stri
 }
 
 /// Leaves the reason to the programs that wait for a verdict.
-fn without_verdict(arguments: &RunArguments, folder: &RunFolder, exit: Exit, why: &str) -> Exit {
+fn without_verdict(settings: &RunSettings, folder: &RunFolder, exit: Exit, why: &str) -> Exit {
     let none = NoVerdict::of(folder, why);
     if let Err(error) = none.write(folder) {
         fault(format!("{}: {error:#}", folder.path().display()));
     }
-    if arguments.json {
+    if settings.json {
         match serde_json::to_string_pretty(&none) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
@@ -171,17 +199,17 @@ fn without_verdict(arguments: &RunArguments, folder: &RunFolder, exit: Exit, why
     exit
 }
 
-pub(super) fn say(arguments: &RunArguments, conclusion: &Conclusion) -> Exit {
-    if arguments.json {
+pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
+    if settings.json {
         match serde_json::to_string_pretty(&conclusion.summary) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }
-        if let Some(cuts) = arguments.cuts_per_year {
+        if let Some(cuts) = settings.cuts_per_year {
             screen::say(format!("splitbrain: {}", of_cuts_a_year(&conclusion.data, cuts)));
         }
-    } else if !arguments.progress_json {
-        print_summary(&conclusion.data, arguments.cuts_per_year);
+    } else if !settings.progress_json {
+        print_summary(&conclusion.data, settings.cuts_per_year);
     }
     conclusion.exit()
 }

@@ -1,14 +1,19 @@
 //! `splitbrain targets install`: installs the programs that targets need.
 
 use super::{fault, loading, refuse};
-use crate::cli::InstallArguments;
+use crate::cli::{InstallArguments, TargetArgs, TargetUse};
+pub use crate::compat::cli::commands::install;
 use crate::install::{Installation, is_installed};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
-pub fn install(arguments: &InstallArguments) -> Exit {
+pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit {
+    let names = match target.select_all(&arguments.names, TargetUse::Install) {
+        Ok(names) => names,
+        Err(error) => return refuse(error),
+    };
     let mut needs = Vec::new();
-    for name in &arguments.names {
+    for name in &names {
         match loading::needs(name) {
             Ok(its_needs) => needs.extend(its_needs),
             Err(exit) => return exit,
@@ -16,7 +21,7 @@ pub fn install(arguments: &InstallArguments) -> Exit {
     }
     let installation = Installation::of(&needs, &is_installed);
     if installation.is_empty() {
-        println!("already installed: {}", arguments.names.join(", "));
+        println!("already installed: {}", names.join(", "));
         return Exit::Valid;
     }
     print!("{installation}");

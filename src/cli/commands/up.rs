@@ -5,10 +5,11 @@ use std::sync::Arc;
 use splitbrain_injectors::{clock, disk};
 
 use super::loading::{Planned, with_registry};
-use super::run::{play, say};
+use super::run::{RunSettings, play, say};
 use super::{control, refuse};
 use crate::analysis::Purpose;
-use crate::cli::{PlanArguments, RunArguments, UpArguments};
+use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
+pub use crate::compat::cli::commands::up;
 use crate::plan::{Mistakes, load, load_admin_operations};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
@@ -21,22 +22,23 @@ const TARGET: &str = "reference";
 /// Needs no preparation, and every cluster supports it.
 const ANY_FAULT: &str = "pause: one";
 
-pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
-    session(arguments, verbose).unwrap_or_else(|exit| exit)
+pub(crate) fn execute(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Exit {
+    session(target, arguments, verbose).unwrap_or_else(|exit| exit)
 }
 
-fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
+fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
-    let target = arguments.source.target(arguments.target.as_deref());
+    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
     let request = RunRequest {
         workload: arguments.workload.clone().unwrap_or_else(|| WORKLOAD.into()),
         target: target.unwrap_or_else(|| default_target.into()),
-        set: arguments.set.clone(),
+        set,
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
         ..RunRequest::default()
     };
     let plan = prepared(&request, arguments)?;
-    let run = run_arguments(&request, arguments);
+    let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
+    let settings = RunSettings { yes: arguments.yes, ..settings };
     let planner: Planner = Arc::new(move |faults, seed| {
         let request = RunRequest { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
         try_load(&request).map_err(Rejection::from)
@@ -47,8 +49,8 @@ fn session(arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
     let web = web.transpose().map_err(refuse)?;
     let console = Console::open(&plan, arguments.port, web, planner, announce).map_err(refuse)?;
     let planned = Planned { plan, cut_before: Vec::new() };
-    let conclusion = play(planned, &run, Purpose::Test, Some(console), verbose)?;
-    let exit = say(&run, &conclusion);
+    let conclusion = play(planned, &settings, Purpose::Test, Some(console))?;
+    let exit = say(&settings, &conclusion);
     let file = format!("{}/{WORKLOAD_FILE}", conclusion.data.scope.folder);
     screen::say(format!("To replay the faults: splitbrain run {}", quoted(&file)));
     Ok(exit)
@@ -63,9 +65,12 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
         false => arguments.allow.clone(),
     };
     let mut plan = with_registry(|registry| load(&request, registry))?;
-    let mut examples = vec!["link: { delay: 1ms }".to_string(), "member: { remove: one }".into()];
+    let has_links = !plan.target.is_attached()
+        || !arguments.native && super::loading::no_attached_links().is_none();
+    let mut examples = Vec::from_iter(has_links.then(|| "link: { delay: 1ms }".to_string()));
+    examples.push("member: { remove: one }".into());
     // Client hosts would break an external driver that connects to 127.0.0.1.
-    if plan.target.driver != "external" {
+    if has_links && plan.target.driver != "external" {
         examples.push("link: { delay: 1ms, to: clients }".into());
     }
     if !plan.target.is_attached() {
@@ -75,11 +80,6 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
     if !arguments.native {
         examples.extend(clock::refusal().is_none().then(|| "clock: { jump: 1s }".into()));
         examples.extend(disk::is_allowed().is_ok().then(|| "disk: { slow: 1ms }".into()));
-    }
-    if plan.target.is_attached()
-        && (arguments.native || super::loading::no_attached_links().is_some())
-    {
-        examples.retain(|example| !example.starts_with("link:"));
     }
     for example in examples {
         request.fault.push(example);
@@ -98,26 +98,6 @@ fn missing(plan: &RunSpec) -> usize {
 
 fn try_load(request: &RunRequest) -> Result<RunSpec, Mistakes> {
     with_registry(|registry| Ok(load(request, registry))).expect("the closure does not fail")
-}
-
-fn run_arguments(request: &RunRequest, arguments: &UpArguments) -> RunArguments {
-    RunArguments {
-        plan: PlanArguments {
-            workload: request.workload.clone(),
-            target: arguments.target.clone(),
-            set: request.set.clone(),
-            control: false,
-            fault: Vec::new(),
-            seed: request.seed,
-            time: None,
-            expect: Vec::new(),
-        },
-        results: arguments.results.clone(),
-        yes: arguments.yes,
-        cuts_per_year: None,
-        json: arguments.json,
-        progress_json: false,
-    }
 }
 
 fn announce(status: &Status, is_json: bool) {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::TargetSource;
+use crate::cli::TargetSource;
 
 #[derive(Debug, Args)]
 #[non_exhaustive]

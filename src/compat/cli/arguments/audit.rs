@@ -6,9 +6,8 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use splitbrain_targets::maelstrom;
 
-use super::TargetSource;
 use crate::campaign::audit::FaultClass;
-use crate::plan::maelstrom::workload_setting;
+use crate::cli::TargetSource;
 
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
@@ -50,19 +49,6 @@ pub struct AuditArguments {
     /// Print the scorecard as JSON
     #[arg(long)]
     pub json: bool,
-}
-
-impl AuditArguments {
-    /// The target as a request names it. clap requires `--target` or `--node`.
-    pub(crate) fn target(&self) -> String {
-        self.source.target(self.target.as_deref()).unwrap_or_default()
-    }
-
-    /// Each `--set`, and the one that selects the Maelstrom workload.
-    pub(crate) fn settings(&self) -> Vec<String> {
-        let workload = self.workload.as_deref().map(workload_setting);
-        workload.into_iter().chain(self.set.iter().cloned()).collect()
-    }
 }
 
 fn workload_names() -> PossibleValuesParser {

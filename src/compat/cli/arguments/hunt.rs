@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use clap::builder::PossibleValuesParser;
 
-use super::{Planning, duration};
-use crate::campaign::hunt::{FAMILIES, MOST_PARTS, Part};
+use super::Planning;
+use crate::campaign::hunt::{MOST_PARTS, Part};
+use crate::cli::duration;
 
 /// The arguments of `splitbrain hunt`.
 #[derive(Debug, Args)]
@@ -51,27 +51,6 @@ pub struct HuntArguments {
     /// settings and part decides the exit code; earlier findings are listed
     #[arg(long, value_name = "DIR", num_args = 1..)]
     pub collect: Vec<PathBuf>,
-}
-
-// More arguments of `hunt`: `HuntArguments` is released, so it cannot gain fields. Not a doc comment,
-// because clap would make it the description of the command.
-#[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct HuntOptions {
-    /// Search for the whole time instead of stopping at the first failure, and group duplicates
-    #[arg(long)]
-    pub keep_going: bool,
-    /// Keep each failing schedule as it is
-    #[arg(long)]
-    pub no_shrink: bool,
-    /// Do not draw these faults (repeatable)
-    #[arg(
-        long,
-        value_name = "FAULT",
-        value_delimiter = ',',
-        value_parser = PossibleValuesParser::new(FAMILIES.iter().map(|family| family.name))
-    )]
-    pub exclude: Vec<String>,
 }
 
 const EXIT_CODES: &str = "\

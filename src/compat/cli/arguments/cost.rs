@@ -4,9 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use crate::cli::COST_EXIT_CODES;
+
 /// The arguments of `splitbrain cost`.
 #[derive(Debug, Args)]
-#[command(after_help = EXIT_CODES)]
+#[command(after_help = COST_EXIT_CODES)]
 pub struct CostArguments {
     /// Built-in target (see `splitbrain list targets`) or target file
     #[arg(long, short)]
@@ -28,8 +30,3 @@ pub struct CostArguments {
     #[arg(long)]
     pub json: bool,
 }
-
-const EXIT_CODES: &str = "\
-Exit codes:
-  0  the cost was measured
-  2  the cost could not be determined";

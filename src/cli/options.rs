@@ -1,0 +1,115 @@
+//! The arguments of the commands that take more than their released struct has.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+
+use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource};
+use crate::campaign::hunt::FAMILIES;
+
+// Comments on these structs are not doc comments: clap would make them the description of the command.
+
+#[derive(Debug, Args)]
+pub(crate) struct RunArgs {
+    #[command(flatten)]
+    pub run: RunArguments,
+    #[command(flatten)]
+    pub options: RunOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PlanArgs {
+    #[command(flatten)]
+    pub plan: PlanArguments,
+    #[command(flatten)]
+    pub options: RunOptions,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct RunOptions {
+    #[command(flatten)]
+    pub source: TargetSource,
+    /// Stop at the first violation of `linearizable` or when COMMAND fails, heal, and check the history
+    /// so far. Requires a register workload or a command
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Time limit of the command, from its start [default: until 60s after the schedule]
+    #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
+    pub command_timeout: Option<Duration>,
+    /// Run this command while the faults are injected. Its exit status is a check. It finds the nodes
+    /// in $SPLITBRAIN_ADDRESSES, and the file $SPLITBRAIN_DONE exists once the schedule is over
+    #[arg(last = true, value_name = "COMMAND")]
+    pub command: Vec<String>,
+}
+
+fn timeout(text: &str) -> Result<Duration, String> {
+    Some(super::duration(text)?).filter(|it| !it.is_zero()).ok_or("must not be zero".into())
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct HuntArgs {
+    #[command(flatten)]
+    pub hunt: HuntArguments,
+    #[command(flatten)]
+    pub options: HuntOptions,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct HuntOptions {
+    /// Search for the whole time instead of stopping at the first failure, and group duplicates
+    #[arg(long)]
+    pub keep_going: bool,
+    /// Keep each failing schedule as it is
+    #[arg(long)]
+    pub no_shrink: bool,
+    /// Do not draw these faults (repeatable)
+    #[arg(
+        long,
+        value_name = "FAULT",
+        value_delimiter = ',',
+        value_parser = PossibleValuesParser::new(FAMILIES.iter().map(|family| family.name))
+    )]
+    pub exclude: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = COST_EXIT_CODES)]
+pub(crate) struct CostArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    /// Measure client latency percentiles with the nodes in these regions instead, for example
+    /// frankfurt,virginia,tokyo
+    #[arg(long, value_name = "REGION,REGION", value_delimiter = ',')]
+    pub regions: Vec<String>,
+    /// Seed for all random choices [default: random]
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Directory for the results
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+pub(crate) const COST_EXIT_CODES: &str = "\
+Exit codes:
+  0  the cost was measured
+  2  the cost could not be determined";
+
+#[derive(Debug, Args)]
+pub(crate) struct DriverTestArgs {
+    /// Built-in target or target file
+    #[arg(value_name = "TARGET", conflicts_with = "target")]
+    #[arg(required_unless_present_any = ["target", "source"])]
+    pub name: Option<String>,
+    #[command(flatten)]
+    pub target: TargetArgs,
+    /// Print as JSON
+    #[arg(long)]
+    pub json: bool,
+}

@@ -1,0 +1,279 @@
+//! The flags that select a target, and which commands support each.
+
+use std::path::{self, Path};
+
+use clap::builder::Resettable;
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use splitbrain_targets::maelstrom;
+
+use crate::plan::{SourceFlag, TargetRef};
+
+// Not a doc comment: clap would make it the description of the command.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct TargetArgs {
+    /// Built-in target (see `splitbrain list targets`) or target file
+    #[arg(long, short)]
+    pub target: Option<String>,
+    /// Choose a setting of the target (repeatable)
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
+    #[command(flatten)]
+    pub source: TargetSource,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct TargetSource {
+    #[command(flatten)]
+    pub existing: ExistingCluster,
+    /// Run this Maelstrom program as every node
+    #[arg(long, value_name = "PROGRAM", group = "source")]
+    pub node: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct ExistingCluster {
+    /// Use the existing cluster on this host with these client addresses, one per node. `--target`
+    /// selects the driver
+    #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',')]
+    #[arg(group = "source", requires = "target")]
+    pub attach: Vec<String>,
+    /// Use the existing cluster in this Docker Compose project. `--target` selects the driver. The
+    /// nodes are the containers that listen on its port, or those of PROJECT/SERVICE[:PORT],...
+    #[arg(long, value_name = "PROJECT", group = "source", requires = "target")]
+    pub compose: Option<String>,
+}
+
+/// What a command does with its target. It decides which flags the command supports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TargetUse {
+    /// `run`, `plan`, `up` and `audit`.
+    Run,
+    Hunt,
+    Cost,
+    Matrix,
+    DriverTest,
+    Doctor,
+    Heal,
+    Install,
+}
+
+/// A flag of [`TargetArgs`] that some command does not support.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Flag {
+    Set,
+    Attach,
+    Compose,
+    Node,
+}
+
+impl Flag {
+    const ALL: [Flag; 4] = [Flag::Set, Flag::Attach, Flag::Compose, Flag::Node];
+
+    fn name(self) -> &'static str {
+        match self {
+            Flag::Set => "set",
+            Flag::Attach => "attach",
+            Flag::Compose => "compose",
+            Flag::Node => "node",
+        }
+    }
+}
+
+impl TargetUse {
+    /// Why the command cannot use the flag, and what works instead.
+    fn rejection(self, flag: Flag) -> Option<&'static str> {
+        use Flag::{Attach, Compose, Node, Set};
+        Some(match (self, flag) {
+            (Self::Hunt, Attach | Compose) => {
+                "`hunt` does not support existing clusters, because each schedule needs a new \
+                 cluster. Use a target with `start:` or `--node`, or test this cluster with `audit`"
+            }
+            (Self::Cost, Attach | Compose) => {
+                "`cost` is not supported on an existing cluster, because it measures in the \
+                 sandbox. Use a target with `start:` or `--node`"
+            }
+            (Self::Install, Attach | Compose) => {
+                "`targets install` has nothing to install for an existing cluster. Remove the flag \
+                 to install the servers on this host, or check the cluster with `doctor`"
+            }
+            (Self::Doctor, Node) => {
+                "a Maelstrom program runs in the sandbox. Run `splitbrain doctor` without a target \
+                 to check this host, or use `--attach` or `--compose` for an existing cluster"
+            }
+            (Self::Heal, Node) => {
+                "a Maelstrom program runs in the sandbox. Run `splitbrain heal` without a target to \
+                 clean up this host, or use `--attach` or `--compose` for an existing cluster"
+            }
+            (Self::Matrix, Set) => {
+                "each row of the target's `matrix:` has its own settings. Add a row to a copy of \
+                 the target file, or use `run` or `audit`"
+            }
+            (Self::Install, Set) => {
+                "`targets install` installs the software for all settings. Remove the flag"
+            }
+            (Self::Run | Self::DriverTest, _)
+            | (Self::Hunt | Self::Cost, Set | Node)
+            | (Self::Doctor | Self::Heal, Set | Attach | Compose)
+            | (Self::Matrix, Attach | Compose | Node)
+            | (Self::Install, Node) => return None,
+        })
+    }
+
+    /// Fits a flag to the command. An unsupported flag is left out of the help but still parsed, so
+    /// that its error can give the reason.
+    pub(super) fn adapt(self, arg: Arg) -> Arg {
+        let Some(flag) = Flag::ALL.into_iter().find(|flag| arg.get_id() == flag.name()) else {
+            return arg;
+        };
+        let is_rejected = self.rejection(flag).is_some();
+        let has_positional = matches!(self, Self::Matrix | Self::DriverTest | Self::Install);
+        match is_rejected || has_positional {
+            true => arg.hide(is_rejected).requires(Resettable::Reset),
+            false => arg,
+        }
+    }
+}
+
+/// A target with its settings, from flags that the command supports.
+#[derive(Debug)]
+pub(crate) struct Selection {
+    /// With its source, as a request has it. `None` if the command line names no target.
+    pub target: Option<String>,
+    /// `NAME=VALUE` of each `--set`.
+    pub set: Vec<String>,
+}
+
+impl TargetArgs {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.target.is_none() && self.set.is_empty() && self.source.given().is_none()
+    }
+
+    /// The target of a command that takes at most one. The error is a message for the user.
+    pub(crate) fn select(&self, usage: TargetUse) -> Result<Selection, String> {
+        let target = self.select_all(&[], usage)?.pop();
+        Ok(Selection { target, set: self.set.clone() })
+    }
+
+    /// The targets of the `positional` arguments and of `--target`, each with its source.
+    pub(crate) fn select_all(
+        &self,
+        positional: &[String],
+        usage: TargetUse,
+    ) -> Result<Vec<String>, String> {
+        let given = self.source.given();
+        let given = given.as_ref().map(|(flag, value)| (*flag, value.as_str()));
+        // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
+        let names = positional.iter().chain(&self.target);
+        let mut targets: Vec<TargetRef> = names.map(|name| TargetRef::parse(name)).collect();
+        let sources = targets.iter().filter_map(|target| target.flag).chain(given);
+        let flags = sources.map(|(source, _)| match source {
+            SourceFlag::Attach => Flag::Attach,
+            SourceFlag::Compose => Flag::Compose,
+            SourceFlag::Node => Flag::Node,
+        });
+        for flag in flags.chain((!self.set.is_empty()).then_some(Flag::Set)) {
+            if let Some(reason) = usage.rejection(flag) {
+                return Err(format!("cannot use `--{}`: {reason}", flag.name()));
+            }
+        }
+        if let Some((source, _)) = given {
+            let flag = source.as_str();
+            match &mut targets[..] {
+                [] if source == SourceFlag::Node => {
+                    targets.push(TargetRef { base: maelstrom::NAME, flag: given });
+                }
+                [] => return Err(format!("`{flag}` needs a target, which selects the driver")),
+                [TargetRef { flag: Some((other, _)), .. }] => {
+                    let other = other.as_str();
+                    return Err(format!(
+                        "cannot use `{flag}`: the target already has `{other}`. Remove one of them"
+                    ));
+                }
+                [target] => target.flag = given,
+                _ => return Err(format!("`{flag}` applies to one target. Remove the others")),
+            }
+        }
+        Ok(targets.iter().map(TargetRef::to_string).collect())
+    }
+}
+
+impl TargetSource {
+    /// The source flag with its value. clap accepts at most one.
+    fn given(&self) -> Option<(SourceFlag, String)> {
+        let ExistingCluster { attach, compose } = &self.existing;
+        let node = self.node.as_deref().map(|program| (SourceFlag::Node, absolute(program)));
+        let attach = (!attach.is_empty()).then(|| (SourceFlag::Attach, attach.join(",")));
+        node.or(attach).or_else(|| Some((SourceFlag::Compose, compose.clone()?)))
+    }
+}
+
+/// A replay may start in another directory. A bare name is left for a lookup in `PATH`.
+fn absolute(program: &str) -> String {
+    let is_path = program.contains('/') || Path::new(program).is_file();
+    let absolute = is_path.then(|| path::absolute(program).ok()).flatten();
+    absolute.map_or(program.into(), |path| path.to_string_lossy().into_owned())
+}
+
+/// The arguments of a command whose released struct declares some of the target flags itself.
+///
+/// The command keeps those declarations, with their help texts, and gains the other flags. The values
+/// of all of them are parsed into `target`.
+#[derive(Debug)]
+pub(crate) struct WithTarget<A> {
+    pub target: TargetArgs,
+    pub arguments: A,
+}
+
+impl<A: FromArgMatches> FromArgMatches for WithTarget<A> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        // `TargetArgs` goes first and removes its values.
+        let matches = &mut matches.clone();
+        let target = TargetArgs::from_arg_matches_mut(matches)?;
+        Ok(WithTarget { target, arguments: A::from_arg_matches_mut(matches)? })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl<A: Args> Args for WithTarget<A> {
+    fn augment_args(command: Command) -> Command {
+        add_missing_flags(A::augment_args(command))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+fn add_missing_flags(mut command: Command) -> Command {
+    for flag in TargetArgs::augment_args(Command::new("")).get_arguments() {
+        if command.get_arguments().all(|own| own.get_id() != flag.get_id()) {
+            command = command.arg(flag.clone().display_order(Resettable::Reset));
+        }
+    }
+    command
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::cli::{Invocation, parse};
+
+    #[test]
+    fn an_existing_cluster_needs_a_target_and_one_flag() {
+        for command in ["run register", "plan register", "audit", "up", "doctor", "heal"] {
+            let read =
+                |flags| parse::<Invocation>(format!("splitbrain {command} {flags}").split(' '));
+            for flags in ["-t etcd --attach a:1,b:2 --attach c:3", "-t etcd --compose kv"] {
+                read(flags).unwrap();
+            }
+            for flags in ["--attach a:1", "--compose kv", "-t etcd --attach a:1 --compose kv"] {
+                assert!(read(flags).is_err(), "{command} {flags}");
+            }
+        }
+    }
+}

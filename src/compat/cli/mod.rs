@@ -1,0 +1,6 @@
+//! The released types and functions of the command line. [`crate::cli`] re-exports them.
+
+pub mod arguments;
+pub mod commands;
+mod convert;
+pub mod parser;
