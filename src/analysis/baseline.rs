@@ -1,13 +1,13 @@
 //! Whether the cluster gave usable responses before any fault. If it did not, checks that find no
 //! violation say little: they saw mostly errors.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Name, Operation, Time};
 
 use super::RunData;
+use super::error_counts::ErrorCounts;
 use crate::support::text;
 
 /// A class of operations was not exercised if fewer than one in so many got a usable response.
@@ -65,21 +65,20 @@ const NO_RESPONSE: [&str; 11] = [
 struct Tally<'h> {
     all: usize,
     /// The operations without a usable response, by error text.
-    errors: BTreeMap<&'h str, usize>,
+    errors: ErrorCounts<'h>,
 }
 
 impl Tally<'_> {
     fn unusable(&self) -> usize {
-        self.errors.values().sum()
+        self.errors.total()
     }
 
     fn describe(&self, operations: &str, when: &str) -> String {
-        let most = self.errors.iter().min_by_key(|(_, count)| Reverse(**count));
         format!(
             "{} of {} {operations} got no usable response {when} (most common error: {})",
             text::thousands(self.unusable() as u64),
             text::thousands(self.all as u64),
-            text::fit(most.map_or("none", |(error, _)| error), 200),
+            self.errors.most_common().as_deref().unwrap_or("none"),
         )
     }
 }
@@ -162,7 +161,7 @@ fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
         for tally in [&mut baseline.all, baseline.classes.entry(class).or_default()] {
             tally.all += 1;
             if !is_usable {
-                *tally.errors.entry(error).or_default() += 1;
+                tally.errors.add(error);
             }
         }
     }

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use splitbrain_checkers::availability::{self, Settings};
-use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::availability::{self, Availability, Settings};
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::history::{History, Name, Outcome, Time, Value};
@@ -15,6 +14,7 @@ use super::{Recorded, check, window};
 use crate::store::RunFolder;
 
 /// What a run recorded of its leaders, and of containers that are not nodes.
+#[derive(Default)]
 pub struct Topology {
     bypasses: Vec<Bypass>,
     leaders: Vec<(Time, Name)>,
@@ -39,45 +39,54 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
     verdict_in(inputs, &context)
 }
 
-/// The verdict of a run that has other faults, and the finding `available` of its partitions if any
-/// healed before those. `whole` has the results for the whole run.
-pub fn before_other_faults(
-    recorded: &Recorded,
-    windows: &[Partition],
-    whole: Inputs,
-    options: &Options,
-    incomplete: Option<&str>,
-) -> (Verdict, Option<Finding>) {
-    let partitions = window::classified(windows, &recorded.faults);
-    let end = window::first_other_fault(&recorded.faults).filter(|_| !partitions.is_empty());
-    let Some(end) = end else {
-        return (verdict(recorded, &Inputs { partitions: &[], ..whole }, incomplete), None);
+/// The part of a run before its first fault other than a partition.
+pub struct Prefix {
+    reading: Reading,
+    pub availability: (Availability, Finding),
+}
+
+impl Prefix {
+    /// `None` unless a partition healed before another fault. `whole` is the availability in the whole run.
+    pub fn of(recorded: &Recorded, windows: &[Partition], whole: &Availability) -> Option<Prefix> {
+        let end = window::first_other_fault(&recorded.faults)?;
+        let partitions = window::classified(windows, &recorded.faults);
+        if partitions.is_empty() || recorded.partitions.is_empty() {
+            return None;
+        }
+        let Reading { history, problems, format, clock } = &recorded.reading;
+        let history = until(history, end);
+        let settings = Settings {
+            latency_bound: Some(whole.latency_bound),
+            failover_allowance: whole.failover_allowance,
+        };
+        let availability = availability::check(&history, partitions, &whole.nodes, &settings);
+        let reading =
+            Reading { history, problems: problems.clone(), format: *format, clock: *clock };
+        Some(Prefix { reading, availability })
+    }
+}
+
+/// The verdict of a run that has partitions and other faults. `whole` has the results for the whole run.
+pub fn before_other_faults(context: &super::Context<'_>, whole: Inputs) -> Verdict {
+    let (recorded, ending) = (context.recorded, context.gaps.incomplete.as_deref());
+    let Some(Prefix { reading, availability: (availability, _) }) = &context.prefix else {
+        return verdict(recorded, &Inputs { partitions: &[], ..whole }, ending);
     };
-    let Reading { history, problems, format, clock } = &recorded.reading;
-    let history = until(history, end);
-    let part = Reading { history, problems: problems.clone(), format: *format, clock: *clock };
     // Linearizability is prefix-closed, so only a violation has to be looked for again.
     let checker = recorded.plan.workload.data_type.checker();
     let linearizable = whole.linearizable.map(|finding| match finding.validity.is_invalid() {
-        true => check::run(checker, &part, options, Duration::MAX),
+        true => check::run(checker, reading, &context.options, Duration::MAX),
         false => finding.clone(),
     });
-    let settings = Settings {
-        latency_bound: Some(whole.availability.latency_bound),
-        failover_allowance: whole.availability.failover_allowance,
-    };
-    let nodes = &whole.availability.nodes;
-    let (availability, available) =
-        availability::check(&part.history, partitions, nodes, &settings);
     let inputs = Inputs {
-        history: &part.history,
-        partitions,
-        availability: &availability,
+        history: &reading.history,
+        partitions: window::classified(&context.windows, &recorded.faults),
+        availability,
         linearizable: linearizable.as_ref(),
         // The final reads come after the other faults, which may be what lost a write.
         convergence: whole.convergence.filter(|(_, finding)| !finding.validity.is_invalid()),
     };
-    (verdict(recorded, &inputs, incomplete), Some(available))
+    verdict(recorded, &inputs, ending)
 }
 
 /// The history as it was at `end`: operations in flight then are indeterminate.

@@ -12,17 +12,15 @@ use splitbrain_checkers::history::{History, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
+use super::checks::{self, CheckDef};
 use super::limits::LimitView;
-use super::{Cost, Isolation, Outcome, TriggerNote, outcome, window};
+use super::{CheckResult, Cost, Isolation, Outcome, Role, TriggerNote, window};
 use crate::analysis::check::Promises;
 use crate::faults::FaultRecord;
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
 use crate::support::text::assignments;
 use crate::workload::sql::SQL;
-
-/// The checks that have a place in every report, asked for or not.
-pub const USUAL_CHECKS: [&str; 3] = ["linearizable", "convergent", "available"];
 
 /// The file that holds a run's [`Purpose`]. Without it the run is a test.
 pub const PURPOSE: &str = "purpose.json";
@@ -52,7 +50,9 @@ pub struct RunData {
     pub triggers: Vec<TriggerNote>,
     /// What the probers saw, in time order. A link is unknown before its first event.
     pub links: Vec<LinkEvent>,
-    pub findings: Vec<Finding>,
+    /// The checks that ran, including those that had nothing to report.
+    pub(crate) checks: Vec<&'static CheckDef>,
+    pub findings: Vec<CheckResult>,
     pub availability: Availability,
     /// `None` if the run had no settle phase.
     pub convergence: Option<Convergence>,
@@ -101,13 +101,35 @@ impl RunData {
         self.partitions.iter().any(|stretch| !stretch.cut.is_empty())
     }
 
+    /// The result of the first check with this role.
+    pub(crate) fn result(&self, role: Role) -> Option<&CheckResult> {
+        checks::with_role(&self.findings, role)
+    }
+
+    /// The result that a reason of the outcome refers to.
+    pub(crate) fn result_named(&self, name: &str) -> Option<&CheckResult> {
+        self.findings.iter().find(|result| result.check == name)
+    }
+
+    /// The results in the order in which they compete for the headline.
+    pub(crate) fn by_severity(&self) -> Vec<&CheckResult> {
+        let mut results: Vec<&CheckResult> = self.findings.iter().collect();
+        results.sort_by_key(|result| (result.def.rank)(result, &self.plan));
+        results
+    }
+
+    /// The violated checks, the most severe first.
+    pub(crate) fn violations(&self) -> impl Iterator<Item = &CheckResult> {
+        self.by_severity().into_iter().filter(|result| result.validity.is_invalid())
+    }
+
     /// The finding that decides the workload's invariant, if the workload is judged by one: the worst
     /// of its models.
     pub fn promise(&self) -> Option<&Finding> {
-        let models = self.findings.iter().filter(|finding| outcome::is_model(finding));
-        let worst = models.min_by_key(|finding| std::cmp::Reverse(finding.validity.rank()));
-        let other = self.findings.iter().find(|finding| finding.check != super::COMMAND);
-        worst.or(other).filter(|_| self.plan.workload.is_of_promise())
+        let models = self.findings.iter().filter(|result| result.role().is_model());
+        let worst = models.min_by_key(|result| std::cmp::Reverse(result.validity.rank()));
+        let other = self.findings.iter().find(|result| result.role() != Role::Command);
+        worst.or(other).map(|result| &result.finding).filter(|_| self.plan.workload.is_of_promise())
     }
 
     /// The target with the settings that matter to this run: `etcd 3.4.23 (read=serializable)`.
@@ -129,8 +151,17 @@ impl RunData {
     /// Violated checks, the most severe first, and last the weakest violated model of the consistency
     /// hierarchy if it is not among them.
     pub fn refuted(&self) -> Vec<&Finding> {
-        let mut refuted = outcome::by_severity(self);
-        refuted.retain(|finding| finding.validity.is_invalid());
+        self.refuted_where(|_| true)
+    }
+
+    /// As [`refuted`](Self::refuted), without unavailability.
+    pub(crate) fn safety_violations(&self) -> Vec<&Finding> {
+        self.refuted_where(|role| role != Role::Availability)
+    }
+
+    fn refuted_where(&self, is_wanted: fn(Role) -> bool) -> Vec<&Finding> {
+        let violations = self.violations().filter(|result| is_wanted(result.role()));
+        let mut refuted: Vec<&Finding> = violations.map(|result| &result.finding).collect();
         let weakest = self.promises.as_ref().and_then(|promises| promises.ladder.weakest_refuted());
         let is_other =
             |finding: &&Finding| refuted.iter().all(|other| other.check != finding.check);
@@ -281,7 +312,7 @@ mod tests {
             data.refuted().iter().map(|finding| finding.check.clone()).collect()
         };
         assert_eq!(order(&data), ["convergent", "linearizable"]);
-        data.convergence.as_mut().unwrap().lost.clear();
+        data.findings.iter_mut().for_each(|result| result.lost_writes = 0);
         assert_eq!(order(&data), ["linearizable", "convergent"]);
     }
 }

@@ -1,25 +1,20 @@
 //! The evidence that a pass requires. A run passes only if it shows that the system did the work that the
 //! checks are about; finding no violation is not enough. No expected verdict excuses missing evidence.
 //!
-//! | evidence | missing if |
-//! | --- | --- |
-//! | the test ran | the run or its history ended early; with `clients: 0`, the command sent nothing to a node |
-//! | the faults took effect | one was skipped or could not be verified |
-//! | the cluster responded | most operations failed before any fault, or hardly any got a response |
-//! | writes took effect | none was acknowledged, or none of one kind such as `cas`, or no read ever returned one |
-//!
-//! Each check adds requirements of its own, and is unknown without them.
+//! Each [check](super::checks) lists the [`Evidence`] that it needs, and a run needs that of all its checks.
+//! A check can have further requirements of its own, and is unknown without them.
 
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::fmt;
 
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, Value};
 
+use super::checks::CheckDef;
+use super::error_counts::ErrorCounts;
 use super::{Reason, Recorded, RunData, Source, Status, baseline};
 use crate::faults::FaultRecord;
-use crate::spec::{Check, WorkloadSpec, fail_fast};
+use crate::spec::{WorkloadSpec, fail_fast};
 use crate::store::Ending;
 use crate::support::text;
 use crate::workload::{first_reads, is_read_only_transaction};
@@ -28,6 +23,90 @@ use crate::workload::{first_reads, is_read_only_transaction};
 const LEAST: usize = 20;
 /// At least one request in so many must get a response.
 const REQUESTS: usize = 20;
+
+/// Something that a run must show.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    /// Neither the run nor its history ended early.
+    CompleteRun,
+    /// No fault was skipped, and each was verified.
+    VerifiedFaults,
+    /// Enough requests got a response: before any fault, in the whole run, and after the last fault began.
+    Responses,
+    /// A write was acknowledged, and one of each kind, such as `cas`.
+    AcknowledgedWrites,
+    /// A read returned something other than the initial state.
+    ObservedWrites,
+}
+
+impl Evidence {
+    /// What a check of stored data needs.
+    pub const ALL: &[Evidence] = &[
+        Evidence::CompleteRun,
+        Evidence::VerifiedFaults,
+        Evidence::Responses,
+        Evidence::AcknowledgedWrites,
+        Evidence::ObservedWrites,
+    ];
+
+    pub fn is_required(self, checks: &[&CheckDef]) -> bool {
+        checks.iter().any(|check| check.evidence.contains(&self))
+    }
+
+    /// Whether the operations of the workload's clients provide it.
+    fn is_work(self) -> bool {
+        match self {
+            Evidence::CompleteRun | Evidence::VerifiedFaults => false,
+            Evidence::Responses | Evidence::AcknowledgedWrites | Evidence::ObservedWrites => true,
+        }
+    }
+}
+
+/// The missing evidence that makes checks unknown. An unverified fault and errors before the first fault
+/// make only the outcome unknown.
+pub struct Gaps {
+    /// Why the recording is not the whole run, if it is not.
+    pub incomplete: Option<String>,
+    /// The summary of [`missing_work`].
+    work: Option<String>,
+}
+
+impl Gaps {
+    pub(super) fn of(recorded: &Recorded, checks: &[&CheckDef]) -> Gaps {
+        let Recorded { plan, reading, faults, .. } = recorded;
+        let work = missing_work(checks, &plan.workload, &reading.history, faults);
+        Gaps { incomplete: incomplete(recorded), work: work.map(|it| it.summary) }
+    }
+
+    /// The likeliest cause of the others.
+    pub fn first(&self) -> Option<&str> {
+        self.incomplete.as_deref().or(self.work.as_deref())
+    }
+
+    /// Makes a finding of this check unknown if a gap concerns it. All checks that rely on the clients read
+    /// the same history, so work that one of them misses concerns them all.
+    pub(super) fn weaken(&self, check: &CheckDef, finding: Finding) -> Finding {
+        let incomplete =
+            self.incomplete.as_deref().filter(|_| Evidence::CompleteRun.is_required(&[check]));
+        let work = self.work.as_deref().filter(|_| check.evidence.iter().any(|it| it.is_work()));
+        weaken(finding, incomplete.or(work))
+    }
+}
+
+/// A check that found no violation in part of a run is unknown for the whole run; a violation stays.
+/// The summary of an unknown check is its reason, as partial counts (`0 writes lost`) read like a result.
+fn weaken(mut finding: Finding, incomplete: Option<&str>) -> Finding {
+    let reason = match (&finding.validity, incomplete) {
+        (Validity::Valid, None) | (Validity::Invalid { .. }, _) => return finding,
+        (Validity::Valid, Some(ending)) => format!("{ending} (no violation until then)"),
+        (Validity::Unknown { reason }, Some(ending)) if reason == ending => reason.clone(),
+        (Validity::Unknown { reason }, Some(ending)) => format!("{ending} ({reason})"),
+        (Validity::Unknown { reason }, None) => reason.clone(),
+    };
+    finding.summary.clone_from(&reason);
+    finding.validity = Validity::Unknown { reason };
+    finding
+}
 
 /// Why the clients' operations give the checks nothing to judge.
 #[derive(Debug, PartialEq, Eq)]
@@ -51,19 +130,23 @@ pub fn missing(data: &RunData) -> Vec<Reason> {
         status: Status::Unknown,
         message,
     };
-    let incomplete = data.incomplete.clone().map(|why| reason(Source::Incomplete, "complete", why));
-    let faults = data.unverified.iter().map(|why| reason(Source::Fault, "faults", why.clone()));
-    // That a part of a run has few operations goes without saying.
-    let work = || missing_work(&data.plan.workload, &data.history, &data.faults);
+    let requires = |evidence: Evidence| evidence.is_required(&data.checks);
+    let incomplete = data.incomplete.clone().filter(|_| requires(Evidence::CompleteRun));
+    let incomplete = incomplete.map(|why| reason(Source::Incomplete, "complete", why));
+    let faults = data.unverified.iter().filter(|_| requires(Evidence::VerifiedFaults));
+    let faults = faults.map(|why| reason(Source::Fault, "faults", why.clone()));
+    // An early end already explains a lack of operations.
+    let work = || missing_work(&data.checks, &data.plan.workload, &data.history, &data.faults);
     let responses = baseline::of(data)
         .unusable()
+        .filter(|_| requires(Evidence::Responses))
         .or_else(|| work().filter(|_| incomplete.is_none()).map(|it| it.to_string()));
     let responses = responses.map(|why| reason(Source::Responses, "responses", why));
     incomplete.into_iter().chain(faults).chain(responses).collect()
 }
 
 /// Why the recording is not the whole run, if it is not.
-pub fn incomplete(recorded: &Recorded) -> Option<String> {
+fn incomplete(recorded: &Recorded) -> Option<String> {
     let history = &recorded.reading.history;
     let has_mark = |name: &str| history.nemesis.iter().any(|mark| mark.f.as_str() == name);
     Some(match &recorded.record.ending {
@@ -85,8 +168,10 @@ pub fn incomplete(recorded: &Recorded) -> Option<String> {
     })
 }
 
-/// `None` without clients: such a run is about its command.
-pub fn missing_work(
+/// The first evidence that the checks require and the clients' operations lack. `None` without clients: such
+/// a run is about its command.
+pub(super) fn missing_work(
+    checks: &[&CheckDef],
     workload: &WorkloadSpec,
     history: &History,
     faults: &[FaultRecord],
@@ -94,17 +179,21 @@ pub fn missing_work(
     if workload.clients == 0 {
         return None;
     }
-    let checks_data = workload.checks.iter().any(|check| *check != Check::Available);
-    too_few_responses(&history.operations, faults)
-        .map(|summary| MissingWork { summary, details: None })
-        .or_else(|| workload.plainest(Class::Write).and_then(|_| no_acknowledged_write(history)))
-        .or_else(|| no_acknowledged_kind(workload, history))
-        .or_else(|| checks_data.then(|| no_observed_write(workload, history)).flatten())
+    let mut required = Evidence::ALL.iter().filter(|evidence| evidence.is_required(checks));
+    required.find_map(|evidence| match evidence {
+        Evidence::CompleteRun | Evidence::VerifiedFaults => None,
+        Evidence::Responses => too_few_responses(&history.operations, faults)
+            .map(|summary| MissingWork { summary, details: None }),
+        Evidence::AcknowledgedWrites => (workload.plainest(Class::Write))
+            .and_then(|_| no_acknowledged_write(history))
+            .or_else(|| no_acknowledged_kind(workload, history)),
+        Evidence::ObservedWrites => no_observed_write(workload, history),
+    })
 }
 
 fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option<String> {
     let answers = || operations.iter().filter(|operation| operation.answered());
-    // What is read of the copies in the end says nothing of the time before.
+    // Replica reads come after the faults, so they do not show that the cluster responded earlier.
     let is_asked = |operation: &&Operation| operation.f != Function::ReplicaRead;
     let (asked, answered) =
         (operations.iter().filter(is_asked).count(), answers().filter(is_asked).count());
@@ -143,18 +232,16 @@ fn all_failed<'h>(
     operations: impl Iterator<Item = &'h Operation>,
     least: usize,
 ) -> Option<MissingWork> {
-    let mut errors: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut errors = ErrorCounts::default();
     for operation in operations {
         if operation.outcome == Outcome::Ok {
             return None;
         }
-        *errors.entry(operation.error.as_deref().unwrap_or("no response")).or_default() += 1;
+        errors.add(operation.error.as_deref().unwrap_or("no response"));
     }
-    let failed = Some(errors.values().sum::<usize>()).filter(|failed| *failed >= least)?;
-    let most_common = errors.iter().min_by_key(|(_, count)| Reverse(**count));
-    let details = most_common.map(|(error, _)| {
-        let failed = text::thousands(failed as u64);
-        format!("all {failed} failed (most common error: {})", text::fit(error, 200))
+    let failed = Some(errors.total()).filter(|failed| *failed >= least)?;
+    let details = errors.most_common().map(|error| {
+        format!("all {} failed (most common error: {error})", text::thousands(failed as u64))
     });
     Some(MissingWork { summary: format!("no {noun} was acknowledged"), details })
 }

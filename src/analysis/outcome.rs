@@ -10,17 +10,12 @@ mod tests;
 use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 
-use super::crashes::CRASH_FREE;
-use super::logs::ERROR_FREE;
-use super::{COMMAND, Held, Purpose, RECOVERS, RunData, durable, evidence, regions};
+use super::{CheckResult, Held, Purpose, Role, RunData, checks, durable, evidence, regions};
 use crate::spec::{Check, expect};
 use crate::support::exit::Exit;
-
-/// Checks on the health of the servers, which no expected verdict excuses.
-const SERVER_CHECKS: [&str; 3] = [CRASH_FREE, RECOVERS, ERROR_FREE];
 
 /// Ordered by precedence: one failure outweighs any unknown, and unknown never passes.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -80,9 +75,14 @@ pub struct Reason {
 }
 
 impl Reason {
+    /// The role of the check that it is about; `None` for other sources and for an unknown check.
+    pub(crate) fn role(&self) -> Option<Role> {
+        Some(checks::find(&self.name).filter(|_| self.source == Source::Check)?.role)
+    }
+
     /// Whether it is about a crash, a failure to recover or an error in a log.
     pub fn is_of_server(&self) -> bool {
-        self.source == Source::Check && SERVER_CHECKS.contains(&self.name.as_str())
+        matches!(self.role(), Some(Role::Server(_)))
     }
 }
 
@@ -91,6 +91,13 @@ impl Reason {
 pub struct Excused {
     pub check: String,
     pub why: String,
+}
+
+impl Excused {
+    /// `None` for an unknown check.
+    pub(crate) fn role(&self) -> Option<Role> {
+        Some(checks::find(&self.check)?.role)
+    }
 }
 
 /// The result of a run: `outcome` in `summary.json` and `verdict.json`.
@@ -116,10 +123,10 @@ impl Outcome {
         let cap = (data.is_classified() && kind != Kind::Inconclusive).then_some(kind);
         let mut reasons = evidence::missing(data);
         let mut excused = Vec::new();
-        for finding in by_severity(data).into_iter().filter(|it| !it.validity.is_valid()) {
-            match excuse(data, finding, cap) {
-                Some(why) => excused.push(Excused { check: finding.check.clone(), why }),
-                None => reasons.push(of_check(data, finding)),
+        for result in data.by_severity().into_iter().filter(|it| !it.validity.is_valid()) {
+            match excuse(data, result, cap) {
+                Some(why) => excused.push(Excused { check: result.check.clone(), why }),
+                None => reasons.push(of_check(data, result)),
             }
         }
         reasons.extend(of_limits(data));
@@ -160,55 +167,21 @@ fn unknown(source: Source, name: &str, message: String) -> Reason {
     Reason { source, name: name.into(), status: Status::Unknown, message }
 }
 
-/// The findings in the order in which they compete for the headline.
-pub(super) fn by_severity(data: &RunData) -> Vec<&Finding> {
-    let rank = |finding: &Finding| match finding.check.as_str() {
-        // A bridge drops a message that it reports, which can cause any other violation.
-        ERROR_FREE if data.plan.target.is_maelstrom() => -1,
-        // A workload with an invariant of its own is about that invariant.
-        _ if data.plan.workload.promise.is_some() && is_model(finding) => 0,
-        "durable" => 1,
-        "convergent" if headline::lost_writes(data, finding).is_some() => 2,
-        // It explains why other checks are unknown.
-        RECOVERS if !finding.validity.is_invalid() => 0,
-        // Replicas that hang do not converge either.
-        RECOVERS => 4,
-        "convergent" => 5,
-        "available" => 8,
-        ERROR_FREE => 7,
-        _ if is_model(finding) => 3,
-        _ => 6,
+/// Why a check that does not hold leaves the status alone.
+fn excuse(data: &RunData, result: &CheckResult, cap: Option<Kind>) -> Option<String> {
+    let is_violated = result.validity.is_invalid();
+    let is_informational = match result.role() {
+        Role::Server(_) | Role::Command => return None,
+        // CP systems are meant to be unavailable on one side.
+        Role::Availability => is_violated || cap.is_some(),
+        Role::Durability => durable::is_advisory(&data.plan, result),
+        Role::Model(_) | Role::Convergence => false,
     };
-    let mut findings: Vec<&Finding> = data.findings.iter().collect();
-    findings.sort_by_key(|finding| rank(finding));
-    findings
-}
-
-/// Whether the finding compares the history with a consistency model or an invariant.
-pub(super) fn is_model(finding: &Finding) -> bool {
-    let check = finding.check.as_str();
-    !["available", "convergent", "durable", COMMAND].contains(&check)
-        && !SERVER_CHECKS.contains(&check)
-}
-
-/// Why a finding that does not hold leaves the status alone.
-fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String> {
-    if SERVER_CHECKS.contains(&finding.check.as_str()) || finding.check == COMMAND {
-        return None;
-    }
-    let is_violated = finding.validity.is_invalid();
-    // CP systems are meant to be unavailable on one side.
-    if finding.check == "available" && (is_violated || cap.is_some()) {
-        return Some("informational".into());
-    }
-    if data.purpose == Purpose::Measure && is_violated {
-        return Some("informational".into());
-    }
-    if durable::is_advisory(&data.plan, finding) {
+    if is_informational || (data.purpose == Purpose::Measure && is_violated) {
         return Some("informational".into());
     }
     // An expected CAP verdict does not excuse data loss after a crash.
-    if finding.check == "durable" && is_violated && data.plan.workload.ends_nodes() {
+    if result.role() == Role::Durability && is_violated && data.plan.workload.ends_nodes() {
         return None;
     }
     let kind = data.verdict.kind;
@@ -217,7 +190,7 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
         expected = vec![kind];
     }
     // A sharded store has the expected verdict although it has no replicas to compare.
-    let is_moot = finding.check == "convergent" && !is_violated && data.is_sharded();
+    let is_moot = result.role() == Role::Convergence && !is_violated && data.is_sharded();
     let implies_it = |expected: &Kind| match expected {
         Kind::AP | Kind::Mixed | Kind::Neither => true,
         Kind::Inconclusive => kind == Kind::Inconclusive && !is_violated,
@@ -226,12 +199,12 @@ fn excuse(data: &RunData, finding: &Finding, cap: Option<Kind>) -> Option<String
     expected.into_iter().find(implies_it).map(|expected| format!("{expected} was expected"))
 }
 
-fn of_check(data: &RunData, finding: &Finding) -> Reason {
-    let (status, message) = match &finding.validity {
+fn of_check(data: &RunData, result: &CheckResult) -> Reason {
+    let (status, message) = match &result.validity {
         Validity::Unknown { reason } => (Status::Unknown, reason.clone()),
-        _ => (Status::Fail, headline::violation(data, finding)),
+        _ => (Status::Fail, headline::violation(data, result)),
     };
-    Reason { source: Source::Check, name: finding.check.clone(), status, message }
+    Reason { source: Source::Check, name: result.check.clone(), status, message }
 }
 
 fn of_limits(data: &RunData) -> impl Iterator<Item = Reason> {
@@ -272,11 +245,11 @@ fn of_verdict(data: &RunData, cap: Option<Kind>) -> Option<Reason> {
 /// Checking `available` asks for a CAP verdict, unless it holds and is all that was asked of CAP.
 fn asks_for_cap(data: &RunData) -> bool {
     let workload = &data.plan.workload;
-    let holds = |it: &Finding| it.check == "available" && it.validity.is_valid();
+    let holds = data.result(Role::Availability).is_some_and(|it| it.validity.is_valid());
     data.is_classified()
         && !workload.is_of_promise()
         && workload.checks.contains(&Check::Available)
-        && (workload.checks.contains(&Check::Linearizable) || !data.findings.iter().any(holds))
+        && (workload.checks.contains(&Check::Linearizable) || !holds)
 }
 
 /// Why `splitbrain cost` has no result.

@@ -11,7 +11,9 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{Isolation, LimitView, Messages, Outcome, RunData, Scope, SevereLines, Source, Status};
+use super::{
+    Isolation, LimitView, Messages, Outcome, Role, RunData, Scope, SevereLines, Source, Status,
+};
 use crate::spec::Behaviour;
 
 /// What a run came to.
@@ -137,16 +139,13 @@ impl Summary {
 
 /// `report` is the path of the page.
 pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
-    let is_refuted = |check: &str| {
-        let mut findings = data.findings.iter();
-        findings.any(|finding| finding.check == check && finding.validity.is_invalid())
-    };
+    let violated = data.result(Role::LINEARIZABILITY).filter(|it| it.validity.is_invalid());
     let steps = data.promises.iter().flat_map(|promises| &promises.ladder.steps);
     Summary {
         outcome: Some(data.outcome.clone()),
         kind: verdict.kind,
         sentence: data.verdict.sentence.clone(),
-        violated: is_refuted("linearizable").then(|| "linearizable".to_string()),
+        violated: violated.map(|result| result.check.clone()),
         sides: sides(&data.availability, verdict),
         recovery: data.availability.recovery_time(),
         report: report.to_string_lossy().into_owned(),

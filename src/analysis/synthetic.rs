@@ -8,6 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::{Period, Row};
 use splitbrain_checkers::convergence::{Agreement, KeyState, Lost, Phantom};
 use splitbrain_checkers::finding::{Arrow, Finding, Relation, Validity, Witness};
+use splitbrain_checkers::format::Format;
 use splitbrain_checkers::history::{
     Function, History, MISMATCH, Name, Operation, Outcome, Time, Value,
 };
@@ -33,8 +34,8 @@ pub fn stale_reads() -> RunData {
 pub fn lost_writes() -> RunData {
     let mut data = stale_reads();
     let convergent = convergent_finding(&data);
-    data.findings.retain(|finding| finding.check != "convergent");
-    data.findings.push(convergent);
+    data.findings.retain(|result| result.role() != Role::Convergence);
+    data.findings.push(CheckResult { lost_writes: 3, ..result(convergent) });
     let key = |i: i64| {
         let other = Some(310 + i % 5);
         let third = if i % 4 > 0 { other } else { None };
@@ -76,6 +77,43 @@ pub fn consistent() -> RunData {
     };
     data.plan.workload.expect = vec![Expectation::Verdict(Kind::CP)];
     decided(data)
+}
+
+/// The finding as a result of the check that it names.
+pub fn result(finding: Finding) -> CheckResult {
+    let def = checks::find(&finding.check).expect("a check of the table");
+    let lost_writes = if def.role == Role::Durability { finding.violations } else { 0 };
+    CheckResult { lost_writes, ..CheckResult::new(def, finding) }
+}
+
+/// Calls `check` with the context of a run without faults that has this history.
+pub(crate) fn in_context<T>(
+    history: History,
+    is_complete: bool,
+    check: impl FnOnce(&Context<'_>) -> T,
+) -> T {
+    let record = serde_json::json!({
+        "splitbrain": "0", "started": "2026-01-01T00:00:00+00:00",
+        "machine": {"cores": 1, "memory_mib": 1, "kernel": "6"},
+    });
+    let (problems, format, clock) = (Vec::new(), Format::JsonLines, Default::default());
+    let recorded = Recorded {
+        plan: plan(&["n1".into()]),
+        record: serde_json::from_value(record).unwrap(),
+        reading: Reading { history, problems, format, clock },
+        partitions: Vec::new(),
+        faults: Vec::new(),
+        triggers: Vec::new(),
+        links: Vec::new(),
+        topology: Default::default(),
+        purpose: Purpose::Test,
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let logs = crate::store::node_logs::tests::open(directory.path());
+    let processes = Processes { exits: Default::default(), logs, recovery: None, command: None };
+    let mut context = Context::new(&recorded, &processes, &[]);
+    context.gaps.incomplete.take_if(|_| is_complete);
+    check(&context)
 }
 
 /// The run with its outcome decided again, after a change.
@@ -208,7 +246,8 @@ impl Invented {
             phases,
             links: links(&nodes, &partitions),
             availability: availability(&nodes, &partitions),
-            findings: findings(&history, witness),
+            checks: checks::select(&plan(&nodes).workload),
+            findings: findings(&history, witness).into_iter().map(result).collect(),
             convergence: Some(agreed(10)),
             verdict: verdict(),
             history,

@@ -6,8 +6,8 @@ use splitbrain_checkers::history::{Event, History};
 use splitbrain_checkers::verdict::{Exercise, Kind};
 
 use super::{
-    Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, RunData, Scope, VerdictView, cost, faults,
-    limits, longest_use, stale, triggers, wall_clock, window,
+    Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, Role, RunData, Scope, VerdictView, cost,
+    faults, limits, longest_use, stale, triggers, wall_clock, window,
 };
 use crate::analysis::check::Promises;
 use crate::faults::partition::PARTITION;
@@ -31,6 +31,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         triggers: triggers::notes(&recorded.triggers),
         faults: recorded.faults,
         links: recorded.links,
+        checks: judged.checks,
         findings: judged.findings,
         availability: judged.availability,
         convergence: judged.convergence,
@@ -57,7 +58,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
 /// What consistency costs, if the run was made to tell: nothing was cut.
 fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
     let Recorded { plan, partitions, faults, reading, .. } = recorded;
-    let linearizable = judged.findings.iter().find(|finding| finding.check == "linearizable");
+    let linearizable = judged.finding(Role::LINEARIZABILITY);
     let nodes = plan.target.node_names();
     let told = || cost::cost(&reading.history, faults, &nodes, linearizable, plan.seed);
     partitions.is_empty().then(told).flatten()
@@ -185,8 +186,7 @@ fn verdict(
             (format!("{subject} {}", verdict.sentence), verdict.details.clone())
         }
         (None, faults) => {
-            let convergent = judged.findings.iter().find(|finding| finding.check == "convergent");
-            let convergence = judged.convergence.as_ref().zip(convergent);
+            let convergence = judged.convergence.as_ref().zip(judged.finding(Role::Convergence));
             (
                 String::new(),
                 faults::told(faults, &judged.windows, &judged.availability, convergence),

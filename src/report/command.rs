@@ -5,7 +5,7 @@ use serde::Serialize;
 use splitbrain_checkers::history::Time;
 
 use super::logs::{row, table};
-use crate::analysis::{COMMAND, RunData, Source};
+use crate::analysis::{Role, RunData};
 use crate::store::command::{LOG, OutputLine, Stream};
 use crate::support::screen::Screen;
 use crate::support::text::{self, escape};
@@ -40,7 +40,7 @@ pub fn lane(data: &RunData) -> Option<Lane> {
     Some(Lane {
         from: run.record.as_ref()?.started.as_secs_f64(),
         to: run.ended().map_or(data.history.end, |ended| ended.time).as_secs_f64(),
-        failed: data.refuted().iter().any(|finding| finding.check == COMMAND),
+        failed: data.violations().any(|result| result.role() == Role::Command),
         lines: shown(&run.output, &events(data)).into_iter().map(line).collect(),
     })
 }
@@ -111,7 +111,8 @@ fn last_lines(data: &RunData, count: usize) -> &[OutputLine] {
 /// The end of the output, if the command is a reason why the run did not pass.
 pub fn terminal_lines(data: &RunData, screen: Screen) -> Vec<String> {
     let lines = last_lines(data, TERMINAL);
-    if lines.is_empty() || data.outcome.reason(Source::Check, COMMAND).is_none() {
+    let is_reason = data.outcome.reasons.iter().any(|it| it.role() == Some(Role::Command));
+    if lines.is_empty() || !is_reason {
         return Vec::new();
     }
     let line = |line: &OutputLine| {
@@ -131,7 +132,7 @@ pub fn junit_output(data: &RunData) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::command::tests::run;
+    use crate::analysis::checks::command::tests::run;
     use crate::report::{html, junit, terminal};
     use crate::store::command::CommandStatus;
 
@@ -165,7 +166,7 @@ mod tests {
         assert!(page.contains("&lt;b&gt;größe") && !page.contains("<b>größe"));
         let report = quick_junit::Report::deserialize_from_str(&xml).unwrap();
         let cases = &report.test_suites[0].test_cases;
-        let case = cases.iter().find(|case| case.name.as_str() == COMMAND).unwrap();
+        let case = cases.iter().find(|case| case.name.as_str() == "command").unwrap();
         assert!(case.system_out.as_ref().unwrap().as_str().contains("<b>größe]]> 7999."));
         assert!(terminal::terminal(&data, Screen::PLAIN).contains("größe]]> 7999."));
     }

@@ -3,14 +3,13 @@
 use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity};
 
-use crate::analysis::RunData;
+use crate::analysis::{Role, RunData};
 use crate::support::text;
 
 /// `None` if the run had no settle phase.
 pub fn in_words(data: &RunData) -> Option<String> {
     let view = data.convergence.as_ref()?;
-    let finding = data.findings.iter().find(|finding| finding.check == "convergent");
-    let unknown = finding.and_then(|finding| unknown(finding));
+    let unknown = data.result(Role::Convergence).and_then(|result| unknown(result));
     let since = match data.partitions.is_empty() {
         true => "the start of the settle phase",
         false => "the end of the last fault",
@@ -34,8 +33,7 @@ pub fn in_words(data: &RunData) -> Option<String> {
         }
     };
     // `durable` also sees loss that the final values hide, so it has the last word.
-    let durable = data.findings.iter().find(|finding| finding.check == "durable");
-    match durable.map(|finding| (&finding.validity, &finding.summary)) {
+    match data.result(Role::Durability).map(|result| (&result.validity, &result.summary)) {
         Some((Validity::Invalid { .. }, summary)) => {
             return Some(format!("Durability is violated: {summary}. {agreement}"));
         }
@@ -116,9 +114,13 @@ mod tests {
     #[test]
     fn intact_final_values_do_not_contradict_the_durability_check() {
         let mut data = synthetic::consistent();
-        let violation = synthetic::stale_reads().findings.remove(0);
+        let violation = synthetic::stale_reads().findings.remove(0).finding;
         let summary = "2 of 9 writes lost".to_string();
-        data.findings.push(Finding { check: "durable".into(), summary, ..violation });
+        data.findings.push(synthetic::result(Finding {
+            check: "durable".into(),
+            summary,
+            ..violation
+        }));
         let words = in_words(&data).unwrap();
         assert!(words.starts_with("Durability is violated: 2 of 9 writes lost."), "{words}");
         assert!(!words.contains("No loss"), "{words}");

@@ -21,7 +21,7 @@ pub struct Counterexample<'a> {
 /// same operations share one. Availability has its own section.
 pub fn of(data: &RunData) -> Vec<Counterexample<'_>> {
     let mut all: Vec<Counterexample<'_>> = Vec::new();
-    for finding in data.refuted().into_iter().filter(|finding| finding.check != "available") {
+    for finding in data.safety_violations() {
         let Some(witness) = finding.validity.witness() else { continue };
         match all.iter_mut().find(|other| is_same(other.witness, witness)) {
             Some(other) => other.findings.push(finding),
@@ -108,7 +108,8 @@ mod tests {
         let mut data = synthetic::lost_writes();
         assert_eq!(checks(&data), ["convergent", "linearizable"]);
         let convergent = data.findings.iter().find(|it| it.check == "convergent").unwrap();
-        data.findings.push(Finding { check: "durable".into(), ..convergent.clone() });
+        let durable = Finding { check: "durable".into(), ..convergent.finding.clone() };
+        data.findings.push(synthetic::result(durable));
         assert_eq!(checks(&data), ["durable, convergent", "linearizable"]);
     }
 
@@ -116,11 +117,12 @@ mod tests {
     fn unavailability_does_not_displace_a_safety_violation() {
         let mut data = synthetic::stale_reads();
         data.promises = None;
-        let violation = data.findings[0].clone();
-        data.findings = vec![
+        let violation = data.findings[0].finding.clone();
+        let findings = [
             Finding { check: "available".into(), violations: 9_999, ..violation.clone() },
             Finding { check: "bank".into(), ..violation },
         ];
+        data.findings = findings.map(synthetic::result).into();
         assert_eq!(checks(&data), ["bank"]);
     }
 }

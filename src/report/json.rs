@@ -59,7 +59,7 @@ mod tests {
     fn findings_are_read_back_as_they_were_written() {
         let data = synthetic::stale_reads();
         let read: Vec<Finding> = serde_json::from_str(&findings(&data).unwrap()).unwrap();
-        assert_eq!(read, data.findings);
+        assert_eq!(read.into_iter().map(synthetic::result).collect::<Vec<_>>(), data.findings);
     }
 
     #[test]

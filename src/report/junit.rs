@@ -6,9 +6,8 @@
 use std::path::Path;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-use splitbrain_checkers::finding::Finding;
 
-use crate::analysis::{COMMAND, LimitView, Reason, RunData, Source, Status};
+use crate::analysis::{CheckResult, LimitView, Reason, Role, RunData, Source, Status};
 use crate::spec::RunSpec;
 
 /// The file.
@@ -58,7 +57,7 @@ fn write(
     report.to_string()
 }
 
-fn check(data: &RunData, finding: &Finding) -> TestCase {
+fn check(data: &RunData, finding: &CheckResult) -> TestCase {
     let reason = data.outcome.reason(Source::Check, &finding.check);
     let mut status = status(reason, "invalid");
     if let Some(why) = data.outcome.excuse(&finding.check) {
@@ -74,7 +73,7 @@ fn check(data: &RunData, finding: &Finding) -> TestCase {
         status.set_description(lines.join("\n"));
     }
     let mut case = TestCase::new(finding.check.as_str(), status);
-    case.set_system_out(match finding.check == COMMAND {
+    case.set_system_out(match finding.role() == Role::Command {
         true => format!("{}\n{}", finding.summary, super::command::junit_output(data)),
         false => finding.summary.clone(),
     });

@@ -6,7 +6,8 @@ use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 
-use crate::analysis::{Held, LimitView, RunData, USUAL_CHECKS};
+use crate::analysis::checks::{CHECKS, Listing};
+use crate::analysis::{Held, LimitView, RunData};
 
 /// A checker's sentence is cut off after this many columns, whatever values it quotes.
 pub const LONGEST_SENTENCE: usize = 2_000;
@@ -58,18 +59,17 @@ impl State {
     }
 }
 
-/// Every check with its state: the usual three first, then whatever else was checked. Where a promise is
-/// judged and not CAP, nobody misses those that were not asked for.
+/// Every check with its state, those that are always listed first. A run that is about an invariant and
+/// not about CAP omits those that it did not check.
 pub fn checks(data: &RunData) -> Vec<(String, State)> {
     let is_of_promise = data.plan.workload.is_of_promise();
-    let usual = USUAL_CHECKS.iter().map(|&check| {
-        let found = data.findings.iter().find(|finding| finding.check == check);
-        (check.to_string(), found.map_or(State::NotExercised, State::of))
+    let usual = CHECKS.into_iter().filter(|def| def.listing == Listing::Always).map(|def| {
+        let result = data.findings.iter().find(|result| result.def == def);
+        (def.name.to_string(), result.map_or(State::NotExercised, |result| State::of(result)))
     });
     let usual = usual.filter(|(_, state)| !is_of_promise || *state != State::NotExercised);
-    let others =
-        data.findings.iter().filter(|finding| !USUAL_CHECKS.contains(&finding.check.as_str()));
-    usual.chain(others.map(|finding| (finding.check.clone(), State::of(finding)))).collect()
+    let others = data.findings.iter().filter(|result| result.def.listing != Listing::Always);
+    usual.chain(others.map(|result| (result.check.clone(), State::of(result)))).collect()
 }
 
 /// `healthy`, `partition 1` or `fault 1`, `after 1`.

@@ -3,7 +3,7 @@
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
-use crate::analysis::{CRASH_FREE, LeaderSpan, RowKind, RunData};
+use crate::analysis::{LeaderSpan, Role, RowKind, RunData, ServerFailure};
 use crate::store::exits::Cause;
 use crate::store::node_data::KeptData;
 use crate::support::text::{self, escape};
@@ -67,7 +67,8 @@ pub fn terminal_lines(data: &RunData) -> Vec<(&'static str, String)> {
     });
     let kept = diagnosis.kept.as_ref().map(|kept| format!("kept in data/: {}", amount(kept)));
     // The summary shows only the worst counterexample, but a panic line is always quoted.
-    let crash = data.refuted().into_iter().skip(1).find(|finding| finding.check == CRASH_FREE);
+    let crash =
+        data.violations().skip(1).find(|it| it.role() == Role::Server(ServerFailure::Crash));
     let crash = crash.and_then(|it| it.validity.witness()).map(|it| it.sentence.clone());
     let lines =
         [("crash", crash), ("exits", exits), ("logs", diagnosis.severe.in_short()), ("data", kept)];

@@ -1,7 +1,7 @@
 //! The top of every report, as plain text: outcome, CAP verdict, checks, faults and the worst
 //! counterexample. The terminal and the page render the same [`Overview`].
 
-use splitbrain_checkers::finding::{Finding, Witness};
+use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Function, Operation, Outcome};
 use splitbrain_checkers::invariants;
 use splitbrain_checkers::partition::Partition;
@@ -10,7 +10,9 @@ use splitbrain_checkers::verdict::Kind;
 use super::downtime;
 use super::labels::{self, State};
 use super::promises::{at_least, weaker_model};
-use crate::analysis::{Level, RunData, Source, Status, TriggerNote, faults_of, warnings};
+use crate::analysis::{
+    CheckResult, Level, Role, RunData, Source, Status, TriggerNote, faults_of, warnings,
+};
 use crate::faults::FaultRecord;
 use crate::faults::partition::REJECT_SUFFIX;
 use crate::support::text;
@@ -111,9 +113,9 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
 }
 
 fn checks(data: &RunData) -> Vec<CheckRow> {
-    let check = |finding: &Finding| {
+    let check = |finding: &CheckResult| {
         let excuse = data.outcome.excuse(&finding.check);
-        let is_informational = excuse.is_some() && finding.check == "available";
+        let is_informational = excuse.is_some() && finding.role() == Role::Availability;
         CheckRow {
             state: if is_informational { State::NotExercised } else { State::of(finding) },
             name: finding.check.clone(),
@@ -232,7 +234,7 @@ fn is_blocked(window: &Partition, from: &str, to: &str) -> bool {
 
 /// That of the most severe violation. Unavailability has none: it is no safety violation.
 fn counterexample(data: &RunData) -> Option<Counterexample> {
-    let finding = data.refuted().into_iter().find(|finding| finding.check != "available")?;
+    let finding = *data.safety_violations().first()?;
     let Witness { sentence, operations, .. } = finding.validity.witness()?;
     let first = operations.first().and_then(|operation| operation.key.as_ref());
     let key = first.filter(|&key| operations.iter().all(|it| it.key.as_ref() == Some(key)));
@@ -248,7 +250,7 @@ fn counterexample(data: &RunData) -> Option<Counterexample> {
         .zip(1..)
         .map(|(it, number)| operation_row(it, number, key.is_none()))
         .collect();
-    let omits_earliest = finding.check == invariants::INVARIANTS.check;
+    let omits_earliest = data.result_named(&finding.check).is_some_and(|it| it.starts_with_context);
     Some(Counterexample { title, operations, omits_earliest, explanation: sentence.clone() })
 }
 

@@ -66,12 +66,15 @@ pub struct Collector<'a> {
 
 impl<'a> Collector<'a> {
     /// `None` if the finding points at no instant.
-    pub fn new(finding: &Finding, quoted: &'a [Quoted], logs: usize) -> Option<Collector<'a>> {
+    pub fn new(
+        finding: &Finding,
+        quoted: Option<&'a Quoted>,
+        logs: usize,
+    ) -> Option<Collector<'a>> {
         let operations = &finding.validity.witness()?.operations;
         let is_shown = |at: &usize| *at < OPERATIONS || at + OPERATIONS >= operations.len();
         let rows: Vec<Row> =
             (0..operations.len()).filter(is_shown).flat_map(|at| rows(&operations[at])).collect();
-        let quoted = quoted.iter().find(|quoted| quoted.check == finding.check);
         let times = rows.iter().map(|row| row.time);
         let instants: Vec<Time> = times.chain(quoted.and_then(|it| it.quote.time)).collect();
         let window = *instants.iter().min()? - BEFORE..=*instants.iter().max()? + AFTER;
@@ -193,7 +196,7 @@ mod tests {
         let mut write = notation::history("0 write 1 0..1").operations.remove(0);
         (write.invoke, write.complete) =
             (Time(9_000 * MILLISECOND), Some(Time(9_510 * MILLISECOND)));
-        let mut collector = Collector::new(&finding(vec![write]), &[], 2).unwrap();
+        let mut collector = Collector::new(&finding(vec![write]), None, 2).unwrap();
         feed(&mut collector, "n1", &[(100, "too early"), (9_500, "stepped down")]);
         let chatter: Vec<(u64, &str)> = (8_000..9_000).map(|time| (time, "tick")).collect();
         feed(&mut collector, "n2", &chatter);
@@ -210,10 +213,10 @@ mod tests {
         let mut burst = vec![(7, "frame"); 500];
         burst[300].1 = "panic";
         let quote = Quote { number: 301, time: Some(Time(7 * MILLISECOND)), text: String::new() };
-        let quoted = [Quoted { check: "check", log: server_log("n1"), quote }];
-        let mut collector = Collector::new(&finding(Vec::new()), &quoted, 3).unwrap();
+        let quoted = Quoted { log: server_log("n1"), quote };
+        let mut collector = Collector::new(&finding(Vec::new()), Some(&quoted), 3).unwrap();
         feed(&mut collector, "n1", &burst);
         assert!(collector.finish(&[], &[]).unwrap().rows.iter().any(|row| row.text == "panic"));
-        assert!(Collector::new(&finding(Vec::new()), &[], 3).is_none());
+        assert!(Collector::new(&finding(Vec::new()), None, 3).is_none());
     }
 }

@@ -6,6 +6,7 @@ mod leaders;
 mod messages;
 mod severe;
 
+use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
 use super::{CommandRun, RunData};
@@ -38,24 +39,21 @@ pub struct Diagnosis {
 }
 
 /// The log line that a check on the servers quotes.
+#[derive(Debug, Clone, PartialEq)]
 pub struct Quoted {
-    pub check: &'static str,
     pub log: LogFile,
     pub quote: Quote,
 }
 
 /// Reads every log once. Files that cannot be read are left out.
-pub fn diagnose(
-    data: &RunData,
-    folder: &RunFolder,
-    logs: &Logs,
-    exits: Exits,
-    quoted: &[Quoted],
-) -> Diagnosis {
+pub fn diagnose(data: &RunData, folder: &RunFolder, logs: &Logs, exits: Exits) -> Diagnosis {
     let leaders = leaders::spans(&folder.leaders().unwrap_or_default());
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
-    let collector = |finding| Collector::new(finding, quoted, files.len());
+    let collector = |finding: &Finding| {
+        let quoted = data.result_named(&finding.check).and_then(|result| result.quoted.as_ref());
+        Collector::new(finding, quoted, files.len())
+    };
     let mut collectors: Vec<Collector<'_>> = violated.filter_map(collector).collect();
     let mut severe = severe::Counter::default();
     for log in &files {

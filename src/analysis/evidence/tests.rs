@@ -4,7 +4,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::*;
 use crate::analysis::cost::tests::slow;
-use crate::analysis::synthetic;
+use crate::analysis::{checks, synthetic};
 
 /// A run with one response after the other, and a fault that began after so many.
 fn too_few(responses: usize, before_the_fault: Option<u64>) -> Option<String> {
@@ -84,4 +84,51 @@ fn a_compare_and_set_that_never_matches_was_not_tested() {
         (cas.outcome, cas.error) = (Outcome::Fail, Some(MISMATCH.into()));
     }
     assert!(missing(&data)[0].message.starts_with("no `cas` was acknowledged: all "));
+}
+
+#[test]
+fn what_a_part_of_a_run_leaves_open_says_why_it_is_a_part() {
+    let mut finding = synthetic::stale_reads().findings.remove(0).finding;
+    let violation = finding.validity.clone();
+    assert!(violation.is_invalid());
+    let mut weakened = |validity| {
+        finding.validity = validity;
+        let weakened = weaken(finding.clone(), Some("the run was killed"));
+        let is_open = weakened.summary.starts_with("the run was killed");
+        assert_eq!(is_open, !weakened.validity.is_invalid(), "{}", weakened.summary);
+        weakened.validity
+    };
+    assert_eq!(weakened(violation.clone()), violation);
+    let not_exercised = Validity::Unknown { reason: "nothing was read".into() };
+    for (validity, end) in [(Validity::Valid, "until then)"), (not_exercised, "nothing was read)")]
+    {
+        let Validity::Unknown { reason } = weakened(validity) else { panic!("an answer") };
+        assert!(reason.starts_with("the run was killed (") && reason.ends_with(end), "{reason}");
+    }
+}
+
+#[test]
+fn a_run_needs_only_the_evidence_that_its_checks_list() {
+    let mut data = synthetic::consistent();
+    for operation in &mut data.history.operations {
+        operation.output = Value::Nil;
+    }
+    data.history.operations.retain(|it| it.f != Function::Cas);
+    assert!(missing(&data)[0].message.starts_with("no write was ever seen"));
+    data.checks.retain(|check| !check.evidence.contains(&Evidence::ObservedWrites));
+    assert_eq!(missing(&data), []);
+}
+
+#[test]
+fn a_gap_makes_only_the_checks_unknown_that_need_its_evidence() {
+    let valid = synthetic::consistent().findings.remove(0).finding;
+    let holds = |gaps: &Gaps| {
+        let holds =
+            |name| gaps.weaken(checks::find(name).unwrap(), valid.clone()).validity.is_valid();
+        ["linearizable", "available", "error-free"].map(holds)
+    };
+    let why = || Some("why".to_string());
+    assert_eq!(holds(&Gaps { incomplete: None, work: None }), [true; 3]);
+    assert_eq!(holds(&Gaps { incomplete: None, work: why() }), [false, false, true]);
+    assert_eq!(holds(&Gaps { incomplete: why(), work: None }), [false; 3]);
 }

@@ -12,7 +12,7 @@ use splitbrain_checkers::staleness::{StaleRead, Staleness};
 
 use super::latency::latency;
 use crate::analysis::evidence::missing_work;
-use crate::analysis::{Downtime, RunData, downtime, durable};
+use crate::analysis::{Downtime, Role, RunData, downtime, durable};
 use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
 use crate::support::text;
 
@@ -258,8 +258,7 @@ fn stalest(
 
 /// What the nodes held in the end, and why not all of that is known, if so.
 fn held(run: &RunData) -> Result<(&Convergence, Option<String>), String> {
-    let finding = run.findings.iter().find(|finding| finding.check == "convergent");
-    let checked = run.convergence.as_ref().zip(finding);
+    let checked = run.convergence.as_ref().zip(run.result(Role::Convergence));
     let (held, finding) = checked.ok_or("the workload does not check `convergent`")?;
     let open = match &finding.validity {
         Validity::Unknown { reason } => Some(reason.clone()),
@@ -290,13 +289,12 @@ fn agreed(run: &RunData) -> Answer {
 
 fn lost(run: &RunData) -> Answer {
     let RunData { plan, history, partitions: windows, faults, .. } = run;
-    // A workload may set the limit without a check that compares replicas.
-    let own = run.convergence.is_none().then(|| durable::convergence(plan, history)).flatten();
-    let replicas = run.convergence.as_ref().or(own.as_ref().map(|(replicas, _)| replicas));
     let is_complete = run.incomplete.is_none();
     let recorded = durable::Run { plan, history, windows, faults, is_complete };
-    let found = durable::assess(&recorded, replicas);
-    let open = found.open.or_else(|| Some(missing_work(&plan.workload, history, faults)?.summary));
+    let found = durable::assess(&recorded, run.convergence.as_ref());
+    let open = found
+        .open
+        .or_else(|| Some(missing_work(&run.checks, &plan.workload, history, faults)?.summary));
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     final_count(found.lost, &writes, open)
 }

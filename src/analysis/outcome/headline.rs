@@ -4,23 +4,24 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
 
-use super::{ERROR_FREE, Excused, Reason, SERVER_CHECKS, Source, Status, is_model};
-use crate::analysis::{COMMAND, Purpose, RECOVERS, RunData, durable};
-use crate::spec::Check;
+use super::{Excused, Reason, Source, Status};
+use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::support::text;
 
 /// Label and headline of a run that did not pass.
 pub fn of_reason(data: &RunData, reason: &Reason) -> (String, String) {
     let Reason { source, name, status, message } = reason;
+    let result = data.result_named(name);
     let (label, headline) = match (source, status) {
         (Source::Incomplete, _) => ("incomplete".into(), message.clone()),
         (Source::Fault, _) => ("fault not verified".into(), message.clone()),
         (Source::Responses, _) => ("no evidence".into(), message.clone()),
         (Source::Check, Status::Fail) => {
-            let finding = data.findings.iter().find(|finding| finding.check == *name);
-            (finding.map(|finding| label(data, finding)).unwrap_or_default(), message.clone())
+            (result.map(CheckResult::label).unwrap_or_default(), message.clone())
         }
-        (Source::Check, _) if name == COMMAND => (String::new(), format!("the command {message}")),
+        (Source::Check, _) if result.is_some_and(|it| it.role() == Role::Command) => {
+            (String::new(), format!("the command {message}"))
+        }
         (Source::Check, _) => (String::new(), format!("{name} is unknown: {message}")),
         (Source::Limit, Status::Fail) => {
             ("limit violated".into(), format!("limit {name} violated: {message}"))
@@ -43,10 +44,10 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
     let label = cap.map(|cap| cap.to_string()).unwrap_or_default();
     let operations = data.history.operations.iter().filter(|it| it.f != Function::ReplicaRead);
     let operations = text::count(operations.count(), "operation", "operations");
-    let is_expected = |finding: &Finding| {
-        excused.iter().any(|excused| excused.check == finding.check)
-            && finding.check != "available"
-            && !durable::is_advisory(&data.plan, finding)
+    let is_expected = |result: &CheckResult| {
+        excused.iter().any(|excused| excused.check == result.check)
+            && result.role() != Role::Availability
+            && !durable::is_advisory(&data.plan, result)
     };
     let is_excused = data.findings.iter().any(is_expected);
     let headline = match (cap, &data.plan.workload.promise) {
@@ -55,8 +56,7 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
         (Some(cap), None) => format!("{cap}, no violations in {operations}"),
         (None, None) => format!("no violations in {operations}"),
     };
-    let command = data.findings.iter().find(|finding| finding.check == COMMAND);
-    match command.map(|finding| format!("the command {}", finding.summary)) {
+    match data.result(Role::Command).map(|result| format!("the command {}", result.summary)) {
         Some(command) if data.plan.workload.checks.is_empty() => (label, command),
         Some(command) => (label, format!("{headline}, and {command}")),
         None => (label, headline),
@@ -75,55 +75,22 @@ pub fn with_verdict(data: &RunData, headline: String, cap: Option<Kind>) -> Stri
     }
 }
 
-fn label(data: &RunData, finding: &Finding) -> String {
-    match finding.check.as_str() {
-        _ if lost_writes(data, finding).is_some() => "writes lost".into(),
-        ERROR_FREE => "error in log".into(),
-        RECOVERS => "no recovery".into(),
-        COMMAND => "command failed".into(),
-        check if SERVER_CHECKS.contains(&check) => "crash".into(),
-        check if is_adjective(data, check) => format!("not {check}"),
-        check => format!("{check} violated"),
-    }
-}
-
-/// How many acknowledged writes the finding shows to be lost.
-pub fn lost_writes(data: &RunData, finding: &Finding) -> Option<usize> {
-    let lost = match finding.check.as_str() {
-        "durable" => finding.violations,
-        "convergent" => data.convergence.as_ref()?.lost.len(),
-        _ => 0,
-    };
-    (lost > 0 && finding.validity.is_invalid()).then_some(lost)
-}
-
 /// A violated check as a headline.
-pub fn violation(data: &RunData, finding: &Finding) -> String {
-    let Finding { check, summary, .. } = finding;
-    if SERVER_CHECKS.contains(&check.as_str()) {
-        return summary.clone();
+pub fn violation(data: &RunData, result: &CheckResult) -> String {
+    let (summary, after) = (&result.summary, after_faults(data, result));
+    match (result.role(), &data.plan.workload.promise) {
+        (Role::Server(_), _) => summary.clone(),
+        (Role::Command, _) => format!("the command {summary}"),
+        _ if result.shows_loss() => {
+            let writes =
+                text::count(result.lost_writes, "acknowledged write", "acknowledged writes");
+            format!("{writes} lost{after}")
+        }
+        // Only the workload's author can state an invariant. A data type's default check is no
+        // promise that the database made.
+        (Role::Model(_), Some(invariant)) => format!("invariant violated{after}: {invariant}"),
+        _ => format!("{}{after}: {summary}", result.label()),
     }
-    if check == COMMAND {
-        return format!("the command {summary}");
-    }
-    let after = after_faults(data, finding);
-    if let Some(lost) = lost_writes(data, finding) {
-        let writes = text::count(lost, "acknowledged write", "acknowledged writes");
-        return format!("{writes} lost{after}");
-    }
-    // Only the workload's author can state an invariant. A data type's default check is no
-    // promise that the database made.
-    match &data.plan.workload.promise {
-        Some(invariant) if is_model(finding) => format!("invariant violated{after}: {invariant}"),
-        _ => format!("{}{after}: {summary}", label(data, finding)),
-    }
-}
-
-/// Whether `not <check>` reads as English.
-fn is_adjective(data: &RunData, check: &str) -> bool {
-    let is_level = |it: &Check| matches!(it, Check::Isolation(_)) && it.as_str() == check;
-    ["linearizable", "convergent", "durable"].contains(&check)
-        || (check.ends_with("serializable") && data.plan.workload.checks.iter().any(is_level))
 }
 
 /// ` after a power cut`: the node faults that began before the counterexample ended. Partitions are

@@ -1,6 +1,6 @@
 //! Which runs pass. `conclude::tests` checks that every output agrees.
 
-use splitbrain_checkers::finding::Witness;
+use splitbrain_checkers::finding::{Finding, Witness};
 
 use super::*;
 use crate::analysis::{LimitView, synthetic};
@@ -19,12 +19,19 @@ fn status(data: &RunData) -> Status {
     outcome.status
 }
 
-fn violated(check: &str) -> Finding {
+fn violated(check: &str) -> CheckResult {
     let (operations, arrows) = Default::default();
     let witness = Box::new(Witness { sentence: "seen".into(), operations, arrows, instead: None });
     let (check, summary) = (check.into(), "3 times".into());
     let validity = Validity::Invalid { witness };
-    Finding { check, validity, summary, operations: 9, violations: 3, keys: Vec::new() }
+    synthetic::result(Finding {
+        check,
+        validity,
+        summary,
+        operations: 9,
+        violations: 3,
+        keys: Vec::new(),
+    })
 }
 
 #[test]
@@ -67,7 +74,7 @@ fn only_an_inconsistent_verdict_excuses_checks_and_none_excuses_a_server() {
             let mut data = expecting(synthetic::consistent(), kind, &[kind]);
             data.findings.push(violated(check));
             let is_excused = [Kind::AP, Kind::Mixed, Kind::Neither].contains(&kind)
-                && !SERVER_CHECKS.contains(&check);
+                && !["crash-free", "recovers", "error-free"].contains(&check);
             assert_eq!(status(&data), if is_excused { Pass } else { Fail }, "{kind}, {check}");
         }
     }
@@ -135,7 +142,10 @@ fn an_anomaly_names_the_configured_level_and_attributes_no_promise() {
     data.scope.settings.insert("isolation".into(), "read-committed".into());
     let level = splitbrain_checkers::transactions::Model::Serializable;
     data.plan.workload.checks = vec![Check::Isolation(level)];
-    data.findings = vec![violated("serializable")];
+    data.findings = vec![CheckResult {
+        def: checks::select(&data.plan.workload)[0],
+        ..violated("serializable")
+    }];
     let said = format!("{}: {}", data.subject(), Outcome::of(&data).headline);
     assert_eq!(said, "etcd 3.4.23 (isolation=read-committed): not serializable: 3 times");
 }

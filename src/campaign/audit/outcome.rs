@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use super::result::{Anomaly, Cause, ScheduleResult, describe};
 use super::scorecard::Subject;
-use crate::analysis::{Excused, Outcome, Reason, Source, Status};
+use crate::analysis::{Excused, Outcome, Reason, Role, Source, Status};
 use crate::support::text;
 
 /// The `name` of the reason that is about the CAP verdict. All others are named after their schedule.
@@ -123,7 +123,7 @@ fn excuses(expected: Kind, observed: Kind, result: &ScheduleResult, reason: &Rea
         Kind::Inconclusive => observed == expected && reason.status == Status::Unknown,
         Kind::CP | Kind::CHalts | Kind::SingleCopy => false,
     };
-    let is_loss = (&*reason.name, reason.status) == ("durable", Status::Fail)
+    let is_loss = (reason.role(), reason.status) == (Some(Role::Durability), Status::Fail)
         && !result.run.as_ref().is_some_and(|run| run.nodes_stayed_up);
     implies_it && !is_loss && reason.source == Source::Check && !reason.is_of_server()
 }

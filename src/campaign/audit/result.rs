@@ -10,8 +10,10 @@ use splitbrain_checkers::availability::{Class, Outages};
 use splitbrain_checkers::finding::Validity;
 
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
+use crate::analysis::checks::ModelKind;
 use crate::analysis::{
-    CRASH_FREE, Held, LeaderSpan, Outcome, RECOVERS, Reason, RunData, Source, Status, faults_of,
+    CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
+    faults_of,
 };
 use crate::support::text;
 
@@ -305,7 +307,8 @@ pub fn describe(Reason { source, name, status, message }: &Reason) -> String {
 
 /// A sharded store has no replicas to compare, so `convergent` is unknown in every run.
 fn is_moot(data: &RunData, reason: &Reason) -> bool {
-    (&*reason.name, reason.status) == ("convergent", Status::Unknown) && data.is_sharded()
+    (reason.role(), reason.status) == (Some(Role::Convergence), Status::Unknown)
+        && data.is_sharded()
 }
 
 /// A store with tight timeouts cannot operate with a slow leader at all, and no retry changes that. Zero
@@ -332,44 +335,44 @@ fn lost_by_replicas(data: &RunData) -> usize {
 }
 
 fn lost(data: &RunData) -> usize {
-    let durable = data.findings.iter().find(|it| it.check == "durable" && it.validity.is_invalid());
-    durable.map_or_else(|| lost_by_replicas(data), |finding| finding.violations)
+    let durable = data.result(Role::Durability).filter(|it| it.validity.is_invalid());
+    durable.map_or_else(|| lost_by_replicas(data), |result| result.lost_writes)
 }
 
 fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
     let staleness = data.promises.as_ref().and_then(|promises| promises.measured());
-    match reason.name.as_str() {
-        CRASH_FREE => Anomaly::Crash,
-        RECOVERS => Anomaly::NoRecovery,
-        _ if reason.is_of_server() => Anomaly::LoggedError,
-        "linearizable" if staleness.is_some_and(|reads| reads.stale > 0) => Anomaly::StaleReads,
-        "linearizable" => Anomaly::NotLinearizable,
-        "durable" => Anomaly::LostWrites,
+    match reason.role() {
+        Some(Role::Server(ServerFailure::Crash)) => Anomaly::Crash,
+        Some(Role::Server(ServerFailure::NoRecovery)) => Anomaly::NoRecovery,
+        Some(Role::Server(ServerFailure::LoggedError)) => Anomaly::LoggedError,
+        Some(Role::Model(ModelKind::Linearizability)) => match staleness {
+            Some(reads) if reads.stale > 0 => Anomaly::StaleReads,
+            _ => Anomaly::NotLinearizable,
+        },
+        Some(Role::Durability) => Anomaly::LostWrites,
         _ if lost_by_replicas(data) > 0 => Anomaly::LostWrites,
-        "convergent" => Anomaly::NotConvergent,
-        _ => Anomaly::InvariantViolated,
+        Some(Role::Convergence) => Anomaly::NotConvergent,
+        Some(Role::Model(ModelKind::Other) | Role::Availability | Role::Command) | None => {
+            Anomaly::InvariantViolated
+        }
     }
 }
 
-/// A violation of `available` is informational.
 fn counterexample(data: &RunData) -> Option<String> {
-    let worst = data.refuted().into_iter().find(|finding| finding.check != "available")?;
-    Some(worst.validity.witness()?.sentence.clone())
+    Some(data.safety_violations().first()?.validity.witness()?.sentence.clone())
 }
 
 fn score(data: &RunData, outcome: &Outcome) -> Score {
-    let held = |check: &str| {
-        let finding = data.findings.iter().find(|finding| finding.check == check)?;
-        Some(match finding.validity {
-            Validity::Invalid { .. } => Held::Invalid,
-            Validity::Valid if outcome.doubts().next().is_none() => Held::Valid,
-            _ => Held::Unknown,
-        })
+    let held = |result: &CheckResult| match result.validity {
+        Validity::Invalid { .. } => Held::Invalid,
+        Validity::Valid if outcome.doubts().next().is_none() => Held::Valid,
+        _ => Held::Unknown,
     };
+    let durable = data.result(Role::Durability);
     // Where the run requires `durable`, replicas that agree may all have lost the same writes.
-    let agreement_suffices = held("durable").is_none() || outcome.excuse("durable").is_some();
-    let nothing_is_lost = held("durable") == Some(Held::Valid)
-        || agreement_suffices && held("convergent") == Some(Held::Valid);
+    let agreement_suffices = durable.is_none_or(|it| outcome.excuse(&it.check).is_some());
+    let nothing_is_lost = durable.map(held) == Some(Held::Valid)
+        || agreement_suffices && data.result(Role::Convergence).map(held) == Some(Held::Valid);
     let outages = Outages::of(&data.history, &data.availability);
     let outages = [Class::Read, Class::Write].into_iter().flat_map(|class| outages.cluster(class));
     let outages = outages
@@ -377,9 +380,9 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let planned = data.plan.workload.phases.iter().filter(|phase| phase.is_fault()).count();
     let operations = data.history.operations.iter();
     Score {
-        linearizable: held("linearizable").unwrap_or(Held::Unknown),
+        linearizable: data.result(Role::LINEARIZABILITY).map_or(Held::Unknown, held),
         checks: (data.plan.target.is_maelstrom())
-            .then(|| data.findings.iter().filter_map(|finding| held(&finding.check)).max())
+            .then(|| data.findings.iter().map(held).max())
             .flatten(),
         lost_writes: Some(lost(data)).filter(|lost| *lost > 0 || nothing_is_lost),
         longest_outage: outages.max(),

@@ -11,7 +11,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::report::{self, junit, page, terminal};
 use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals, leader_changes};
 use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject, Unsupported};
-use crate::analysis::{CRASH_FREE, Held, LeaderSpan, LimitView, RECOVERS, RunData, synthetic};
+use crate::analysis::{Held, LeaderSpan, LimitView, RunData, synthetic};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 use crate::support::text;
@@ -238,23 +238,23 @@ fn violating(checks: &[&str]) -> RunData {
         data.convergence = None;
         data.findings.retain(|finding| finding.check != "convergent");
         for check in checks {
-            let mut finding = stale.clone();
+            let mut finding = stale.finding.clone();
             (finding.check, finding.violations) = (check.to_string(), 118);
             finding.summary = format!("the summary of {check}");
-            data.findings.push(finding);
+            data.findings.push(synthetic::result(finding));
         }
     })
 }
 
 #[test]
 fn each_anomaly_comes_from_a_check_that_was_violated() {
-    let ids = result("kill-all", violating(&["unique", "durable"]));
+    let ids = result("kill-all", violating(&["unique-ids", "durable"]));
     assert_eq!(ids.anomalies(), [Anomaly::LostWrites, Anomaly::InvariantViolated]);
     assert_eq!(ids.score().unwrap().lost_writes, Some(118));
 
-    let stuck = card(&[result("kill-all", violating(&["convergent", RECOVERS]))], &[]);
+    let stuck = card(&[result("kill-all", violating(&["convergent", "recovers"]))], &[]);
     assert!(stuck.outcome.headline.ends_with("; no recovery after all nodes were killed"));
-    let both = card(&[result("kill-all", violating(&["durable", RECOVERS]))], &[]);
+    let both = card(&[result("kill-all", violating(&["durable", "recovers"]))], &[]);
     assert!(page(&both).unwrap().contains("the summary of recovers"));
 }
 
@@ -283,7 +283,8 @@ fn an_expected_verdict_excuses_neither_crashes_nor_limits_nor_unverified_faults(
     let exit = |data| card(&[ap.clone(), result("kill-all", data)], &[Kind::AP]).exit();
     assert_eq!(exit(synthetic::lost_writes()), Exit::Valid);
     let mut crashed = synthetic::stale_reads();
-    crashed.findings[0].check = CRASH_FREE.into();
+    crashed.findings[0].check = "crash-free".into();
+    crashed.findings[0] = synthetic::result(crashed.findings[0].finding.clone());
     assert_eq!(result("kill-all", crashed.clone()).anomalies(), [Anomaly::Crash]);
     assert_eq!(exit(crashed), Exit::Invalid);
     let limit =

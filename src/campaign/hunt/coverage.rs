@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 
-use crate::analysis::{Excused, Recorded};
+use crate::analysis::{Excused, Recorded, Role};
 use crate::faults::{Edge, FaultRecord, TriggerEvent};
 use crate::spec::Check;
 use crate::store::CrashPoint;
@@ -84,7 +84,9 @@ impl Coverage {
         self.operations += run.reading.history.operations.len();
         // A run without a failure can have an undecided `durable`, which is then excused.
         let is_decided = |check: &&Check| {
-            **check != Check::Durable || excused.iter().all(|it| it.check != check.as_str())
+            !excused
+                .iter()
+                .any(|it| it.check == check.as_str() && it.role() == Some(Role::Durability))
         };
         self.checks.extend(workload.checks.iter().filter(is_decided).map(|it| it.as_str().into()));
         self.add_faults(&verified_faults(run));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
-use crate::analysis::{Outcome, RECOVERS, Source, Status};
+use crate::analysis::{Outcome, Role, ServerFailure, Source, Status};
 use crate::spec::PhaseSpec;
 use crate::store::node_logs::pattern;
 use crate::store::{FINDINGS, RunFolder};
@@ -46,7 +46,10 @@ impl Failure {
             Failure {
                 name: reason.name.clone(),
                 evidence: witness.map_or(&reason.message, |witness| &witness.sentence).clone(),
-                is_of_server: reason.is_of_server() && reason.name != RECOVERS,
+                is_of_server: matches!(
+                    reason.role(),
+                    Some(Role::Server(ServerFailure::Crash | ServerFailure::LoggedError))
+                ),
                 during: time(begins)..time(ends),
             }
         });
@@ -132,7 +135,7 @@ mod tests {
         let stale = failure("linearizable", "a stale read");
         assert!(stale.is_like(&failure("linearizable", "a lost write")) && !stale.is_like(&crash));
         assert_eq!(failures("crash-free", Status::Unknown, ""), []);
-        assert!(failure(RECOVERS, "n1 hangs").is_like(&failure(RECOVERS, "all nodes hang")));
+        assert!(failure("recovers", "n1 hangs").is_like(&failure("recovers", "all nodes hang")));
         let all = vec![stale.clone(), failure("convergent", ""), crash.clone()];
         assert_eq!(Failure::distinct(all), [stale, crash]);
     }

@@ -181,7 +181,7 @@ fn huge_values_keys_and_errors_are_abbreviated() {
     let before = html(&data).unwrap().len();
     let huge = "x".repeat(1_000_000);
     let value = Value::Text(huge.as_str().into());
-    for finding in &mut data.findings {
+    for finding in data.findings.iter_mut().map(|result| &mut result.finding) {
         let Validity::Invalid { witness } = &mut finding.validity else { continue };
         finding.keys[0] = huge.as_str().into();
         (witness.sentence, witness.instead) = (huge.clone(), Some(huge.clone()));

@@ -7,7 +7,7 @@ use std::{fs, io};
 use super::clusters::Clusters;
 use super::findings::{Finding, Findings, failures};
 use super::{print_coverage, print_findings};
-use crate::analysis::{self, Reason, SevereLines, Source, Status, Summary};
+use crate::analysis::{self, Reason, Role, SevereLines, Source, Status, Summary};
 use crate::campaign::child_runs::{self, ChildRun, REPEATS};
 use crate::campaign::hunt::{
     Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Part, Record, has_result,
@@ -199,7 +199,7 @@ fn doubt(summary: &Summary, tolerates_unverified: bool) -> Option<&str> {
         _ if it.status == Status::Fail => true,
         Source::Verdict => false,
         Source::Fault => !tolerates_unverified,
-        _ => it.name != "available",
+        _ => it.role() != Some(Role::Availability),
     };
     outcome.reasons.iter().find(matters).map(|reason| reason.message.as_str())
 }

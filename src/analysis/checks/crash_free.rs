@@ -6,14 +6,35 @@ use std::path::Path;
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
+use crate::analysis::context::Processes;
+use crate::analysis::diagnosis::Quoted;
 use crate::spec::TargetSpec;
 use crate::store::exits::{Cause, Exit, Exits};
 use crate::store::node_logs::{LogFile, Logs, Quote};
 use crate::support::text;
 
-pub const CRASH_FREE: &str = "crash-free";
+pub(crate) static CRASH_FREE: CheckDef = CheckDef {
+    name: "crash-free",
+    role: Role::Server(ServerFailure::Crash),
+    evidence: &[Evidence::CompleteRun, Evidence::VerifiedFaults],
+    request: None,
+    listing: Listing::IfNotValid,
+    label: Label::Text("crash"),
+    rank: |_, _| Rank::Exit,
+    run,
+};
 
-pub fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding> {
+fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let (target, Processes { exits, logs, .. }) =
+        (&context.recorded.plan.target, context.processes);
+    let finding = check(target, exits, logs)?;
+    let line = exits.crashes().next().and_then(|exit| panic_line(target, exit, logs));
+    let quoted = line.map(|(log, quote)| Quoted { log, quote });
+    Some(CheckResult { quoted, ..CheckResult::new(def, finding) })
+}
+
+fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding> {
     let violations = exits.crashes().count();
     let (summary, validity) = match exits.crashes().next() {
         Some(first) => {
@@ -37,12 +58,11 @@ pub fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding>
             (unclear.to_string(), Validity::Unknown { reason: unclear.to_string() })
         }
     };
-    let check = CRASH_FREE.into();
-    Some(Finding { check, validity, summary, operations: 0, violations, keys: Vec::new() })
+    Some(CRASH_FREE.finding(validity, summary, violations))
 }
 
 /// The line that explains an exit, and its log.
-pub fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<(LogFile, Quote)> {
+fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<(LogFile, Quote)> {
     let is_its = |log: &LogFile| log.node == exit.node && log.process == exit.process;
     let log = LogFile::all(target).into_iter().find(is_its)?;
     let quote = logs.panic_line(&log, &exit.log)?;

@@ -4,29 +4,49 @@
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
+use crate::analysis::context::Processes;
+use crate::analysis::diagnosis::Quoted;
 use crate::spec::TargetSpec;
 use crate::store::exits::Exits;
 use crate::store::node_logs::{Line, LogFile, Logs, Quote};
 use crate::support::text;
 
-/// The name of the check, after the recipe's field.
-pub const ERROR_FREE: &str = "error-free";
+pub(crate) static ERROR_FREE: CheckDef = CheckDef {
+    name: "error-free",
+    role: Role::Server(ServerFailure::LoggedError),
+    evidence: &[Evidence::CompleteRun, Evidence::VerifiedFaults],
+    request: None,
+    listing: Listing::IfChecked,
+    label: Label::Text("error in log"),
+    // A Maelstrom bridge drops a message that it reports, which can cause any other violation.
+    rank: |_, plan| if plan.target.is_maelstrom() { Rank::Cause } else { Rank::LoggedError },
+    run,
+};
 
 /// Columns of the line that the summary quotes.
 const QUOTED: usize = 100;
 
 /// The result of searching all logs.
 #[derive(Default)]
-pub struct Search {
+struct Search {
     logs: usize,
     violations: usize,
     excused: usize,
     /// The earliest violation.
-    pub first: Option<(LogFile, Quote)>,
+    first: Option<(LogFile, Quote)>,
     unread: Option<String>,
 }
 
-pub fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
+fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let Processes { exits, logs, .. } = context.processes;
+    let search = search(&context.recorded.plan.target, exits, logs);
+    let finding = search.finding()?;
+    let quoted = search.first.map(|(log, quote)| Quoted { log, quote });
+    Some(CheckResult { quoted, ..CheckResult::new(def, finding) })
+}
+
+fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
     let mut search = Search::default();
     for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
         search.logs += 1;
@@ -52,7 +72,7 @@ pub fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
 
 impl Search {
     /// `None` if the recipe has no patterns. A log that cannot be read makes the result unknown.
-    pub fn finding(&self) -> Option<Finding> {
+    fn finding(&self) -> Option<Finding> {
         let (summary, validity) = match (&self.first, &self.unread) {
             _ if self.logs == 0 => return None,
             (Some((log, quote)), _) => {
@@ -74,8 +94,7 @@ impl Search {
                 (format!("no line in {logs} matches `errors:`{excused}"), Validity::Valid)
             }
         };
-        let (check, violations) = (ERROR_FREE.into(), self.violations);
-        Some(Finding { check, validity, summary, operations: 0, violations, keys: Vec::new() })
+        Some(ERROR_FREE.finding(validity, summary, self.violations))
     }
 }
 
@@ -120,7 +139,7 @@ mod tests {
         let writes =
             [("agent.log", 9, "panic: x\n"), ("log", 5, "all is well\n  fatal: no disk\n")];
         let finding = checked(&["panic:", "fatal:"], &writes).unwrap();
-        assert_eq!((finding.violations, finding.check.as_str()), (2, ERROR_FREE));
+        assert_eq!((finding.violations, finding.check.as_str()), (2, "error-free"));
         assert_eq!(finding.summary, "n1 logged \"fatal: no disk\" and 1 more error");
         let sentence = &finding.validity.witness().unwrap().sentence;
         assert_eq!(sentence, "n1 wrote \"fatal: no disk\" (nodes/n1/log, line 2)");

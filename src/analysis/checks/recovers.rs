@@ -8,14 +8,31 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Name, Operation, Time};
 
-use super::baseline;
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
+use crate::analysis::baseline;
 use crate::faults::{FaultRecord, wipe};
 use crate::store::exits::{Exits, Reason};
 use crate::store::recovery::{Extent, Outage, Recovery, Service, Stall, Stalled};
 use crate::support::text;
 use crate::workload::DataType;
 
-pub const RECOVERS: &str = "recovers";
+pub(crate) static RECOVERS: CheckDef = CheckDef {
+    name: "recovers",
+    role: Role::Server(ServerFailure::NoRecovery),
+    // It asks only for the service that the nodes gave before the faults.
+    evidence: &[
+        Evidence::CompleteRun,
+        Evidence::VerifiedFaults,
+        Evidence::Responses,
+        Evidence::AcknowledgedWrites,
+    ],
+    request: None,
+    listing: Listing::IfNotValid,
+    label: Label::Text("no recovery"),
+    // An undecided recovery explains why other checks are unknown.
+    rank: |result, _| if result.validity.is_invalid() { Rank::NoRecovery } else { Rank::Subject },
+    run,
+};
 
 /// What did not recover.
 struct Failure {
@@ -28,8 +45,15 @@ struct Failure {
     violations: usize,
 }
 
+fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let recovery = context.processes.recovery.as_ref()?;
+    let damage = damage(&context.processes.exits, &context.recorded.faults);
+    let data_type = context.recorded.plan.workload.data_type;
+    Some(CheckResult::new(def, check(recovery, damage, data_type, &context.history().operations)?))
+}
+
 /// `damage` is a fault of the run that a correct system need not recover from by itself.
-pub fn check(
+fn check(
     recovery: &Recovery,
     damage: Option<Reason>,
     data_type: &DataType,
@@ -62,8 +86,7 @@ pub fn check(
             (summary, Validity::Invalid { witness }, violations)
         }
     };
-    let check = RECOVERS.into();
-    Some(Finding { check, validity, summary, operations: 0, violations, keys: Vec::new() })
+    Some(RECOVERS.finding(validity, summary, violations))
 }
 
 fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> {
@@ -140,7 +163,7 @@ fn of_subscriptions(recovery: &Recovery) -> Option<Failure> {
 }
 
 /// The first fault beyond the fault model. Damage to one node can stop the others.
-pub fn damage(exits: &Exits, faults: &[FaultRecord]) -> Option<Reason> {
+fn damage(exits: &Exits, faults: &[FaultRecord]) -> Option<Reason> {
     let wipe =
         faults.iter().any(|fault| wipe::is_requested(&fault.options)).then_some(Reason::Wipe);
     let mut reasons = exits.excuses.iter().map(|excuse| excuse.reason).chain(wipe);

@@ -7,12 +7,25 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Partition;
 
+use super::{CheckDef, CheckResult, Evidence, Label, Listing, Rank, Role};
 use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
 use crate::store::RunFolder;
 use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLine};
 
-pub const COMMAND: &str = "command";
+pub(crate) static COMMAND: CheckDef = CheckDef {
+    name: "command",
+    role: Role::Command,
+    evidence: &[Evidence::CompleteRun, Evidence::VerifiedFaults],
+    request: None,
+    listing: Listing::IfChecked,
+    label: Label::Text("command failed"),
+    rank: |_, _| Rank::Exit,
+    run: |def, context| {
+        let command = context.processes.command.as_ref()?;
+        Some(CheckResult::new(def, command.check(&context.windows)))
+    },
+};
 
 /// A command that exits sooner after the start of a fault may have been exiting already.
 const LEAST_EXPOSURE: Duration = Duration::from_millis(100);
@@ -33,7 +46,10 @@ pub struct CommandRun {
 
 impl CommandRun {
     /// `None` if the plan has no command.
-    pub(super) fn read(folder: &RunFolder, plan: &RunSpec) -> anyhow::Result<Option<CommandRun>> {
+    pub(in crate::analysis) fn read(
+        folder: &RunFolder,
+        plan: &RunSpec,
+    ) -> anyhow::Result<Option<CommandRun>> {
         let Some(command) = plan.command() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
         let output = folder.command_output().context("command.log")?;
@@ -45,20 +61,13 @@ impl CommandRun {
     }
 
     /// `windows` are the run's fault windows.
-    pub(super) fn check(&self, windows: &[Partition]) -> Finding {
+    fn check(&self, windows: &[Partition]) -> Finding {
         let (summary, validity) = match self.ended() {
             Some(ended) => self.judge(ended, windows),
             None => unknown("has no recorded exit status".into()),
         };
         let violations = usize::from(validity.is_invalid());
-        Finding {
-            check: COMMAND.into(),
-            validity,
-            summary,
-            operations: 0,
-            violations,
-            keys: vec![],
-        }
+        COMMAND.finding(validity, summary, violations)
     }
 
     fn judge(&self, ended: &Ended, windows: &[Partition]) -> (String, Validity) {
@@ -149,7 +158,7 @@ pub(crate) mod tests {
             output: Vec::new(),
             has_clients: true,
         };
-        data.findings.push(command.check(&data.partitions));
+        data.findings.push(CheckResult::new(&COMMAND, command.check(&data.partitions)));
         data.plan.set_command(command.command.clone());
         data.diagnosis.command = Some(command);
         synthetic::decided(data)
@@ -205,7 +214,7 @@ pub(crate) mod tests {
     #[test]
     fn the_command_says_nothing_about_the_workloads_invariant() {
         let mut data = run(60_000, CommandStatus::Code(0));
-        data.findings.retain(|finding| finding.check == COMMAND);
+        data.findings.retain(|result| result.role() == Role::Command);
         data.plan.workload.checks.clear();
         data.plan.workload.promise = Some("no seat is sold twice".into());
         let data = synthetic::decided(data);

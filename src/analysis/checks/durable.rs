@@ -1,6 +1,6 @@
 //! The check `durable` and the metric `lost`: acknowledged writes that the final reads do not find.
 //!
-//! Registers and sets take their losses from [`convergence`], so both checks report the same number.
+//! Registers and sets take their losses from [`compare_replicas`], so both checks report the same number.
 //! The other types take them from their [`audit`].
 //!
 //! Finding no loss is not enough to pass. Where later operations can hide a loss, each fault needs
@@ -19,11 +19,28 @@ use splitbrain_checkers::history::{History, Name, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Model;
 
+use super::convergent::compare_replicas;
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
 use crate::faults::{self, FaultRecord, NodeState};
-use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
+use crate::spec::{Check, RunSpec, WorkloadSpec};
 use crate::support::text;
 use crate::workload::AUTO_WRITES_PER_KEY;
 use crate::workload::audit::{self, Audit, Span};
+
+pub(crate) static DURABLE: CheckDef = CheckDef {
+    name: "durable",
+    role: Role::Durability,
+    evidence: Evidence::ALL,
+    request: Some(Check::Durable),
+    listing: Listing::IfChecked,
+    label: Label::Negated,
+    rank: |_, _| Rank::DataLoss,
+    run: |def, context| {
+        let replicas = context.replicas.as_ref().map(|(replicas, finding)| (replicas, finding));
+        let finding = durable(&Run::of(context), replicas);
+        Some(CheckResult { lost_writes: finding.violations, ..CheckResult::new(def, finding) })
+    },
+};
 
 /// The parts of a recorded run that durability depends on.
 pub struct Run<'r> {
@@ -34,6 +51,18 @@ pub struct Run<'r> {
     pub faults: &'r [FaultRecord],
     /// False if the run ended early, so that final reads may not have been retried.
     pub is_complete: bool,
+}
+
+impl<'r> Run<'r> {
+    fn of(context: &'r Context<'_>) -> Run<'r> {
+        Run {
+            plan: &context.recorded.plan,
+            history: context.history(),
+            windows: &context.windows,
+            faults: &context.recorded.faults,
+            is_complete: context.gaps.incomplete.is_none(),
+        }
+    }
 }
 
 /// How many acknowledged writes were lost.
@@ -51,19 +80,10 @@ pub struct Durability {
     counterexample: Option<Witness>,
 }
 
-/// Compares the nodes' replicas, for the types that have replica reads.
-pub fn convergence(plan: &RunSpec, history: &History) -> Option<(Convergence, Finding)> {
-    let limit = plan.workload.phases.iter().find_map(|phase| match phase {
-        PhaseSpec::Settle { limit } => Some(*limit),
-        _ => None,
-    });
-    let data = plan.workload.data_type.copies?;
-    let settings = convergence::Settings { limit, data, ..Default::default() };
-    Some(convergence::check(history, &plan.target.node_names(), &settings))
-}
-
-/// Counts the lost writes. `replicas` is the result of [`convergence()`].
+/// Counts the lost writes. `replicas` is the result of [`compare_replicas`], if a check has computed it.
 pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
+    let own = replicas.is_none().then(|| compare_replicas(run.plan, run.history)).flatten();
+    let replicas = replicas.or(own.as_ref().map(|(replicas, _)| replicas));
     let data_type = run.plan.workload.data_type;
     let trails = audit::trails(data_type, run.history);
     let mut audits: Vec<(&Name, Audit)> = trails
@@ -101,8 +121,8 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
     found
 }
 
-/// The finding `durable`. `replicas` is the result of [`convergence()`].
-pub fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> Finding {
+/// The finding `durable`. `replicas` is the result of [`compare_replicas`].
+fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> Finding {
     let mut found = assess(run, replicas.map(|(replicas, _)| replicas));
     if let Some((replicas, convergent)) = replicas {
         if !replicas.lost.is_empty() {
@@ -131,7 +151,7 @@ pub fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> Fin
         (None, None) => (Validity::Valid, format!("no loss in the final reads after {writes}")),
     };
     Finding {
-        check: Check::Durable.as_str().into(),
+        check: DURABLE.name.into(),
         validity,
         summary,
         operations: run.history.operations.len(),
@@ -141,23 +161,23 @@ pub fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> Fin
 }
 
 /// The loss that the final reads show although the workload's checks do not count it.
-pub fn unchecked_loss(run: &Run<'_>, replicas: Option<&Convergence>) -> Option<String> {
-    let workload = &run.plan.workload;
-    let is_shown = workload.checks.contains(&Check::Durable)
+pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> Option<String> {
+    let replicas = context.replicas.as_ref().map(|(replicas, _)| replicas);
+    let is_shown = results.iter().any(|result| result.role() == Role::Durability)
         || replicas.is_some_and(|replicas| !replicas.lost.is_empty());
-    if is_shown || !workload.is_durable_by_default() {
+    if is_shown || !context.recorded.plan.workload.is_durable_by_default() {
         return None;
     }
-    let own = replicas.is_none().then(|| convergence(run.plan, run.history)).flatten();
-    let found = assess(run, replicas.or(own.as_ref().map(|(replicas, _)| replicas)));
+    let found = assess(&Run::of(context), replicas);
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     (found.lost > 0).then(|| format!("{} of {writes} lost", text::thousands(found.lost as u64)))
 }
 
-/// Whether this is an undecided `durable` that only causes a warning, as the run is about something else.
-pub fn is_advisory(plan: &RunSpec, finding: &Finding) -> bool {
-    finding.check == Check::Durable.as_str()
-        && matches!(finding.validity, Validity::Unknown { .. })
+/// Whether this is an undecided durability check that only causes a warning, as the run is about
+/// something else.
+pub fn is_advisory(plan: &RunSpec, result: &CheckResult) -> bool {
+    result.role() == Role::Durability
+        && matches!(result.validity, Validity::Unknown { .. })
         && !plan.tests_durability()
 }
 

@@ -59,7 +59,7 @@ fn after(
     }];
     let run =
         Run { plan: &plan, history: &history, windows: &[], faults: &faults, is_complete: true };
-    let (replicas, convergent) = convergence(&plan, &history).unwrap();
+    let (replicas, convergent) = compare_replicas(&plan, &history).unwrap();
     let finding = durable(&run, Some((&replicas, &convergent)));
     assert!(convergent.keys.starts_with(&finding.keys), "{convergent:?}");
     finding

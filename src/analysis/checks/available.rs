@@ -1,0 +1,52 @@
+//! `available`: which nodes responded to reads and writes during partitions.
+
+use splitbrain_checkers::availability::{self, Availability, Period, Settings, bound};
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::partition::Partition;
+
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
+use crate::analysis::{Recorded, faults_of};
+use crate::spec::Check;
+
+pub(crate) static AVAILABLE: CheckDef = CheckDef {
+    name: "available",
+    role: Role::Availability,
+    // It is about responses, whatever values they have.
+    evidence: &[
+        Evidence::CompleteRun,
+        Evidence::VerifiedFaults,
+        Evidence::Responses,
+        Evidence::AcknowledgedWrites,
+    ],
+    request: Some(Check::Available),
+    listing: Listing::Always,
+    label: Label::Violated,
+    rank: |_, _| Rank::Unavailability,
+    run,
+};
+
+/// Like the CAP verdict, it ends where the first fault other than a partition begins.
+fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let (_, finding) = context.prefix.as_ref().map_or(&context.availability, |it| &it.availability);
+    Some(CheckResult::new(def, finding.clone()))
+}
+
+/// Measures availability in every fault window of the run.
+pub fn measure(recorded: &Recorded, windows: &[Partition]) -> (Availability, Finding) {
+    let Recorded { plan, reading, faults, .. } = recorded;
+    let settings = Settings {
+        latency_bound: Some(bound::of_run(&reading.history, windows, plan.workload.timeout)),
+        failover_allowance: plan.target.failover_allowance,
+    };
+    let nodes = plan.target.node_names();
+    let (mut availability, finding) =
+        availability::check(&reading.history, windows, &nodes, &settings);
+    // A node that a fault has stopped is not expected to respond.
+    availability.rows.retain(|row| match row.period {
+        Period::Cut { partition } => {
+            !faults_of(faults, &windows[partition]).any(|fault| fault.silences(&row.node))
+        }
+        _ => true,
+    });
+    (availability, finding)
+}

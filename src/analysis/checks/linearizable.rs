@@ -1,0 +1,31 @@
+//! `linearizable`: each object behaves like a single copy, by the checker of its data type.
+
+use std::time::Duration;
+
+use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Role, models};
+use crate::analysis::{Recorded, check, telling};
+use crate::spec::Check;
+use crate::workload::REGISTER;
+
+pub(crate) static LINEARIZABLE: CheckDef = CheckDef {
+    name: "linearizable",
+    role: Role::LINEARIZABILITY,
+    evidence: Evidence::ALL,
+    request: Some(Check::Linearizable),
+    listing: Listing::Always,
+    label: Label::Negated,
+    rank: models::rank,
+    run,
+};
+
+fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let Recorded { plan, reading, partitions, .. } = context.recorded;
+    let data_type = plan.workload.data_type;
+    let mut finding = check::run(data_type.checker(), reading, &context.options, Duration::MAX);
+    // Some checkers have a name of their own for it.
+    finding.check = def.name.into();
+    if data_type == &REGISTER {
+        telling::tell_most(&mut finding, reading, partitions);
+    }
+    Some(CheckResult::new(def, finding))
+}

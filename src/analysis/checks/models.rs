@@ -1,0 +1,82 @@
+//! The entries for the models of the checkers' registry and for the isolation levels.
+
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use splitbrain_checkers::checker::{Checker, Options};
+use splitbrain_checkers::invariants::INVARIANTS;
+use splitbrain_checkers::registry;
+use splitbrain_checkers::transactions::{Level, Model};
+
+use super::{
+    CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role, final_state,
+};
+use crate::analysis::{Recorded, check, invented};
+use crate::spec::{Check, RunSpec};
+
+/// One entry for each checker and each isolation level.
+pub(super) static MODELS: LazyLock<Vec<CheckDef>> = LazyLock::new(|| {
+    let mut entries = Vec::from(final_state::entries());
+    entries.push(CheckDef { run: run_invariants, ..of_checker(&INVARIANTS) });
+    for def in registry::CHECKERS.iter().map(of_checker).chain(Level::all().map(of_level)) {
+        if entries.iter().all(|other| other.request != def.request) {
+            entries.push(def);
+        }
+    }
+    entries
+});
+
+fn entry(name: &'static str, request: Check, label: Label) -> CheckDef {
+    CheckDef {
+        name,
+        role: Role::Model(ModelKind::Other),
+        evidence: Evidence::ALL,
+        request: Some(request),
+        listing: Listing::IfChecked,
+        label,
+        rank,
+        run,
+    }
+}
+
+pub(super) fn of_checker(checker: &Checker) -> CheckDef {
+    entry(checker.check, Check::Model(checker.name), Label::Violated)
+}
+
+fn of_level(level: Level) -> CheckDef {
+    let label = if level.implies(Model::Serializable) { Label::Negated } else { Label::Violated };
+    entry(level.name(), Check::of_level(level), label)
+}
+
+/// A workload with an invariant of its own is about that invariant.
+pub(super) fn rank(_: &CheckResult, plan: &RunSpec) -> Rank {
+    if plan.workload.promise.is_some() { Rank::Subject } else { Rank::Model }
+}
+
+/// The options of a model's checker, with the initial state of the workload's objects.
+pub(super) fn options(context: &Context<'_>) -> Options<'static> {
+    let plan = &context.recorded.plan;
+    let beginning = plan.workload.data_type.beginning;
+    let initial = plan.target.extras().sql.map_or_else(beginning, |it| it.declared());
+    Options { initial, ..context.options.clone() }
+}
+
+pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let Recorded { plan, reading, .. } = context.recorded;
+    let (data_type, request) = (plan.workload.data_type, def.request?);
+    let (checker, isolation) = match request.level() {
+        Some(level) => level.select(data_type.checker()),
+        None => (registry::find(request.as_str())?, None),
+    };
+    let options = Options { isolation, ..options(context) };
+    let mut finding = check::run(checker, reading, &options, Duration::MAX);
+    if data_type.name == "causal" && !reading.has_gaps() {
+        finding = invented::reject(finding, &reading.history);
+    }
+    Some(CheckResult::new(def, finding))
+}
+
+/// The counterexample of an SQL invariant lists the transactions that led up to the violation.
+fn run_invariants(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    Some(CheckResult { starts_with_context: true, ..run(def, context)? })
+}

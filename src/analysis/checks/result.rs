@@ -1,0 +1,67 @@
+//! The result of one check in one run.
+
+use std::ops::{Deref, DerefMut};
+
+use serde::{Serialize, Serializer};
+use splitbrain_checkers::finding::Finding;
+
+use super::{CheckDef, Label, Role};
+use crate::analysis::diagnosis::Quoted;
+
+/// A [`Finding`] with the entry of its check. It dereferences to the finding and is stored as one.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CheckResult {
+    pub(crate) def: &'static CheckDef,
+    pub(crate) finding: Finding,
+    /// Acknowledged writes that a violation shows to be lost.
+    pub(crate) lost_writes: usize,
+    /// The log line that the counterexample quotes.
+    pub(crate) quoted: Option<Quoted>,
+    /// Whether the earliest operations of the counterexample are only context for the later ones.
+    pub(crate) starts_with_context: bool,
+}
+
+impl CheckResult {
+    pub(crate) fn new(def: &'static CheckDef, finding: Finding) -> CheckResult {
+        CheckResult { def, finding, lost_writes: 0, quoted: None, starts_with_context: false }
+    }
+
+    pub(crate) fn role(&self) -> Role {
+        self.def.role
+    }
+
+    /// Whether it is a violation that lost acknowledged writes.
+    pub(crate) fn shows_loss(&self) -> bool {
+        self.lost_writes > 0 && self.validity.is_invalid()
+    }
+
+    /// The violation in a few words: `writes lost`, `not linearizable`, `crash`.
+    pub(crate) fn label(&self) -> String {
+        match self.def.label {
+            _ if self.shows_loss() => "writes lost".into(),
+            Label::Negated => format!("not {}", self.check),
+            Label::Violated => format!("{} violated", self.check),
+            Label::Text(text) => text.into(),
+        }
+    }
+}
+
+impl Deref for CheckResult {
+    type Target = Finding;
+
+    fn deref(&self) -> &Finding {
+        &self.finding
+    }
+}
+
+impl DerefMut for CheckResult {
+    fn deref_mut(&mut self) -> &mut Finding {
+        &mut self.finding
+    }
+}
+
+impl Serialize for CheckResult {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.finding.serialize(serializer)
+    }
+}

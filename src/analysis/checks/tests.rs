@@ -1,0 +1,59 @@
+use splitbrain_checkers::registry;
+use splitbrain_checkers::transactions::{Level, Model};
+
+use super::*;
+use crate::analysis::synthetic;
+
+fn selected(checks: &[Check]) -> Vec<&'static CheckDef> {
+    let mut workload = synthetic::consistent().plan.workload;
+    workload.checks = checks.to_vec();
+    select(&workload)
+}
+
+#[test]
+fn every_check_that_a_workload_can_request_has_one_entry() {
+    let common = [Check::Linearizable, Check::Convergent, Check::Available, Check::Durable];
+    let models = registry::CHECKERS.iter().map(|checker| Check::Model(checker.name));
+    for check in common.into_iter().chain(models).chain(Level::all().map(Check::of_level)) {
+        let all = CHECKS.into_iter().chain(MODELS.iter());
+        assert_eq!(all.filter(|def| def.request == Some(check)).count(), 1, "{check:?}");
+    }
+}
+
+#[test]
+fn models_come_first_and_every_run_has_the_server_checks() {
+    let checks = [Check::Available, Check::Model("lock"), Check::Durable, Check::Model("bank")];
+    let names: Vec<&str> = selected(&checks).iter().map(|def| def.name).collect();
+    let always = ["crash-free", "recovers", "error-free", "command"];
+    assert_eq!(names, [["mutual-exclusion", "bank", "durable", "available"], always].concat());
+}
+
+#[test]
+fn a_stored_name_finds_its_role() {
+    for def in CHECKS {
+        assert_eq!(find(def.name), Some(def));
+    }
+    for def in MODELS.iter() {
+        assert!(find(def.name).unwrap().role.is_model(), "{}", def.name);
+    }
+    assert_eq!(find("verdict"), None);
+}
+
+#[test]
+fn only_the_serializable_levels_are_adjectives() {
+    for level in Level::all() {
+        let is_negated = selected(&[Check::of_level(level)])[0].label == Label::Negated;
+        assert_eq!(is_negated, level.name().ends_with(Model::Serializable.name()), "{level:?}");
+    }
+}
+
+#[test]
+fn every_run_requires_all_evidence_but_observed_writes() {
+    for checks in [&[][..], &[Check::Available]] {
+        let checks = selected(checks);
+        for &evidence in Evidence::ALL {
+            let is_required = evidence != Evidence::ObservedWrites;
+            assert_eq!(evidence.is_required(&checks), is_required, "{evidence:?}");
+        }
+    }
+}

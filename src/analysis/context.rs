@@ -1,0 +1,86 @@
+//! The input of the checks: a recorded run, and the measurements that several checks and the verdict share.
+
+use anyhow::Context as _;
+use splitbrain_checkers::availability::Availability;
+use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::convergence::Convergence;
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::history::History;
+use splitbrain_checkers::limits::Limits;
+use splitbrain_checkers::partition::Partition;
+
+use super::checks::{CheckDef, Role, available, convergent};
+use super::evidence::Gaps;
+use super::{CommandRun, Recorded, cap, window};
+use crate::store::RunFolder;
+use crate::store::exits::Exits;
+use crate::store::node_logs::Logs;
+use crate::store::recovery::Recovery;
+
+/// How many steps the check of a key may take. Our workloads write unique values, which takes no
+/// search.
+const CHECK_STEPS: u64 = 1_000_000;
+
+/// What a run recorded about its servers and the user's command.
+pub(crate) struct Processes {
+    pub exits: Exits,
+    pub logs: Logs,
+    /// `None` if everything recovered.
+    pub recovery: Option<Recovery>,
+    pub command: Option<CommandRun>,
+}
+
+impl Processes {
+    pub(super) fn read(folder: &RunFolder, recorded: &Recorded) -> anyhow::Result<Processes> {
+        Ok(Processes {
+            exits: folder.exits().context("exits.json")?,
+            logs: Logs::open(&folder.nodes(), &folder.log_times()),
+            recovery: folder.recovery().context("recovery.json")?,
+            command: CommandRun::read(folder, &recorded.plan)?,
+        })
+    }
+}
+
+/// Everything that a check may read. Its findings do not reflect the [`Gaps`] yet.
+pub(crate) struct Context<'r> {
+    pub recorded: &'r Recorded,
+    pub processes: &'r Processes,
+    /// The fault windows, including those of partitions.
+    pub windows: Vec<Partition>,
+    pub options: Options<'static>,
+    pub(super) gaps: Gaps,
+    /// `None` if no check needs it, or if the data type has no replica reads.
+    pub(super) replicas: Option<(Convergence, Finding)>,
+    pub(super) availability: (Availability, Finding),
+    pub(super) prefix: Option<cap::Prefix>,
+}
+
+impl<'r> Context<'r> {
+    pub(super) fn new(
+        recorded: &'r Recorded,
+        processes: &'r Processes,
+        checks: &[&CheckDef],
+    ) -> Context<'r> {
+        let Recorded { plan, reading, partitions, faults, .. } = recorded;
+        let windows = window::windows(partitions, faults, &plan.target.node_names());
+        let limits = Limits { steps: CHECK_STEPS, ..Limits::default() };
+        let needs_replicas =
+            checks.iter().any(|def| matches!(def.role, Role::Convergence | Role::Durability));
+        let replicas = needs_replicas.then(|| convergent::compare_replicas(plan, &reading.history));
+        let availability = available::measure(recorded, &windows);
+        Context {
+            recorded,
+            processes,
+            options: Options { limits, ..Options::default() },
+            gaps: Gaps::of(recorded, checks),
+            replicas: replicas.flatten(),
+            prefix: cap::Prefix::of(recorded, &windows, &availability.0),
+            availability,
+            windows,
+        }
+    }
+
+    pub fn history(&self) -> &'r History {
+        &self.recorded.reading.history
+    }
+}
