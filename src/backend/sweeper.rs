@@ -8,7 +8,7 @@ use std::env;
 use std::io::{self, BufRead, Read, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,6 @@ use nix::unistd::setsid;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
-use splitbrain_targets::sql::Dialect;
 use tokio::runtime::Builder;
 use tokio::time::timeout;
 
@@ -27,7 +26,6 @@ use crate::spec::{Clients, RunSpec, Site};
 use crate::store::RunFolder;
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
-use crate::workload::sql::SchemaDropper;
 
 /// How long failed deletions are retried after a normal end of the run, and after a crash.
 const TOLD: Duration = Duration::from_secs(10);
@@ -138,8 +136,8 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     let beside = plan.target.clients == Clients::Beside;
     let places = plan.target.nodes.iter().map(|node| beside.then_some(&node.site));
     let nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
-    let sql = plan.target.extras().sql.and(Dialect::of_driver(&plan.target.driver));
-    let tables = match sql.is_some() || driver.tables().is_empty() {
+    let deleter = plan.workload.data_type.deleter(driver, &plan.target.driver);
+    let tables = match deleter.is_some() || driver.tables().is_empty() {
         true => None,
         false => Some(at_any(&nodes, |node| NewTables::find(&**driver, cluster, node))),
     };
@@ -157,10 +155,8 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     }
     let has_begun = !keys.is_empty();
     // Only the clients of the run's data type know where its keys are stored.
-    let typed = match sql {
-        Some(dialect) => Arc::new(SchemaDropper { database: driver.clone(), dialect }),
-        None => plan.workload.data_type.driver(driver.clone(), &plan.target.operations),
-    };
+    let typed = deleter
+        .unwrap_or_else(|| plan.workload.data_type.driver(driver.clone(), &plan.target.operations));
     let patience = if healed { TOLD } else { SILENT };
     let registers = REGISTER.driver(driver.clone(), &plan.target.operations);
     let (preloaded, keys): (Vec<Name>, _) =

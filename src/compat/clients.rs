@@ -1,9 +1,11 @@
 //! Re-exported by [`crate::run::clients`].
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::mpsc;
 
@@ -15,6 +17,7 @@ use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::Objects;
+use crate::workload::final_reads::replicas::{self, Copy};
 
 /// What all clients of a run share.
 pub struct Shared {
@@ -76,6 +79,12 @@ impl NodeClients {
             next_process: borrow(&shared, |it| &it.next_process),
         };
         NodeClients::spawn(Arc::new(context), node, enter)
+    }
+
+    /// Reads every key once: with [`Function::Read`] as clients do, or with [`Function::ReplicaRead`] from
+    /// the node's local replica.
+    pub async fn read_each(&self, f: Function, keys: Vec<Name>) -> BTreeMap<Name, Copy> {
+        replicas::read_each(self, self.data_type, &f, &keys).await
     }
 }
 

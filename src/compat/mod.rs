@@ -2,6 +2,8 @@
 
 pub mod cli;
 pub mod clients;
+mod data_type;
+pub(crate) mod driver_errors;
 pub mod faults;
 mod links;
 pub mod plan;

@@ -23,14 +23,11 @@ mod recovery;
 mod sabotage;
 mod schedule;
 mod session;
-mod settle;
-mod sql;
 mod startup;
 #[cfg(test)]
 mod tests;
 mod timeline;
 mod triggers;
-mod watches;
 
 use std::fs::File;
 use std::sync::Arc;
@@ -331,16 +328,12 @@ impl Run<'_> {
                 }
             }
         };
-        say(match self.plan.target.extras().sql {
-            Some(_) => format!("splitbrain: schemas named `{}*`: {stay}", self.schema_prefix()),
-            None => format!("splitbrain: keys with the prefix `{}`: {stay}", self.key_prefix()),
-        });
+        let leftovers = self.plan.workload.data_type.describe_leftovers(&self.name());
+        say(format!("splitbrain: {leftovers}: {stay}"));
     }
 
-    /// A cluster that runs already may hold the keys of an earlier run. Whoever finds them can tell
-    /// whose they are.
-    fn key_prefix(&self) -> String {
-        let name = self.folder.path().file_name().unwrap_or_default().to_string_lossy();
-        format!("splitbrain-{name}-")
+    /// The name of the run's directory.
+    fn name(&self) -> String {
+        self.folder.path().file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 }

@@ -12,17 +12,19 @@ use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
+use crate::backend::sweeper::Sweeper;
 use crate::plan::TargetRef;
+use crate::spec::RunSpec;
 use crate::spec::data::{Data, Preload, has_registers};
 use crate::spec::drivers;
-use crate::spec::{RunSpec, WorkloadSpec};
+use crate::store::SQL_ERRORS;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::Update;
+use crate::workload::REGISTER;
 use crate::workload::padding::with_value_size;
 use crate::workload::preload::Preloader;
-use crate::workload::sql::Requests;
-use crate::workload::{Create, Heard, Keys, Objects, REGISTER};
+use crate::workload::setup::{Announce, Prepared, Setup, SetupFailure, key_prefix};
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
@@ -43,7 +45,7 @@ impl Run<'_> {
             .map_err(|error| HarnessFault::History(error.to_string()))?;
         // Another run may have begun elsewhere in the same second.
         let unique = match plan.target.is_attached() {
-            true => format!("{}{:04x}-", self.key_prefix(), rand::random::<u16>()),
+            true => format!("{}{:04x}-", key_prefix(&self.name()), rand::random::<u16>()),
             false => String::new(),
         };
         let mut cluster = drivers::cluster(&plan.target);
@@ -57,17 +59,8 @@ impl Run<'_> {
                 self.driver.set_clock(&node.name, clock);
             }
         }
-        let sql = self.set_up_sql(&cluster).await?;
-        let objects = async |prefix: String| match &sql {
-            Some(sql) => Ok(Objects::of_sql(Requests::new(sql.program.clone()))),
-            None => self.objects(&cluster, &prefix).await,
-        };
-        let (objects, warm_up_objects) = (
-            objects(format!("{unique}k")).await?,
-            objects(format!("{unique}warm-up-")).await?.for_warm_up(),
-        );
-        // A SQL run must not create the table of registers, even to probe the nodes.
-        let database = sql.map_or(self.driver.clone(), |sql| sql as _);
+        let Prepared { database, objects, warm_up_objects } =
+            self.set_up(&cluster, &unique).await?;
         let driver = plan.workload.data_type.driver(database.clone(), &plan.target.operations);
         let shared = Arc::new(ClientContext {
             driver: with_value_size(driver, plan.target.extras().data.value_size),
@@ -161,27 +154,40 @@ impl Run<'_> {
         }
     }
 
-    /// What clients work on. What is built on compare-and-set is put there first, empty.
-    async fn objects(&self, cluster: &Cluster, prefix: &str) -> Result<Objects, HarnessFault> {
-        let WorkloadSpec { data_type, keys, writes_per_key, transaction, hold, .. } =
-            &self.plan.workload;
-        let (keys, writes_per_key) = (*keys, *writes_per_key);
-        let sweeper = self.sweeper.clone();
-        let heard = sweeper.map(|sweeper| -> Heard { Box::new(move |name| sweeper.hear(name)) });
-        let keys = match data_type.on_cas.filter(|_| !data_type.is_native(&self.plan.target.types))
-        {
-            None => Keys::new(prefix, keys, writes_per_key, heard),
-            Some(specification) => {
-                let create = Create { specification, prefix, keys, heard };
-                create.at(&*self.driver, cluster, FIRST_ANSWER).await.map_err(|why| {
-                    let kind = data_type.name;
-                    HarnessFault::Sandbox(format!(
-                        "cannot create the {kind} in a register within {FIRST_ANSWER:?}: {why}"
-                    ))
-                })?
-            }
+    /// Lets the data type create what the clients work on.
+    async fn set_up(&self, cluster: &Cluster, prefix: &str) -> Result<Prepared, HarnessFault> {
+        let RunSpec { workload, target, .. } = self.plan;
+        let data_type = workload.data_type.implementation();
+        let script = target.extras().sql;
+        let announce =
+            |sweeper: Arc<Sweeper>| -> Announce { Arc::new(move |name| sweeper.hear(name)) };
+        let setup = Setup {
+            data_type,
+            keys: workload.keys,
+            writes_per_key: workload.writes_per_key,
+            transaction: &workload.transaction,
+            hold: workload.hold,
+            script: script.as_ref(),
+            database: self.driver.clone(),
+            driver: &target.driver,
+            cluster,
+            is_native: workload.data_type.is_native(&target.types),
+            is_attached: target.is_attached(),
+            run: &self.name(),
+            prefix,
+            announce: self.sweeper.clone().map(announce),
+            progress: self.progress,
         };
-        Ok(Objects::new(data_type, keys, transaction).held_for(*hold))
+        data_type.set_up(&setup).await.map_err(|failure| match failure {
+            SetupFailure::Database(why) => HarnessFault::Sandbox(why),
+            // The stored errors tell the command that the workload is at fault.
+            SetupFailure::Workload { message, errors } => {
+                match self.folder.write_json(SQL_ERRORS, &errors) {
+                    Ok(()) => HarnessFault::Sandbox(message),
+                    Err(error) => HarnessFault::unwritten(error),
+                }
+            }
+        })
     }
 
     /// Waits until each node's clients have had an answer; of a cluster without a ready check of

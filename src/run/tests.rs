@@ -18,10 +18,10 @@ use tokio::time::{sleep, timeout};
 
 use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
-use super::settle::settle;
 use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::workload::final_reads::replicas::settle;
 use crate::workload::{Keys, Objects, REGISTER};
 
 /// After this long something that has to happen will not happen any more.
@@ -308,7 +308,8 @@ async fn nodes_that_still_differ_are_read_one_after_another() {
     let clients = [1, 2]
         .map(|index| NodeClients::spawn(stage.shared.clone(), node(index), || Ok(())).unwrap());
     let keys: Vec<Name> = (0..KEYS).map(|number| format!("last{number}").into()).collect();
-    settle(&clients, &keys, &Default::default(), Duration::ZERO).await;
+    settle(&[&clients[0], &clients[1]], &REGISTER, &keys, &Default::default(), Duration::ZERO)
+        .await;
     let mut events = stage.events(2 * KEYS).await;
     events.retain(|event| {
         event["type"] == "invoke" && event["key"].as_str().unwrap().starts_with("last")

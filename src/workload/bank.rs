@@ -5,12 +5,28 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 use splitbrain_targets::transaction::{ACCOUNTS, OPENING, account};
 
-use super::{Asked, DataType, FINAL_READ, Keys, PLAIN};
+use super::audit::sums;
+use super::{Asked, DataType, FINAL_READ, Keys, PLAIN, Properties, Table};
 
 /// The largest amount of a transfer.
 pub const MOST: i64 = 10;
 
-pub static BANK: DataType = DataType {
+pub static BANK: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: true,
+        has_bounded_size: true,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(sums::bank),
+};
+
+static INFO: DataType = DataType {
     name: "bank",
     about: "transfers between accounts; checks the total and overdrafts",
     workload: include_str!("../../workloads/bank.yaml"),

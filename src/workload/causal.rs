@@ -7,12 +7,13 @@ use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 
-use super::{Asked, DataType, FINAL_READ, Keys, PLAIN};
+use super::audit::{Audit, Trail, registers};
+use super::{Asked, DataType, FINAL_READ, Features, Keys, PLAIN, Properties, WorkloadType};
 
 /// What the key of an answer has behind that of its question.
 const ANSWER: &str = "-answer";
 
-pub static CAUSAL: DataType = DataType {
+static INFO: DataType = DataType {
     name: "causal",
     about: "questions and replies; checks that writes follow reads",
     workload: include_str!("../../workloads/causal.yaml"),
@@ -27,6 +28,40 @@ pub static CAUSAL: DataType = DataType {
     answered: Some(answered),
     ..PLAIN
 };
+
+pub static CAUSAL: Causal = Causal { info: &INFO };
+
+#[derive(Clone, Copy)]
+pub struct Causal {
+    pub info: &'static DataType,
+}
+
+impl WorkloadType for Causal {
+    fn info(&self) -> &'static DataType {
+        self.info
+    }
+
+    fn properties(&self) -> &Properties {
+        &Properties {
+            stores_data: true,
+            overwrites: true,
+            can_hide_loss: true,
+            has_bounded_size: true,
+            can_be_padded: true,
+            is_held: false,
+            has_user_constraints: false,
+            needs_settle: false,
+        }
+    }
+
+    fn audit(&self, trail: &Trail<'_>) -> Option<Audit> {
+        Some(registers::audit(trail))
+    }
+
+    fn features(&self) -> &Features {
+        &Features { rejects_invented_values: true, ..Features::NONE }
+    }
+}
 
 fn answer_to(question: &Name) -> Name {
     format!("{question}{ANSWER}").into()

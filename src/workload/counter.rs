@@ -5,10 +5,31 @@ use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::Request;
 
+use super::audit::sums;
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, Keys, PLAIN, Properties, Table};
 
-pub static COUNTER: DataType = DataType {
+pub static COUNTER: Table =
+    Table { info: &COUNTER_INFO, properties: PROPERTIES, audit: Some(sums::counter) };
+
+pub static G_COUNTER: Table =
+    Table { info: &G_COUNTER_INFO, properties: PROPERTIES, audit: Some(sums::deltas) };
+
+pub static PN_COUNTER: Table =
+    Table { info: &PN_COUNTER_INFO, properties: PROPERTIES, audit: Some(sums::deltas) };
+
+const PROPERTIES: Properties = Properties {
+    stores_data: true,
+    overwrites: false,
+    can_hide_loss: true,
+    has_bounded_size: true,
+    can_be_padded: false,
+    is_held: false,
+    has_user_constraints: false,
+    needs_settle: false,
+};
+
+static COUNTER_INFO: DataType = DataType {
     name: "counter",
     about: "increment and read; finds lost and duplicated increments",
     workload: include_str!("../../workloads/counter.yaml"),
@@ -28,7 +49,7 @@ pub static COUNTER: DataType = DataType {
 /// The largest amount that an add changes a counter by.
 pub const LARGEST_DELTA: i64 = 5;
 
-pub static G_COUNTER: DataType = DataType {
+static G_COUNTER_INFO: DataType = DataType {
     name: "g-counter",
     about: "add positive amounts and read; the final sum must be correct",
     workload: include_str!("../../workloads/maelstrom/g-counter.yaml"),
@@ -36,7 +57,7 @@ pub static G_COUNTER: DataType = DataType {
     ..EVENTUAL
 };
 
-pub static PN_COUNTER: DataType = DataType {
+static PN_COUNTER_INFO: DataType = DataType {
     name: "pn-counter",
     about: "add positive and negative amounts and read; the final sum must be correct",
     workload: include_str!("../../workloads/maelstrom/pn-counter.yaml"),

@@ -5,10 +5,26 @@
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Request;
 
+use super::audit::grants;
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{DataType, PLAIN};
+use super::{DataType, PLAIN, Properties, Table};
 
-pub static IDS: DataType = DataType {
+pub static IDS: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: true,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(grants::ids),
+};
+
+static INFO: DataType = DataType {
     name: "ids",
     about: "an ID generator; finds duplicate IDs",
     workload: include_str!("../../workloads/ids.yaml"),

@@ -3,10 +3,26 @@
 //! The workload of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from experimental
 //! observations", VLDB 14(3), 2020).
 
+use super::audit::appends;
 use super::steps::{self, read_alone};
-use super::{DataType, Last, PLAIN};
+use super::{DataType, Last, PLAIN, Properties, Table};
 
-pub static LIST_APPEND: DataType = DataType {
+pub static LIST_APPEND: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(appends::list),
+};
+
+static INFO: DataType = DataType {
     name: "list-append",
     about: "transactions that read and append to lists; checks isolation",
     workload: include_str!("../../workloads/list-append.yaml"),

@@ -10,12 +10,27 @@ use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::Request;
 
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{DataType, Keys, PLAIN};
+use super::{DataType, Keys, PLAIN, Properties, Table};
 
 /// The default for how long a client holds a lock.
 pub const HOLD: Duration = Duration::from_millis(30);
 
-pub static LOCK: DataType = DataType {
+pub static LOCK: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: false,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: true,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: None,
+};
+
+static INFO: DataType = DataType {
     name: "lock",
     about: "a leased lock; checks mutual exclusion and fencing tokens",
     workload: include_str!("../../workloads/lock.yaml"),

@@ -13,13 +13,14 @@ use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 
+use super::audit::{Audit, Trail, appends};
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, Last, PLAIN};
+use super::{Asked, DataType, Keys, Last, PLAIN, Properties, WorkloadType};
 
 /// So many offsets before what was seen last a poll begins at most: so it shows whether they stay.
 const AGAIN: i64 = 5;
 
-pub static LOG: DataType = DataType {
+static INFO: DataType = DataType {
     name: "log",
     about: "an append-only log; finds lost, duplicated and reordered messages",
     workload: include_str!("../../workloads/log.yaml"),
@@ -34,19 +35,51 @@ pub static LOG: DataType = DataType {
     ..PLAIN
 };
 
+pub static LOG: Log = Log { info: &INFO };
+
+#[derive(Clone, Copy)]
+pub struct Log {
+    pub info: &'static DataType,
+}
+
+impl WorkloadType for Log {
+    fn info(&self) -> &'static DataType {
+        self.info
+    }
+
+    fn properties(&self) -> &Properties {
+        &Properties {
+            stores_data: true,
+            overwrites: false,
+            can_hide_loss: false,
+            has_bounded_size: false,
+            can_be_padded: true,
+            is_held: false,
+            has_user_constraints: false,
+            needs_settle: false,
+        }
+    }
+
+    fn audit(&self, trail: &Trail<'_>) -> Option<Audit> {
+        Some(appends::log(trail))
+    }
+
+    /// A log is polled to its end: until a response is empty or makes no progress.
+    fn continuation(&self, request: &Request, response: &Value) -> Option<Request> {
+        let (Value::Int(from), Value::List(messages)) = (&request.value, response) else {
+            return None;
+        };
+        let last = offset(messages.last()?);
+        (last >= *from).then(|| poll(&request.key, last.saturating_add(1)))
+    }
+}
+
 fn poll(key: &Name, from: i64) -> Request {
     Request { f: Function::from_name("poll"), key: key.clone(), value: Value::Int(from) }
 }
 
 fn from_the_beginning(key: &Name) -> Request {
     poll(key, 0)
-}
-
-/// The poll that continues after this response, unless the response is empty or made no progress.
-pub fn next_poll(request: &Request, response: &Value) -> Option<Request> {
-    let (Value::Int(from), Value::List(messages)) = (&request.value, response) else { return None };
-    let last = offset(messages.last()?);
-    (last >= *from).then(|| poll(&request.key, last.saturating_add(1)))
 }
 
 /// Messages are 1, 2, 3, ... of each log.

@@ -1,13 +1,16 @@
-//! The data types of workloads: one file each, listed in [`TYPES`].
+//! The data types of workloads: one file or directory each, listed in `registry`.
 //!
-//! A type defines its operations, generates them, and names its checkers. A type that a database lacks
-//! is built on compare-and-set ([`on_cas`]). [`audit`] finds lost writes in the final reads.
+//! A [`DataType`] describes a type: it defines its operations, generates them, and names its checkers. A
+//! `WorkloadType` adds its properties and its behaviour in each stage of a run. A type that a database lacks
+//! is built on compare-and-set (`on_cas`). `audit` finds lost writes in the final reads.
 
 pub(crate) mod audit;
+mod background;
 mod bank;
 mod causal;
 mod counter;
 mod create;
+pub(crate) mod final_reads;
 mod ids;
 mod keys;
 mod lists;
@@ -20,17 +23,24 @@ mod on_cas;
 pub(crate) mod padding;
 pub(crate) mod preload;
 mod priority_queue;
+#[allow(dead_code)]
+mod properties;
 mod queue;
 mod register;
+mod registry;
 mod rehearse;
 mod rw_registers;
 mod set;
+pub(crate) mod setup;
 pub(crate) mod sql;
 mod steps;
 mod stock;
+mod table;
 #[cfg(test)]
 mod tests;
 pub(crate) mod watch;
+#[allow(dead_code)]
+mod workload_type;
 
 use std::fmt;
 use std::sync::Arc;
@@ -40,44 +50,29 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Name, Value};
-use splitbrain_checkers::registry;
 use splitbrain_targets::driver::{Driver, Request};
 
+pub(crate) use background::{BackgroundClient, BackgroundProcess};
 pub use create::Create;
 pub use keys::{AUTO_WRITES_PER_KEY, Heard, Keys};
 pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
-pub(crate) use objects::WARM_UP_BASE;
+pub(crate) use objects::{RequestSource, WARM_UP_BASE};
 use on_cas::{Built, OnCas};
 #[cfg(test)]
 pub(crate) use on_cas::{Caller, Effect};
 pub(crate) use on_cas::{MISSING, encode, holds_object};
+pub(crate) use properties::{Features, Properties};
 pub use register::REGISTER;
+pub use registry::TYPES;
+pub(crate) use registry::{REGISTRY, find, with_info};
 pub use rehearse::rehearse;
 pub(crate) use steps::{first_reads, is_read_only_transaction, written_keys};
-
-/// Every data type, in the order of `splitbrain list types`.
-pub static TYPES: &[&DataType] = &[
-    &REGISTER,
-    &set::SET,
-    &counter::COUNTER,
-    &counter::G_COUNTER,
-    &counter::PN_COUNTER,
-    &queue::QUEUE,
-    &priority_queue::PRIORITY_QUEUE,
-    &log::LOG,
-    &watch::WATCH,
-    &lock::LOCK,
-    &ids::IDS,
-    &names::NAMES,
-    &stock::STOCK,
-    &bank::BANK,
-    &lists::LIST_APPEND,
-    &rw_registers::RW_REGISTER,
-    &causal::CAUSAL,
-    &sql::SQL,
-];
+pub(crate) use table::Table;
+pub(crate) use workload_type::{
+    DriverTest, KeyField, Problem, Weights, WorkloadType, describe_support,
+};
 
 /// Prefixes of the entries in a target's `types` that restrict a native type, as in `grow-only-set`.
 const GROW_ONLY: &str = "grow-only-";
@@ -191,11 +186,6 @@ pub struct Asked<'a> {
 }
 
 impl DataType {
-    /// The type of that name.
-    pub fn find(name: &str) -> Option<&'static DataType> {
-        TYPES.iter().copied().find(|data_type| data_type.name == name)
-    }
-
     pub fn functions(&self) -> impl Iterator<Item = Function> {
         self.operations.iter().map(|(name, _)| Function::from_name(name))
     }
@@ -216,16 +206,6 @@ impl DataType {
         }
     }
 
-    /// The request that continues a final read after this response: queues are drained, and logs are
-    /// polled to their end.
-    pub(crate) fn continuation(&self, request: &Request, response: &Value) -> Option<Request> {
-        match self.last.as_ref()? {
-            last if last.until_nothing => (*response != Value::Nil).then(|| request.clone()),
-            _ if *self == log::LOG => log::next_poll(request, response),
-            _ => None,
-        }
-    }
-
     /// What holds if its model does.
     pub fn promise(&self) -> String {
         self.promise.replace("{check}", self.checker().check)
@@ -233,53 +213,13 @@ impl DataType {
 
     /// What judges it.
     pub fn checker(&self) -> &'static Checker {
-        registry::find(self.model).expect("a data type names a checker of the registry")
+        splitbrain_checkers::registry::find(self.model)
+            .expect("a data type names a checker of the registry")
     }
 
     /// Whether its operations are those of registers.
     pub fn is_of_registers(&self) -> bool {
         self.functions().all(|f| matches!(f, Function::Read | Function::Write | Function::Cas))
-    }
-
-    /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased,
-    /// only the invariants of a SQL workload know what its tables must hold, and watchers see a lost
-    /// write as a gap.
-    pub fn stores_data(&self) -> bool {
-        !self.is_held() && !self.needs_settle()
-    }
-
-    /// Whether its own check cannot pass without a `settle` phase.
-    pub(crate) fn needs_settle(&self) -> bool {
-        [&sql::SQL, &watch::WATCH].contains(&self)
-    }
-
-    /// Whether a write replaces the value before it.
-    pub fn overwrites(&self) -> bool {
-        self.is_of_registers() || *self == rw_registers::RW_REGISTER
-    }
-
-    /// Whether later operations on a key can hide that it lost data: a write overwrites the evidence,
-    /// and an indeterminate add, transfer or dequeue can explain the difference.
-    pub fn can_hide_loss(&self) -> bool {
-        let is_counter = self.copies == Some(convergence::DataType::Counter);
-        let masked = [&bank::BANK, &queue::QUEUE, &priority_queue::PRIORITY_QUEUE];
-        self.overwrites() || is_counter || masked.contains(&self)
-    }
-
-    /// Whether the user's own constraints can make a correct store refuse every write for good.
-    pub(crate) fn has_user_constraints(&self) -> bool {
-        *self == sql::SQL
-    }
-
-    /// Whether an object stays small, so that no size limit can explain a failing write.
-    pub(crate) fn has_bounded_size(&self) -> bool {
-        let is_counter = self.copies == Some(convergence::DataType::Counter);
-        self.overwrites() || is_counter || [&ids::IDS, &bank::BANK, &watch::WATCH].contains(&self)
-    }
-
-    /// Whether clients keep its objects for some time.
-    pub fn is_held(&self) -> bool {
-        *self == lock::LOCK
     }
 
     /// Whether a database has it by its own means, among those that its driver names.
@@ -306,21 +246,6 @@ impl DataType {
         let [reads, writes, compares] =
             [Function::Read, Function::Write, Function::Cas].map(|f| able.contains(&f));
         self.on_cas.is_some_and(|it| reads && writes && (compares || it.or_write))
-    }
-
-    /// By which means a database has it. Nothing has to be said of registers.
-    pub fn means(&self, native: &[String], able: &[Function]) -> Option<String> {
-        const COMPARED: &str = "the data type was built on read and compare-and-set";
-        const WRITTEN: &str =
-            "the data type was built on read and write, as the target has no compare-and-set";
-        let own = || format!("the database's native {} operations were used", self.name);
-        (!self.is_of_registers() && *self != sql::SQL).then(|| {
-            match able.contains(&Function::Cas) {
-                _ if self.is_native(native) => own(),
-                true => COMPARED.to_string(),
-                false => WRITTEN.to_string(),
-            }
-        })
     }
 
     /// The driver that takes its operations: the database's own, or one that builds it on what is `able`.

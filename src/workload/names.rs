@@ -4,13 +4,29 @@ use rand::RngCore;
 use splitbrain_checkers::history::{Name, Value};
 use splitbrain_targets::driver::Request;
 
+use super::audit::grants;
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, Keys, PLAIN, Properties, Table};
 
 /// So many claims after one name the next is on offer.
 const WANTED_BY: u32 = 3;
 
-pub static NAMES: DataType = DataType {
+pub static NAMES: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(grants::names),
+};
+
+static INFO: DataType = DataType {
     name: "names",
     about: "unique names that clients claim; finds names granted twice",
     workload: include_str!("../../workloads/names.yaml"),

@@ -1,5 +1,6 @@
 //! The objects of a run, which all clients share.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -8,9 +9,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Kind, Name, Value};
 use splitbrain_targets::driver::Request;
 
-use super::sql::{self, Requests, SQL};
-use super::watch::Acknowledged;
-use super::{Asked, DataType, HOLD, Keys, Transaction};
+use super::{Asked, DataType, HOLD, Keys, Transaction, WorkloadType};
 
 /// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
 /// that the final reads sample the whole run.
@@ -19,42 +18,69 @@ const AUTO_OVERWRITES: u32 = 50;
 /// below the step between two priorities of a priority queue.
 pub const WARM_UP_BASE: u32 = 900_000;
 
+/// Generates the operations of a type whose setup defines them, instead of [`DataType::request`].
+pub(crate) trait RequestSource: Send + Sync + UnwindSafe + RefUnwindSafe {
+    /// An operation of this kind.
+    fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request;
+
+    /// A write with this key, if there is one.
+    fn write_to(&self, key: &str, random: &mut dyn RngCore) -> Option<Request>;
+
+    /// A request that only the server can make fail, not the workload.
+    fn probe(&self, class: Class, random: &mut dyn RngCore) -> Request;
+
+    /// The requests of the `settle` phase.
+    fn final_reads(&self) -> Vec<Request>;
+}
+
 /// Objects of one type under their keys.
 pub struct Objects {
     data_type: &'static DataType,
+    is_held: bool,
     transaction: Transaction,
     hold: Duration,
     keys: Mutex<Keys>,
-    /// Of `type: sql`, whose operations come from the workload file.
-    sql: Option<Requests>,
+    source: Option<Box<dyn RequestSource>>,
 }
 
 impl Objects {
-    pub fn new(data_type: &'static DataType, mut keys: Keys, transaction: &Transaction) -> Objects {
-        if data_type.overwrites() {
+    pub(crate) fn of(
+        data_type: &dyn WorkloadType,
+        mut keys: Keys,
+        transaction: &Transaction,
+    ) -> Objects {
+        if data_type.properties().overwrites {
             keys.limit_auto(AUTO_OVERWRITES);
         }
         for name in keys.all() {
-            (data_type.parts)(name).iter().for_each(|part| keys.tell_of(part));
+            (data_type.info().parts)(name).iter().for_each(|part| keys.tell_of(part));
         }
-        let transaction = transaction.clone();
-        Objects { data_type, transaction, hold: HOLD, keys: Mutex::new(keys), sql: None }
+        Objects {
+            data_type: data_type.info(),
+            is_held: data_type.properties().is_held,
+            transaction: transaction.clone(),
+            hold: HOLD,
+            keys: Mutex::new(keys),
+            source: None,
+        }
     }
 
-    /// The tables of a SQL workload, which have no keys.
-    pub(crate) fn of_sql(requests: Requests) -> Objects {
-        let empty = Objects::new(&SQL, Keys::fixed(Vec::new()), &Transaction::default());
-        Objects { sql: Some(requests), ..empty }
+    /// Objects without keys, whose operations come from `source`.
+    pub(crate) fn from_source(
+        data_type: &dyn WorkloadType,
+        source: Box<dyn RequestSource>,
+    ) -> Objects {
+        let empty = Objects::of(data_type, Keys::fixed(Vec::new()), &Transaction::default());
+        Objects { source: Some(source), ..empty }
     }
 
-    /// The final checks, if these are the tables of a SQL workload.
-    pub(crate) fn final_checks(&self) -> Option<Vec<Request>> {
-        self.sql.as_ref().map(Requests::final_checks)
+    pub(crate) fn source(&self) -> Option<&dyn RequestSource> {
+        self.source.as_deref()
     }
 
-    /// For `type: watch`, the revisions of the writes to the prefix in this slot.
-    pub(crate) fn acknowledged(&self, slot: usize) -> Option<Acknowledged> {
-        Acknowledged::of(&self.lock(), slot)
+    /// What the type has remembered of the responses for the object in this slot.
+    pub(crate) fn observed(&self, slot: usize) -> Option<Value> {
+        self.lock().observed(slot).cloned()
     }
 
     /// Locks that are kept for so long.
@@ -65,7 +91,7 @@ impl Objects {
     /// Objects for the warm-up, whose values cannot be mistaken for recorded ones.
     pub fn for_warm_up(self) -> Objects {
         self.lock().count_from(WARM_UP_BASE);
-        Objects { sql: self.sql.map(Requests::read_only), ..self }
+        self
     }
 
     /// Call when a fault begins or ends. With `writes-per-key: auto` the keys in use are replaced, so
@@ -98,21 +124,21 @@ impl Objects {
 
     /// An operation of this kind on the object in this slot.
     pub fn request(&self, f: &Function, slot: usize, random: &mut dyn RngCore) -> Request {
-        if let Some(sql) = &self.sql {
-            return sql.next(f, random);
+        if let Some(source) = &self.source {
+            return source.next(f, random);
         }
         let asked = Asked { f, slot, transaction: &self.transaction };
         (self.data_type.request)(&mut self.lock(), &asked, random)
     }
 
-    /// An operation of this kind on a key that may have retired. In SQL, the transaction of this name.
+    /// An operation of this kind on a key that may have retired.
     pub(crate) fn request_for(
         &self,
         key: &Name,
         f: &Function,
         random: &mut dyn RngCore,
     ) -> Request {
-        if let Some(request) = self.sql.as_ref().and_then(|sql| sql.transaction(key, random)) {
+        if let Some(request) = self.source().and_then(|source| source.write_to(key, random)) {
             return request;
         }
         // Only the key's own generator knows which names and items are new. A transaction would add others.
@@ -126,11 +152,6 @@ impl Objects {
         (self.data_type.request)(&mut keys, &asked, random)
     }
 
-    /// If these are the tables of a SQL workload: a request that none of the user's SQL can make fail.
-    pub(crate) fn sql_probe(&self, class: Class, random: &mut dyn RngCore) -> Option<Request> {
-        self.sql.as_ref().map(|_| sql::probe::request(class, random))
-    }
-
     /// Hears how an operation ended, and with which value. What the same process has to do next, and
     /// after which pause, before it does anything else.
     pub fn ended(
@@ -141,7 +162,7 @@ impl Objects {
     ) -> Option<(Duration, Request)> {
         let answered = self.data_type.answered.filter(|_| kind == Kind::Ok)?;
         let next = answered(&mut self.lock(), request, value)?;
-        let pause = if self.data_type.is_held() { self.hold } else { Duration::ZERO };
+        let pause = if self.is_held { self.hold } else { Duration::ZERO };
         Some((pause, next))
     }
 

@@ -7,19 +7,9 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 
-use super::{DataType, log, queue, rw_registers, watch};
-
 /// Needs no escaping in JSON, URLs or SQL.
 const ALPHABET: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
 const SEPARATOR: char = 'x';
-
-impl DataType {
-    /// Whether its values are opaque to the database, so that they can be padded.
-    pub(crate) fn can_be_padded(&self) -> bool {
-        self.is_of_registers()
-            || [&rw_registers::RW_REGISTER, &queue::QUEUE, &log::LOG, &watch::WATCH].contains(&self)
-    }
-}
 
 /// The number, a separator and pseudo-random letters, `size` bytes in all. The letters depend on the
 /// number and on their position, so torn and shifted values are detected, and they compress poorly.

@@ -6,16 +6,32 @@ use rand::{Rng, RngCore};
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Request;
 
+use super::audit::queues;
 use super::on_cas::{Caller, Effect, OnCas};
 use super::queue::{QUEUE, dequeue};
-use super::{Asked, DataType, Keys, Last, PLAIN};
+use super::{Asked, DataType, Keys, Last, PLAIN, Properties, Table};
 
 /// How urgent a job is, from 1, the most urgent.
 const LEAST_URGENT: i64 = 5;
 /// No queue ever gets so many jobs.
 const JOBS: i64 = 1_000_000;
 
-pub static PRIORITY_QUEUE: DataType = DataType {
+pub static PRIORITY_QUEUE: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: true,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(queues::audit),
+};
+
+static INFO: DataType = DataType {
     name: "priority-queue",
     about: "a priority queue; finds lost, duplicated and skipped jobs",
     workload: include_str!("../../workloads/priority-queue.yaml"),
@@ -34,7 +50,7 @@ pub static PRIORITY_QUEUE: DataType = DataType {
 /// Jobs are numbered as the items of a queue are, behind how urgent they are: 3000017 is the 17th and has 3. So
 /// the smallest number goes first.
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
-    let request = (QUEUE.request)(keys, asked, random);
+    let request = (QUEUE.info.request)(keys, asked, random);
     let value = match request.value {
         Value::Int(number) => Value::Int(random.random_range(1..=LEAST_URGENT) * JOBS + number),
         nothing => nothing,

@@ -4,10 +4,26 @@ use rand::RngCore;
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::Request;
 
+use super::audit::queues;
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, Last, PLAIN};
+use super::{Asked, DataType, Keys, Last, PLAIN, Properties, Table};
 
-pub static QUEUE: DataType = DataType {
+pub static QUEUE: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: true,
+        has_bounded_size: false,
+        can_be_padded: true,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(queues::audit),
+};
+
+static INFO: DataType = DataType {
     name: "queue",
     about: "a FIFO queue; finds lost, duplicated and reordered items",
     workload: include_str!("../../workloads/queue.yaml"),

@@ -5,7 +5,8 @@ use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::Request;
 
-use super::{Asked, DataType, Keys, PLAIN};
+use super::audit::{Audit, Trail, registers};
+use super::{Asked, DataType, Features, Keys, PLAIN, Properties, Weights, WorkloadType};
 
 pub static REGISTER: DataType = DataType {
     name: "register",
@@ -32,6 +33,63 @@ pub static REGISTER: DataType = DataType {
     answered: Some(answered),
     ..PLAIN
 };
+
+pub static REGISTER_TYPE: Register = Register { info: &REGISTER };
+
+#[derive(Clone, Copy)]
+pub struct Register {
+    pub info: &'static DataType,
+}
+
+impl WorkloadType for Register {
+    fn info(&self) -> &'static DataType {
+        self.info
+    }
+
+    fn properties(&self) -> &Properties {
+        &Properties {
+            stores_data: true,
+            overwrites: true,
+            can_hide_loss: true,
+            has_bounded_size: true,
+            can_be_padded: true,
+            is_held: false,
+            has_user_constraints: false,
+            needs_settle: false,
+        }
+    }
+
+    fn audit(&self, trail: &Trail<'_>) -> Option<Audit> {
+        Some(registers::audit(trail))
+    }
+
+    fn features(&self) -> &Features {
+        &Features {
+            is_generic_load: true,
+            live_check: true,
+            consistency_ladder: true,
+            favoured_operations: &["read", "write"],
+            ..Features::NONE
+        }
+    }
+
+    /// A `cas` observes the value too.
+    fn is_observed_by(&self, weights: &Weights) -> bool {
+        [Function::Read, Function::Cas].iter().any(|f| weights.get(f).is_some_and(|it| *it > 0))
+    }
+
+    /// A `cas` is a write, but becomes a read on a key whose value is unknown. Without other writes all of
+    /// them become reads, and without other reads there are never enough.
+    fn rarer_share(&self, weights: &Weights) -> f64 {
+        let [read, write, cas] = [Function::Read, Function::Write, Function::Cas]
+            .map(|function| f64::from(weights.get(&function).copied().unwrap_or(0)));
+        match (read > 0.0, write > 0.0, cas > 0.0) {
+            (true, true, _) => read.min(write + cas) / (read + write + cas),
+            (false, true, true) => 0.0,
+            _ => 1.0,
+        }
+    }
+}
 
 /// A cas on a key of which nothing was seen yet becomes a read: there is no value that it could expect.
 fn request(keys: &mut Keys, asked: &Asked<'_>, _random: &mut dyn RngCore) -> Request {

@@ -3,10 +3,26 @@
 //! What was written over does not show which write came first, as it does in a list; but this is what
 //! applications do.
 
+use super::audit::registers;
 use super::steps::{self, read_alone};
-use super::{DataType, Last, PLAIN};
+use super::{DataType, Last, PLAIN, Properties, Table};
 
-pub static RW_REGISTER: DataType = DataType {
+pub static RW_REGISTER: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: true,
+        can_hide_loss: true,
+        has_bounded_size: true,
+        can_be_padded: true,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(registers::audit),
+};
+
+static INFO: DataType = DataType {
     name: "rw-register",
     about: "transactions that read and write registers; checks isolation",
     workload: include_str!("../../workloads/rw-register.yaml"),

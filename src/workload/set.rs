@@ -6,9 +6,25 @@ use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::Request;
 
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, Keys, PLAIN, Properties, Table};
 
-pub static SET: DataType = DataType {
+pub static SET: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    // `convergent` accounts for every element.
+    audit: None,
+};
+
+static INFO: DataType = DataType {
     name: "set",
     about: "add, remove and read elements; finds lost and resurrected elements",
     workload: include_str!("../../workloads/set.yaml"),

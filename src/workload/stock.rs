@@ -4,15 +4,31 @@ use rand::RngCore;
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Request;
 
+use super::audit::grants;
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Keys, PLAIN};
+use super::{Asked, DataType, Keys, PLAIN, Properties, Table};
 
 /// The initial stock of each item.
 pub const HELD: i64 = 5;
 /// So many takes after one thing the next is on offer.
 const WANTED_BY: u32 = 10;
 
-pub static STOCK: DataType = DataType {
+pub static STOCK: Table = Table {
+    info: &INFO,
+    properties: Properties {
+        stores_data: true,
+        overwrites: false,
+        can_hide_loss: false,
+        has_bounded_size: false,
+        can_be_padded: false,
+        is_held: false,
+        has_user_constraints: false,
+        needs_settle: false,
+    },
+    audit: Some(grants::stock),
+};
+
+static INFO: DataType = DataType {
     name: "stock",
     about: "a limited stock that clients take from; finds overselling",
     workload: include_str!("../../workloads/stock.yaml"),

@@ -134,7 +134,8 @@ fn every_type_names_checkers_that_take_its_operations() {
     for data_type in TYPES {
         let models = [data_type.model].into_iter().chain(data_type.weaker.iter().copied());
         for model in models {
-            let checker = registry::find(model).unwrap_or_else(|| panic!("{model}"));
+            let checker =
+                splitbrain_checkers::registry::find(model).unwrap_or_else(|| panic!("{model}"));
             for f in data_type.functions() {
                 assert!(checker.functions.contains(&f.as_str()), "{model}: {f}");
             }
@@ -163,10 +164,10 @@ async fn the_lease_of_a_lock_outlasts_a_long_hold() {
     let mut cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
     let hold = Duration::from_secs(3600);
     cluster.hold_locks_for(hold);
-    let specification = lock::LOCK.on_cas.unwrap();
+    let specification = lock::LOCK.info.on_cas.unwrap();
     let create = Create { specification, prefix: "k", keys: 1, heard: None };
     let key = create.at(&*memory, &cluster, hold).await.unwrap().name(0);
-    let driver = lock::LOCK.driver(memory.clone(), &[Function::Cas]);
+    let driver = lock::LOCK.info.driver(memory.clone(), &[Function::Cas]);
     let acquire = Request { f: Function::from_name("acquire"), key, value: Value::Nil };
     let reply = driver.connect(&cluster, &node).await.unwrap().request(&acquire).await;
     assert_eq!(reply, Reply::Ok(1.into()));

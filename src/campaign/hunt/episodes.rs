@@ -15,7 +15,6 @@ use crate::plan::in_yaml;
 use crate::plan::search_space::{AUDIT_PHASES, SearchSpace, parse_fault};
 use crate::spec::{Partition, PhaseSpec};
 use crate::store::CrashPoint;
-use crate::workload::watch::WATCH;
 
 const SECOND: Duration = Duration::from_secs(1);
 /// A fault that is meant to cause a failover lasts at least this long, unless the target needs less.
@@ -83,7 +82,7 @@ impl Episodes<'_> {
         if family.name == "power-cut" && self.menu.has("disk") && self.random.random_bool(0.7) {
             phases = phases.iter().map(|phase| self.on_slow_disks(phase)).collect::<Option<_>>()?;
         }
-        phases.extend(self.compaction());
+        phases.extend(self.provoking_operation());
         self.space.fault_rejection(&phases).is_none().then_some(phases)
     }
 
@@ -279,13 +278,13 @@ impl Episodes<'_> {
         Some((point.clone(), crash))
     }
 
-    /// Most watch bugs need a compaction while watchers catch up, so half of the episodes end in one.
-    fn compaction(&mut self) -> Option<PhaseSpec> {
-        let applies = *self.space.plan.workload.data_type == WATCH
-            && self.menu.has("admin")
-            && self.space.admin_operations().contains(&"compact");
-        let compact = parse_fault("admin: compact").filter(|_| applies && self.random.random())?;
-        Some(PhaseSpec::of_faults([compact], SECOND / 5))
+    /// Half of the episodes end in the `admin` operation that most bugs of the data type need.
+    fn provoking_operation(&mut self) -> Option<PhaseSpec> {
+        let operation = self.space.plan.workload.data_type.features().provoking_admin_operation?;
+        let applies = self.menu.has("admin") && self.space.admin_operations().contains(&operation);
+        let fault = parse_fault(&format!("admin: {operation}"))
+            .filter(|_| applies && self.random.random())?;
+        Some(PhaseSpec::of_faults([fault], SECOND / 5))
     }
 
     /// The simulated disk syncs at once. With the latency of a real one, a power cut can fall between a

@@ -18,7 +18,7 @@ use crate::plan::search_space::SearchSpace;
 use crate::spec::data::{Data, Preload};
 use crate::spec::{Check, PhaseSpec, WorkloadSpec};
 use crate::store::CrashPoint;
-use crate::workload::{AUTO_WRITES_PER_KEY, REGISTER};
+use crate::workload::AUTO_WRITES_PER_KEY;
 
 /// Faults in a subset.
 const SUBSET: std::ops::RangeInclusive<usize> = 4..=6;
@@ -200,10 +200,12 @@ impl<'a> Explorer<'a> {
                 workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
             }
         }
-        if !fixed.operations && *data_type == REGISTER {
-            let favoured = pick("mix", &[0, 1, 2]);
-            let name = ["read", "write", ""][favoured];
-            let weights = workload.operations.iter_mut().filter(|(it, _)| it.as_str() == name);
+        let favoured = data_type.features().favoured_operations;
+        if !fixed.operations && !favoured.is_empty() {
+            // The last choice favours none.
+            let name = favoured.get(pick("mix", &Vec::from_iter(0..=favoured.len()))).copied();
+            let weights =
+                workload.operations.iter_mut().filter(|(it, _)| Some(it.as_str()) == name);
             weights.for_each(|(_, weight)| *weight *= 2);
         }
         if !fixed.clients {

@@ -19,8 +19,8 @@ use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
+use super::background::Background;
 use super::process::{LogicalProcess, Task};
-use super::watchers::RunningWatcher;
 use super::{ClientContext, Command, Mode, Told};
 use crate::run::generator::Generator;
 use crate::run::pace::Pace;
@@ -73,7 +73,7 @@ pub(super) struct Beside {
     is_capped: bool,
     pace: watch::Receiver<Pace>,
     pub ended: Notify,
-    pub watchers: Vec<RunningWatcher>,
+    pub background: Vec<Background>,
 }
 
 impl Beside {
@@ -85,10 +85,10 @@ impl Beside {
             (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
         });
         let wanted = workload.clients.max(by_rate as usize);
-        let watchers = RunningWatcher::all(&shared, &node);
+        let background = Background::all(&shared, &node);
         let limit = shared.cluster.connection_limit().map_or(wanted, |it| {
-            // Each watcher keeps a connection.
-            it.operations_per_node.saturating_sub(watchers.len()).max(1).min(wanted)
+            // Each background process keeps a connection.
+            it.operations_per_node.saturating_sub(background.len()).max(1).min(wanted)
         });
         Rc::new(Beside {
             shared,
@@ -99,7 +99,7 @@ impl Beside {
             is_capped: limit < wanted,
             pace,
             ended: Notify::new(),
-            watchers,
+            background,
         })
     }
 
@@ -113,8 +113,8 @@ impl Beside {
             let number = ((self.node.index - 1) * clients + client) as u64;
             tokio::task::spawn_local(self.clone().client(number, mode.clone()));
         }
-        for number in 0..self.watchers.len() {
-            tokio::task::spawn_local(self.clone().watch(number, mode.clone()));
+        for number in 0..self.background.len() {
+            tokio::task::spawn_local(self.clone().run_background(number, mode.clone()));
         }
         while let Some(command) = commands.recv().await {
             match command {
@@ -132,13 +132,13 @@ impl Beside {
                     while self.in_flight.get() > 0 {
                         self.ended.notified().await;
                     }
-                    for watcher in &self.watchers {
-                        watcher.idle().await;
+                    for process in &self.background {
+                        process.idle().await;
                     }
                     let _ = reply.send(());
                 }
-                Command::CatchUp(deadline, reply) => {
-                    self.catch_up(deadline).await;
+                Command::FinishBackground(deadline, reply) => {
+                    self.finish_background(deadline).await;
                     let _ = reply.send(());
                 }
                 Command::KeepsKeysApart(reply) => {

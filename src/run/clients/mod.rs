@@ -6,24 +6,24 @@
 //! - `probe`: readiness checks before the workload
 //! - `shared_keys`: whether the store ignores keys
 //! - `process`: one logical process, from its invocation to its completion
-//! - `watchers`: the watchers of `type: watch`
+//! - `background`: the data type's background processes
 //! - `service`: probes for recovery after the workload
 
+mod background;
 mod beside;
 mod context;
 mod probe;
 mod process;
 mod service;
 mod shared_keys;
-mod watchers;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
+use async_trait::async_trait;
+use splitbrain_checkers::history::{Name, Operation};
 use splitbrain_targets::driver::{Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -35,6 +35,8 @@ use super::pace::Pace;
 use super::recovery::Response;
 pub use crate::compat::clients::Shared;
 use crate::workload::DataType;
+use crate::workload::final_reads::SettleClient;
+pub use crate::workload::final_reads::replicas::Copy;
 
 /// Operations so far: how many, for the progress line, and what they tell of the cluster.
 #[derive(Debug, Default)]
@@ -43,15 +45,6 @@ pub struct Tally {
     pub fail: AtomicU64,
     pub info: AtomicU64,
     pub seen: Seen,
-}
-
-/// What a node says of its own copy of a key.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Copy {
-    Holds(Value),
-    /// It has no part in this key (another shard's node).
-    NotHeld,
-    NoAnswer,
 }
 
 /// What the clients of a node do.
@@ -78,8 +71,8 @@ enum Command {
     Probe(Vec<Probe>, oneshot::Sender<Vec<Response>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
-    /// Run the watchers until they have caught up, or until this deadline.
-    CatchUp(Instant, oneshot::Sender<()>),
+    /// Let the background processes finish, until this deadline at most.
+    FinishBackground(Instant, oneshot::Sender<()>),
 }
 
 /// Where the clients of a node hear what the timeline tells them.
@@ -92,7 +85,7 @@ struct Told {
 /// The handle of one node's clients. Dropping it ends the thread, whatever it waits for.
 pub struct NodeClients {
     pub node: Name,
-    data_type: &'static DataType,
+    pub(crate) data_type: &'static DataType,
     mode: watch::Sender<Mode>,
     pace: watch::Sender<Pace>,
     commands: mpsc::UnboundedSender<Command>,
@@ -176,29 +169,21 @@ impl NodeClients {
         // An error means that the thread has ended, and with it every operation.
         let _ = self.call(Command::Drain).await;
     }
+}
 
-    /// Waits until every watcher here has caught up with the last acknowledged write, or until the deadline.
-    pub(super) async fn catch_up(&self, deadline: Instant) {
-        // If the thread has ended, the checker finds that its watchers are behind.
-        let _ = self.call(|reply| Command::CatchUp(deadline, reply)).await;
+#[async_trait]
+impl SettleClient for NodeClients {
+    fn node(&self) -> &Name {
+        &self.node
     }
 
-    /// Reads every key once: with [`Function::Read`] as clients do, or with [`Function::ReplicaRead`] from
-    /// the node's local replica.
-    pub async fn read_each(&self, f: Function, keys: Vec<Name>) -> BTreeMap<Name, Copy> {
-        let requests = keys.iter().map(|key| self.data_type.question(f.clone(), key)).collect();
-        let copy = |read: Operation| match (read.outcome, read.error.as_deref()) {
-            (Outcome::Ok, _) => Copy::Holds(read.output),
-            (_, Some(NOT_HELD)) => Copy::NotHeld,
-            _ => Copy::NoAnswer,
-        };
-        keys.into_iter().zip(self.ask(requests).await.into_iter().map(copy)).collect()
-    }
-
-    /// Sends and records the requests, and returns the results in the same order. There are none if the
-    /// thread has ended.
-    pub(super) async fn ask(&self, requests: Vec<Request>) -> Vec<Operation> {
+    async fn send(&self, requests: Vec<Request>) -> Vec<Operation> {
         self.call(|reply| Command::Ask(requests, reply)).await.unwrap_or_default()
+    }
+
+    async fn finish_background(&self, deadline: Instant) {
+        // If the thread has ended, the checker finds that they did not finish.
+        let _ = self.call(|reply| Command::FinishBackground(deadline, reply)).await;
     }
 }
 

@@ -80,10 +80,12 @@ impl Beside {
         if let Some(service) = service_of(request) {
             let (services, end) = (&self.shared.tally.seen.services, self.shared.clock.now());
             let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
-            services.observe(&self.node.name, service, start..end, response);
+            let (node, workload) = (&self.node.name, &self.shared.workload);
             if recorded && service == Service::Writes {
                 let completion = Completion { kind, error: error.as_deref(), time: end };
-                services.observe_write(&self.shared.workload, request, completion);
+                services.observe_write(node, start, response, workload, request, completion);
+            } else {
+                services.observe(node, service, start..end, response);
             }
         }
         if kind == Kind::Fail && self.shared.workload.data_type.lapses.contains(&request.f.as_str())

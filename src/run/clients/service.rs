@@ -33,7 +33,7 @@ pub(in crate::run) enum Probe {
     Key(Name),
     /// A write of this kind.
     Operation(Function),
-    /// Whether the node's watchers still receive events.
+    /// Whether the node still serves its background processes, such as watchers.
     Subscriptions,
 }
 
@@ -62,7 +62,7 @@ impl Beside {
             Probe::Service(probe) => self.probe_service(probe).await,
             Probe::Key(key) => self.probe_key(&key).await,
             Probe::Operation(f) => self.probe_operation(&f).await,
-            Probe::Subscriptions => self.probe_subscriptions().await,
+            Probe::Subscriptions => self.probe_background().await,
         }
     }
 
@@ -195,7 +195,7 @@ fn request(shared: &ClientContext, service: Service, objects: &Objects) -> Optio
     let slot = shared.clock.now().0 as usize % objects.slots().max(1);
     let key = || objects.keys().into_iter().nth(slot);
     let mut generate = |class| {
-        objects.sql_probe(class, &mut random).or_else(|| {
+        objects.source().map(|source| source.probe(class, &mut random)).or_else(|| {
             let f = workload.plainest(class)?;
             first_for(service, (0..DRAWS).map(|_| objects.request(&f, slot, &mut random)))
         })

@@ -15,7 +15,6 @@ mod session;
 #[cfg(test)]
 mod tests;
 mod types;
-mod watch;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,8 +26,7 @@ use tokio::time::timeout;
 
 use crate::backend::attach::leads;
 use crate::backend::doctor::{Check, Status};
-use crate::workload::DataType;
-use crate::workload::watch::WATCH;
+use crate::workload;
 use session::{Session, Wrong};
 
 /// How long a cluster that has just been started may take to answer and to have a leader.
@@ -101,13 +99,13 @@ impl Subject<'_> {
 
     /// The native data types, and leader discovery.
     async fn test_types(&self, writer: &Node, checks: &mut Vec<Check>) {
-        for data_type in self.driver.types().iter().filter_map(|name| DataType::find(name)) {
-            if *data_type == WATCH {
-                checks.push(self.replays(writer).await.unwrap_or_else(|it| it.check(WATCH.name)));
-            } else if !data_type.is_of_registers() {
-                let kept = self.keeps(data_type, writer).await;
-                checks.push(kept.unwrap_or_else(|wrong| wrong.check(data_type.name)));
-            }
+        for data_type in self.driver.types().into_iter().filter_map(workload::find) {
+            let result = match data_type.driver_test() {
+                Some(test) => self.passes(data_type.info(), test, writer).await,
+                None if data_type.info().is_of_registers() => continue,
+                None => self.keeps(data_type, writer).await,
+            };
+            checks.push(result.unwrap_or_else(|wrong| wrong.check(data_type.info().name)));
         }
         if self.driver.knows_primary() {
             checks.push(leads(self.driver, self.cluster).await);

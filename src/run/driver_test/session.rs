@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Value};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, SHADOWED};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::START;
 use super::register::said_fail;
 use crate::backend::doctor::{Check, Status};
+use crate::compat::driver_errors::{is_shadowed_condition, split_accepted};
 
 /// How long an answer of a healthy cluster may take. An external driver that never answers is
 /// found out a little earlier, and then says more.
@@ -84,10 +85,13 @@ impl<'a> Session<'a> {
         match timeout(limit, asked).await {
             Err(_) => Ok(None),
             Ok((_, Reply::Broken(why))) => {
-                let (did, accepted) = why.split_once("; accepted: ").unwrap_or((&why, "see above"));
-                Err(Wrong::new(format!("{}: {did}", self.node.name), accepted))
+                let (did, accepted) = split_accepted(&why);
+                Err(Wrong::new(
+                    format!("{}: {did}", self.node.name),
+                    accepted.unwrap_or("see above"),
+                ))
             }
-            Ok((_, Reply::Fail(why) | Reply::Info(why))) if why.starts_with(SHADOWED) => {
+            Ok((_, Reply::Fail(why) | Reply::Info(why))) if is_shadowed_condition(&why) => {
                 Err(Wrong::new(
                     format!("{}: {why}", self.node.name),
                     "conditions that do not overlap. Narrow the one that is tried first",

@@ -4,13 +4,14 @@
 use std::time::Duration;
 
 use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::Node;
 use tokio::time::timeout;
 
 use super::Subject;
 use super::session::Wrong;
 use crate::backend::doctor::{Check, Status};
-use crate::workload::{DataType, Keys, Objects, Transaction, rehearse};
+use crate::workload::{DataType, DriverTest, Keys, Objects, Transaction, WorkloadType, rehearse};
 
 /// Clients that work at the same time.
 const CLIENTS: usize = 4;
@@ -18,13 +19,30 @@ const CLIENTS: usize = 4;
 const LIMIT: Duration = Duration::from_secs(60);
 
 impl Subject<'_> {
+    /// Runs the type's own test at this node.
+    pub(super) async fn passes(
+        &self,
+        data_type: &DataType,
+        test: &dyn DriverTest,
+        node: &Node,
+    ) -> Result<Check, Wrong> {
+        let name = data_type.name;
+        let key: Name = format!("{}{name}", self.prefix).into();
+        self.keys.borrow_mut().entry(Some(name)).or_default().extend((data_type.parts)(&key));
+        match test.run(self.driver, self.cluster, node, &key).await {
+            Ok(verified) => Ok(Check::ok(name, verified)),
+            Err(did) => Err(Wrong::new(format!("{}: {did}", node.name), data_type.promise())),
+        }
+    }
+
     /// Lets clients at this node work on two objects of the type. A promise that is broken may be none of the
     /// database's, as where transactions are isolated less.
     pub(super) async fn keeps(
         &self,
-        data_type: &'static DataType,
+        implementation: &'static dyn WorkloadType,
         node: &Node,
     ) -> Result<Check, Wrong> {
+        let data_type = implementation.info();
         let name = data_type.name;
         let count = if self.driver.has_keys(name) { 2 } else { 1 };
         let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, None);
@@ -32,7 +50,7 @@ impl Subject<'_> {
             let used = (data_type.parts)(key).into_iter().chain([key.clone()]);
             self.keys.borrow_mut().entry(Some(name)).or_default().extend(used);
         }
-        let objects = Objects::new(data_type, keys, &Transaction::default());
+        let objects = Objects::of(implementation, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
             let mut clients = Vec::new();
             for _ in 0..CLIENTS {

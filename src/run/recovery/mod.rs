@@ -180,7 +180,7 @@ impl<'a> Prober<'a> {
 
     /// Returns the overdue outages that a separate driver sees too.
     async fn probe_separately(&self) -> Vec<Outage> {
-        let driver = Separate::start(self.target, &self.shared.cluster);
+        let driver = Separate::start(self.target, self.shared);
         let (end, mut rounds) = (Instant::now() + self.patience.last_probes, 0);
         let mut outages = self.outages();
         while !outages.is_empty() && (Instant::now() < end || rounds < LAST_PROBES.1) {

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
 
+use crate::run::clients::ClientContext;
 use crate::spec::{TargetSpec, drivers};
 
 pub struct Separate {
@@ -16,12 +17,12 @@ pub struct Separate {
 }
 
 impl Separate {
-    /// `None` for SQL, whose clients share nothing, and for Maelstrom, whose client IDs must be unique.
-    pub fn start(target: &TargetSpec, cluster: &Cluster) -> Option<Arc<dyn Driver>> {
-        if target.extras().sql.is_some() || target.is_maelstrom() {
+    /// `None` if the data type cannot use one, and for Maelstrom, whose client IDs must be unique.
+    pub fn start(target: &TargetSpec, shared: &ClientContext) -> Option<Arc<dyn Driver>> {
+        if shared.workload.data_type.features().needs_prepared_driver || target.is_maelstrom() {
             return None;
         }
-        let mut cluster = cluster.clone();
+        let mut cluster = shared.cluster.clone();
         cluster.surroundings.logs = cluster.surroundings.logs.map(|logs| logs.join("recovery"));
         Some(Arc::new(Separate { driver: drivers::driver(target).ok()?, cluster }))
     }

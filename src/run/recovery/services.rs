@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{MISMATCH, NOT_HELD, Name, Time, Value};
-use splitbrain_checkers::invariants::SQL_ERROR;
 use splitbrain_targets::driver::Request;
 
 use super::failing_writes::{Completion, FailingWrites};
 use crate::analysis::baseline;
+use crate::compat::driver_errors::is_statement_error;
 use crate::spec::WorkloadSpec;
 use crate::store::node_logs::pattern;
 use crate::store::recovery::{Extent, Outage, Service, Stalled};
@@ -56,7 +56,7 @@ impl Response {
 }
 
 fn is_explained_by_data(error: &str) -> bool {
-    error == workload::MISSING || error.starts_with(SQL_ERROR)
+    error == workload::MISSING || is_statement_error(error)
 }
 
 /// Whether the error is a mismatch or a conflict, which concurrent clients could explain.
@@ -120,37 +120,22 @@ struct Streak {
 impl Services {
     /// Records a request that was in flight `during` this time.
     pub fn observe(&self, node: &Name, service: Service, during: Range<Time>, response: Response) {
-        let mut state = self.state();
-        let last_fault = state.last_fault;
-        let cell = state.cells.entry((node.clone(), service)).or_default();
-        if last_fault.is_none() {
-            cell.baseline.count(&response);
-        }
-        if response == Response::Served {
-            cell.last_success = cell.last_success.max(Some(during.end));
-        }
-        // Responses arrive out of order: a timeout ends after later requests have succeeded.
-        let is_outdated = cell.last_served.as_ref().is_some_and(|it| during.start < it.start);
-        match response {
-            _ if is_outdated => {}
-            Response::Served | Response::NoEffect => {
-                (cell.last_served, cell.streak) = (Some(during), None);
-            }
-            Response::Failed(_) if last_fault.is_some_and(|time| during.start < time) => {}
-            Response::Failed(error) => {
-                cell.streak.get_or_insert_with(|| Streak::new(during.start)).count(during, error);
-            }
-        }
+        self.state().observe(node, service, during, response);
     }
 
-    /// Records a write of the workload for its keys and its kind.
+    /// As [`observe`](Self::observe), for a write of the workload. It also counts for its keys and its kind.
     pub fn observe_write(
         &self,
+        node: &Name,
+        start: Time,
+        response: Response,
         workload: &WorkloadSpec,
         request: &Request,
         completion: Completion<'_>,
     ) {
-        self.state().writes.observe(workload, request, completion);
+        let mut state = self.state();
+        state.observe(node, Service::Writes, start..completion.time, response);
+        state.writes.observe(workload, request, completion);
     }
 
     /// The keys and kinds of write whose latest attempts all failed, although a node serves writes.
@@ -205,6 +190,29 @@ impl Services {
 }
 
 impl State {
+    fn observe(&mut self, node: &Name, service: Service, during: Range<Time>, response: Response) {
+        let last_fault = self.last_fault;
+        let cell = self.cells.entry((node.clone(), service)).or_default();
+        if last_fault.is_none() {
+            cell.baseline.count(&response);
+        }
+        if response == Response::Served {
+            cell.last_success = cell.last_success.max(Some(during.end));
+        }
+        // Responses arrive out of order: a timeout ends after later requests have succeeded.
+        let is_outdated = cell.last_served.as_ref().is_some_and(|it| during.start < it.start);
+        match response {
+            _ if is_outdated => {}
+            Response::Served | Response::NoEffect => {
+                (cell.last_served, cell.streak) = (Some(during), None);
+            }
+            Response::Failed(_) if last_fault.is_some_and(|time| during.start < time) => {}
+            Response::Failed(error) => {
+                cell.streak.get_or_insert_with(|| Streak::new(during.start)).count(during, error);
+            }
+        }
+    }
+
     fn of(&self, service: Service) -> impl Iterator<Item = (&Name, &Cell)> {
         let cells = self.cells.iter().filter(move |((_, it), _)| *it == service);
         cells.map(|((node, _), cell)| (node, cell))

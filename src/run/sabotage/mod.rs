@@ -11,7 +11,6 @@ use futures::stream::{self, StreamExt};
 use serde_json::json;
 
 use crate::analysis::{RunData, Status, warnings};
-use crate::workload::watch::WATCH;
 use crate::workload::{DataType, REGISTER, TYPES};
 use Sabotage::*;
 use harness::{plan, run, run_and};
@@ -102,9 +101,9 @@ impl Sabotage {
             StopsOneKind => data_type.functions().any(|f| store::is_secondary(&f)),
             // Other types have no replica reads.
             FreezesAReplica => data_type.copies.is_some(),
-            SilencesWatches => *data_type == WATCH,
+            SilencesWatches => data_type.name == "watch",
             // The seeded bugs of the reference store test the watch checker.
-            _ => *data_type != WATCH,
+            _ => data_type.name != "watch",
         }
     }
 

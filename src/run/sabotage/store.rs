@@ -16,7 +16,6 @@ use super::Sabotage;
 use super::feed::Feed;
 use crate::run::recovery::service_of;
 use crate::store::recovery::Service;
-use crate::workload::watch::WATCH;
 use crate::workload::{Caller, DataType, Effect, REGISTER, written_keys};
 
 /// Requests in each of the two healthy phases.
@@ -166,7 +165,7 @@ impl Store {
                 Reply::Fail("409 Conflict".into())
             };
         }
-        if *self.data_type == WATCH {
+        if self.data_type.name == "watch" {
             return Reply::Ok(state.feed.write(request));
         }
         let is_frozen = self.sabotage == Sabotage::FreezesAReplica && is_replica;

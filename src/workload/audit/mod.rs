@@ -19,11 +19,11 @@
 //! Sets have no audit: [`convergence`](splitbrain_checkers::convergence) accounts for every element.
 //! Locks store nothing.
 
-mod appends;
-mod grants;
-mod queues;
-mod registers;
-mod sums;
+pub mod appends;
+pub mod grants;
+pub mod queues;
+pub mod registers;
+pub mod sums;
 #[cfg(test)]
 mod tests;
 
@@ -33,7 +33,7 @@ use splitbrain_checkers::finding::{Arrow, Relation, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 use splitbrain_targets::driver::Request;
 
-pub use self::sums::possible_sums;
+use super::final_reads::settle_start;
 use super::on_cas::MISSING;
 use super::{DataType, steps};
 
@@ -99,8 +99,7 @@ pub struct Audit {
 /// Splits a history by key. Final reads are the operations after the start of the `settle` phase; for
 /// types with replica reads, the last successful one at each node.
 pub fn trails<'h>(data_type: &DataType, history: &'h History) -> Vec<Trail<'h>> {
-    let settle = history.nemesis.iter().rfind(|event| event.f.as_str() == "settle");
-    let settle = settle.map_or(Time::MAX, |event| event.time);
+    let settle = settle_start(history);
     let mut trails: BTreeMap<&Name, Trail<'h>> = BTreeMap::new();
     for operation in &history.operations {
         for key in keys(operation) {
@@ -130,21 +129,9 @@ fn keys(operation: &Operation) -> Vec<&Name> {
     keys
 }
 
-/// Audits one key. `None` for sets and locks.
+/// Audits one key, and completes the type's own audit with what all types share. `None` if it has none.
 pub fn audit(data_type: &DataType, trail: &Trail<'_>) -> Option<Audit> {
-    let mut audit = match data_type.name {
-        _ if data_type.overwrites() => registers::audit(trail),
-        "counter" => sums::counter(trail),
-        "g-counter" | "pn-counter" => sums::deltas(trail),
-        "bank" => sums::bank(trail),
-        "queue" | "priority-queue" => queues::audit(trail),
-        "log" => appends::log(trail),
-        "list-append" => appends::list(trail),
-        "ids" => grants::ids(trail),
-        "names" => grants::names(trail),
-        "stock" => grants::stock(trail),
-        _ => return None,
-    };
+    let mut audit = data_type.audit(trail)?;
     if let Some(last) = &data_type.last
         && (!audit.is_complete || audit.lost > 0 || trail.finals.is_empty())
     {

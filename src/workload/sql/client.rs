@@ -118,7 +118,7 @@ impl Failure<'_> {
         Some(self.statement?.mistake(position.unwrap_or(0), message, ""))
     }
 
-    fn reply(self, file: &str) -> Reply {
+    pub fn reply(self, file: &str) -> Reply {
         match self.error.kind {
             ErrorKind::Conflict => Reply::Mismatch,
             ErrorKind::Server | ErrorKind::Connection => Reply::Fail(self.error.message),

@@ -1,16 +1,17 @@
 //! `type: sql`: the workload file supplies the tables, the transactions and the invariants.
 //!
 //! The planner stores the file's SQL as a [`Script`], which compiles to a [`Program`]. A run [sets
-//! up](set_up) a schema of its own, and its clients execute the program there.
+//! up](setup) a schema of its own, and its clients execute the program there.
 
 mod client;
 mod condition;
 mod lexer;
 mod ordering;
-pub(super) mod probe;
+mod probe;
 mod program;
 mod requests;
 mod rules;
+mod run;
 mod schema;
 pub mod script;
 mod setup;
@@ -18,20 +19,29 @@ mod statement;
 #[cfg(test)]
 mod tests;
 
-use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
+use std::sync::Arc;
 
-use super::{DataType, PLAIN};
-pub use client::SqlDriver;
+use async_trait::async_trait;
+use splitbrain_checkers::history::Value;
+use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
+use splitbrain_targets::driver::Driver;
+use splitbrain_targets::sql::Dialect;
+
+use super::audit::{Audit, Trail};
+use super::final_reads::Settle;
+use super::setup::{Prepared, Setup, SetupFailure};
+use super::{DataType, Features, PLAIN, Properties, WorkloadType};
+use crate::support::error::HarnessFault;
 pub use lexer::is_name;
 pub use ordering::is_number;
 pub use program::Program;
-pub use requests::Requests;
-pub use schema::{SchemaDropper, schema_prefix};
+use schema::{SchemaDropper, schema_prefix};
 pub use script::Script;
-pub use setup::{SetupError, set_up};
 pub use statement::SqlMistake;
 
-pub static SQL: DataType = DataType {
+pub use INFO as SQL;
+
+pub static INFO: DataType = DataType {
     name: "sql",
     about: "your own SQL transactions and invariants; the built-in example finds write skew",
     workload: include_str!("../../../workloads/sql.yaml"),
@@ -41,3 +51,109 @@ pub static SQL: DataType = DataType {
     model: "invariants",
     ..PLAIN
 };
+
+pub static SQL_TYPE: Sql = Sql { info: &INFO };
+
+#[derive(Clone, Copy)]
+pub struct Sql {
+    pub info: &'static DataType,
+}
+
+#[async_trait(?Send)]
+impl WorkloadType for Sql {
+    fn info(&self) -> &'static DataType {
+        self.info
+    }
+
+    fn properties(&self) -> &Properties {
+        &Properties {
+            // Only the invariants know what the tables must hold.
+            stores_data: false,
+            overwrites: false,
+            can_hide_loss: false,
+            has_bounded_size: false,
+            can_be_padded: false,
+            is_held: false,
+            has_user_constraints: true,
+            needs_settle: true,
+        }
+    }
+
+    fn audit(&self, _: &Trail<'_>) -> Option<Audit> {
+        None
+    }
+
+    fn features(&self) -> &Features {
+        &Features {
+            own_fields: &["setup", "transactions", "invariants"],
+            unsupported_fields: &["keys", "writes-per-key", "transaction", "preload"],
+            reports_isolation: true,
+            needs_prepared_driver: true,
+            ..Features::NONE
+        }
+    }
+
+    fn is_implied_by(&self, driver: &str) -> bool {
+        Dialect::of_driver(driver).is_some()
+    }
+
+    fn unsupported_by(&self, target: &str) -> (String, &'static str) {
+        (
+            format!("{target} does not support `type: sql`"),
+            "a target with the driver postgres or mysql, such as postgres or mariadb",
+        )
+    }
+
+    async fn set_up(&self, setup: &Setup<'_>) -> Result<Prepared, SetupFailure> {
+        let Some((script, dialect)) = setup.script.zip(Dialect::of_driver(setup.driver)) else {
+            let message = "`type: sql` requires transactions, and the driver postgres or mysql";
+            return Err(SetupFailure::Database(message.into()));
+        };
+        run::prepare(setup, script, dialect).await
+    }
+
+    async fn final_reads(&self, settle: Settle<'_>) -> Result<(), HarnessFault> {
+        run::final_checks(&settle).await;
+        Ok(())
+    }
+
+    fn deleter(&self, database: &Arc<dyn Driver>, driver: &str) -> Option<Arc<dyn Driver>> {
+        let dialect = Dialect::of_driver(driver)?;
+        Some(Arc::new(SchemaDropper { database: database.clone(), dialect }))
+    }
+
+    fn initial_state(&self, script: Option<&Script>) -> Value {
+        script.map_or(Value::Nil, Script::declared)
+    }
+
+    fn describe_objects(
+        &self,
+        _: usize,
+        _: Option<u32>,
+        script: Option<&Script>,
+    ) -> Vec<(&'static str, String)> {
+        const SETUP: &str =
+            "in a new schema, where the server checks all SQL before the first fault";
+        let Some(Script { transactions, invariants, .. }) = script else { return Vec::new() };
+        let transactions =
+            transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
+        let invariants: Vec<&str> = invariants.iter().map(|it| &*it.name).collect();
+        vec![
+            ("setup", SETUP.into()),
+            ("transactions", transactions.collect::<Vec<_>>().join(", ")),
+            ("invariants", invariants.join(", ")),
+        ]
+    }
+
+    fn describe_settle(&self) -> &'static str {
+        "final check of every invariant"
+    }
+
+    fn describe_support(&self, _: bool, _: bool) -> Option<String> {
+        None
+    }
+
+    fn describe_leftovers(&self, run: &str) -> String {
+        format!("schemas named `{}*`", schema_prefix(run))
+    }
+}

@@ -5,12 +5,14 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use rand::seq::IndexedRandom;
 use rand::{Rng, RngCore};
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_checkers::invariants::{FINAL, INVARIANT, TRANSACTION};
 use splitbrain_targets::driver::Request;
 
 use super::program::{Program, Transaction};
 use super::script::{Generator, Parameter};
+use crate::workload::RequestSource;
 
 /// The first `unique` value, above the identifiers that `setup` is likely to insert.
 const FIRST_UNIQUE: i64 = 1_000_000;
@@ -31,30 +33,6 @@ impl Requests {
         Requests { is_read_only: true, ..self }
     }
 
-    /// A transaction or an invariant, as `f` says.
-    pub fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request {
-        const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
-        let Program { transactions, invariants, .. } = &*self.program;
-        if f.as_str() == INVARIANT || self.is_read_only {
-            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, Value::Nil);
-        }
-        let weight = |transaction: &Transaction| u64::from(transaction.weight);
-        let transaction = transactions.choose_weighted(random, weight).expect(CHECKED);
-        request(TRANSACTION, &transaction.name, self.parameters(transaction, random))
-    }
-
-    /// The transaction of this name.
-    pub fn transaction(&self, name: &str, random: &mut dyn RngCore) -> Option<Request> {
-        let transaction = self.program.transactions.iter().find(|it| it.name == name)?;
-        Some(request(TRANSACTION, name, self.parameters(transaction, random)))
-    }
-
-    /// The final check of each invariant.
-    pub fn final_checks(&self) -> Vec<Request> {
-        let invariants = self.program.invariants.iter();
-        invariants.map(|(name, _)| request(INVARIANT, name, FINAL.into())).collect()
-    }
-
     /// `[[name value] ...]`.
     pub(super) fn parameters(&self, transaction: &Transaction, random: &mut dyn RngCore) -> Value {
         Value::list(transaction.parameters.iter().map(|Parameter { name, generator, .. }| {
@@ -66,6 +44,36 @@ impl Requests {
             };
             Value::pair(name.as_str().into(), value)
         }))
+    }
+}
+
+impl RequestSource for Requests {
+    /// A transaction or an invariant, as `f` says.
+    fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request {
+        const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
+        let Program { transactions, invariants, .. } = &*self.program;
+        if f.as_str() == INVARIANT || self.is_read_only {
+            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, Value::Nil);
+        }
+        let weight = |transaction: &Transaction| u64::from(transaction.weight);
+        let transaction = transactions.choose_weighted(random, weight).expect(CHECKED);
+        request(TRANSACTION, &transaction.name, self.parameters(transaction, random))
+    }
+
+    /// The transaction of this name.
+    fn write_to(&self, name: &str, random: &mut dyn RngCore) -> Option<Request> {
+        let transaction = self.program.transactions.iter().find(|it| it.name == name)?;
+        Some(request(TRANSACTION, name, self.parameters(transaction, random)))
+    }
+
+    /// The final check of each invariant.
+    fn final_reads(&self) -> Vec<Request> {
+        let invariants = self.program.invariants.iter();
+        invariants.map(|(name, _)| request(INVARIANT, name, FINAL.into())).collect()
+    }
+
+    fn probe(&self, class: Class, random: &mut dyn RngCore) -> Request {
+        super::probe::request(class, random)
     }
 }
 

@@ -10,8 +10,12 @@ use splitbrain_checkers::invariants::committed;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::sql::{Access, Dialect, Error, ErrorKind, Rows, Session};
 
+use super::client::SqlDriver;
+use super::requests::Requests;
 use super::script::{Generator, Invariant, Parameter, Step, Text, Transaction};
+use super::setup::{SetupError, set_up};
 use super::*;
+use crate::workload::RequestSource;
 
 fn text(line: usize, text: &str) -> Text {
     Text { text: text.into(), line, breaks: Vec::new() }
@@ -210,7 +214,7 @@ async fn rows_count_only_if_the_check_commits_and_final_checks_go_to_the_primary
     assert_eq!(aborted.next("invariant").await, Reply::Mismatch);
     assert_eq!(aborted.log()[0], "BEGIN Read");
     let scene = Scene::new(&shop(), vec![rows]);
-    let Reply::Ok(output) = scene.send(&scene.requests().final_checks()[0]).await else { panic!() };
+    let Reply::Ok(output) = scene.send(&scene.requests().final_reads()[0]).await else { panic!() };
     assert_eq!(
         (&*output.to_string(), &*scene.log()[0]),
         ("[1 [[[item pen]]]]", "BEGIN ReadPrimary")
@@ -352,5 +356,17 @@ async fn a_parameter_is_a_number_unless_it_was_written_as_a_string() {
         sell.steps[1].condition = Some(text(4, "left = item"));
         let scene = Scene::new(&script, vec![("SELECT n", Ok(vec!["007".into()]))]);
         assert_eq!(scene.next("transaction").await == Reply::Mismatch, rolls_back);
+    }
+}
+
+#[test]
+fn the_error_of_a_statement_is_recognised_in_its_reply() {
+    for (kind, is_of_statement) in [(ErrorKind::Invalid, true), (ErrorKind::Server, false)] {
+        let error = Error { kind, ..Error::unsent("division by zero".to_string()) };
+        let Reply::Fail(text) = client::Failure { statement: None, error }.reply("shop.yaml")
+        else {
+            panic!("{kind:?} is no failure");
+        };
+        assert_eq!(crate::compat::driver_errors::is_statement_error(&text), is_of_statement);
     }
 }

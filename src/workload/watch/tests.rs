@@ -2,13 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use rand::SeedableRng;
-use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Function, History, Kind, Operation, Outcome, Time};
 
 use super::*;
-use crate::workload::Objects;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Bug {
@@ -105,16 +102,17 @@ impl Store {
 
 fn run(bug: Bug, seed: u64) -> Finding {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
-    let objects = Objects::new(&WATCH, Keys::new("k", 1, None, None), &Default::default());
+    let objects = Objects::of(&WATCH_TYPE, Keys::new("k", 1, None, None), &Default::default());
     let (log, existing, history) = Default::default();
     let mut store = Store { bug, log, existing, compacted: 0, positions: [None; 2], history };
     let mut watchers =
         Role::ALL.map(|role| Watcher::new("k1".into(), role, ChaCha8Rng::from_rng(random)));
     for step in 0..=1000 {
         let is_lost = |random: &mut ChaCha8Rng| step < 1000 && random.random_bool(0.03);
-        let (f, _) = WATCH.operations[if step == 1000 { 0 } else { step % 3 }];
+        let (f, _) = INFO.operations[if step == 1000 { 0 } else { step % 3 }];
         for (process, watcher) in watchers.iter_mut().enumerate() {
-            let request = watcher.request(objects.acknowledged(0));
+            let request =
+                watcher.request(objects.observed(0).as_ref().and_then(Acknowledged::parse));
             watcher.observe(&request, store.execute(process, &request, is_lost(random)).as_ref());
         }
         let request = objects.request(&Function::from_name(f), 0, random);
@@ -125,14 +123,14 @@ fn run(bug: Bug, seed: u64) -> Finding {
             store.compacted = store.log.len() as i64;
         }
     }
-    let acknowledged = objects.acknowledged(0).unwrap();
+    let acknowledged = objects.observed(0).as_ref().and_then(Acknowledged::parse).unwrap();
     for (process, watcher) in watchers.iter_mut().enumerate() {
         for _ in 0..500 {
             let Some(request) = watcher.final_request(acknowledged) else { break };
             watcher.observe(&request, store.execute(process, &request, false).as_ref());
         }
     }
-    WATCH.checker().run(&store.history, &Default::default())
+    INFO.checker().run(&store.history, &Default::default())
 }
 
 #[test]

@@ -22,7 +22,7 @@ use crate::run::live;
 use crate::run::session::Session;
 use crate::spec::RunSpec;
 use crate::support::error::HarnessFault;
-use crate::workload::REGISTER;
+use crate::workload::final_reads::SettleClient;
 use action::{Action, FAULTS, ManualKeys};
 use activity::Activity;
 pub use http::Call;
@@ -42,7 +42,7 @@ impl Web {
     /// If the plan has no registers for the page to read and write, or the port is taken.
     pub fn bind(plan: &RunSpec, port: Option<u16>) -> Result<Web, String> {
         let RunSpec { workload, target, .. } = plan;
-        if workload.data_type != &REGISTER {
+        if !workload.data_type.features().live_check {
             return Err(format!(
                 "`--web` requires a register workload, but `{}` has type `{}`. Omit the workload to \
                  use the default",
@@ -50,7 +50,9 @@ impl Web {
             ));
         }
         // On such a target, the user's keys would overwrite the workload's.
-        if REGISTER.is_keyless(&target.types) || (target.warm_up.is_zero() && workload.keys == 1) {
+        if workload.data_type.is_keyless(&target.types)
+            || (target.warm_up.is_zero() && workload.keys == 1)
+        {
             return Err(format!(
                 "`--web` requires several keys, but {} is set up for a single register",
                 target.name
@@ -175,7 +177,7 @@ impl Page<'_> {
         }
         let key = self.session.shared.objects.manual_key(key);
         if let Some(clients) = self.session.clients.iter().find(|clients| clients.node == *node) {
-            clients.ask(vec![Request { f, key, value }]).await;
+            clients.send(vec![Request { f, key, value }]).await;
         }
         Ok(())
     }

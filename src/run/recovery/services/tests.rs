@@ -1,6 +1,8 @@
 use splitbrain_checkers::history::Function;
 
 use super::Service::{Reads, Writes};
+use splitbrain_checkers::invariants::SQL_ERROR;
+
 use super::*;
 
 const TIMEOUT: Option<&str> = Some("timed out");

@@ -7,7 +7,6 @@ use std::ops::RangeInclusive;
 use splitbrain_checkers::convergence::DataType::{Counter, Set};
 use splitbrain_checkers::history::{History, Name, Outcome, Value};
 
-use crate::spec::{Check, WorkloadSpec};
 use crate::workload::DataType;
 use crate::workload::audit::{self, Trail};
 
@@ -23,14 +22,13 @@ enum State {
 }
 
 impl Expected {
-    pub fn applies_to(workload: &WorkloadSpec) -> bool {
-        matches!(workload.data_type.copies, Some(Set | Counter))
-            && !workload.checks.contains(&Check::Linearizable)
+    pub fn applies_to(data_type: &DataType) -> bool {
+        matches!(data_type.copies, Some(Set | Counter))
     }
 
     pub fn of(data_type: &DataType, history: &History) -> Expected {
         let state = |trail: &Trail<'_>| match data_type.copies {
-            Some(Counter) => State::Sum(audit::possible_sums(trail)),
+            Some(Counter) => State::Sum(audit::sums::possible_sums(trail)),
             _ => State::Elements(kept_elements(trail)),
         };
         let trails = audit::trails(data_type, history);

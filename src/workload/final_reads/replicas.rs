@@ -1,20 +1,19 @@
 //! The final reads of types with replica reads: every key is read at every node until all agree.
 
-mod expected;
-
 use std::collections::BTreeMap;
 use std::slice;
 use std::time::Duration;
 
 use futures::future::join_all;
-use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
 use tokio::time::{Instant, sleep};
 
-pub use self::expected::Expected;
-use super::clients::{Copy, NodeClients};
+use super::SettleClient;
+use super::expected::Expected;
+use crate::workload::DataType;
 
 /// Polls in a row that have to agree, and stay the same, before the cluster counts as settled.
-pub const AGREEING_POLLS: usize = 3;
+const AGREEING_POLLS: usize = 3;
 /// Pause between two polls.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -22,17 +21,32 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// are polled once more.
 const ROUNDS: usize = 2;
 
+/// What a node says of its own copy of a key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Copy {
+    Holds(Value),
+    /// It has no part in this key (another shard's node).
+    NotHeld,
+    NoAnswer,
+}
+
 /// What was read: node to key to answer.
 type Answers = BTreeMap<Name, BTreeMap<Name, Copy>>;
 
 /// Polls the nodes' copies until they agree on what is `expected` or `limit` has passed; then every node's clients read
 /// every key once more in the ordinary way, so that a write which is gone for good is also seen by a
 /// read that promises something. What was read is in the history; the checkers decide what it means.
-pub async fn settle(clients: &[NodeClients], keys: &[Name], expected: &Expected, limit: Duration) {
+pub async fn settle(
+    clients: &[&dyn SettleClient],
+    data_type: &DataType,
+    keys: &[Name],
+    expected: &Expected,
+    limit: Duration,
+) {
     let deadline = Instant::now() + limit;
     for _ in 0..ROUNDS {
-        let agreed = until_agreement(clients, keys, expected, deadline).await;
-        let told = read_in_turn(clients, keys).await;
+        let agreed = until_agreement(clients, data_type, keys, expected, deadline).await;
+        let told = read_in_turn(clients, data_type, keys).await;
         if agreed.is_none_or(|copies| !are_behind(&copies, &told)) {
             return;
         }
@@ -41,7 +55,8 @@ pub async fn settle(clients: &[NodeClients], keys: &[Name], expected: &Expected,
 
 /// What [`AGREEING_POLLS`] polls in a row agreed on; `None` if the time was over before.
 async fn until_agreement(
-    clients: &[NodeClients],
+    clients: &[&dyn SettleClient],
+    data_type: &DataType,
     keys: &[Name],
     expected: &Expected,
     deadline: Instant,
@@ -51,7 +66,7 @@ async fn until_agreement(
         if Instant::now() >= deadline {
             return None;
         }
-        let agreed = agreement(&read(clients, Function::ReplicaRead, keys).await, keys);
+        let agreed = agreement(&read(clients, data_type, Function::ReplicaRead, keys).await, keys);
         match agreed.filter(|state| expected.is_met(state)) {
             Some(state) if agreeing.last().is_none_or(|last| *last == state) => {
                 agreeing.push(state);
@@ -67,18 +82,43 @@ async fn until_agreement(
 /// The ordinary reads, one node after another. Where copies differ, answers at the same time could be
 /// explained by any order; of those that follow each other, an older one after a newer one proves a
 /// violation.
-async fn read_in_turn(clients: &[NodeClients], keys: &[Name]) -> Answers {
+async fn read_in_turn(
+    clients: &[&dyn SettleClient],
+    data_type: &DataType,
+    keys: &[Name],
+) -> Answers {
     let mut told = Answers::new();
     for node in clients {
-        told.extend(read(slice::from_ref(node), Function::Read, keys).await);
+        told.extend(read(slice::from_ref(node), data_type, Function::Read, keys).await);
     }
     told
 }
 
-async fn read(clients: &[NodeClients], f: Function, keys: &[Name]) -> Answers {
-    let each = clients.iter().map(|node| node.read_each(f.clone(), keys.to_vec()));
+async fn read(
+    clients: &[&dyn SettleClient],
+    data_type: &DataType,
+    f: Function,
+    keys: &[Name],
+) -> Answers {
+    let each = clients.iter().map(|node| read_each(*node, data_type, &f, keys));
     let answers = join_all(each).await;
-    clients.iter().map(|node| node.node.clone()).zip(answers).collect()
+    clients.iter().map(|node| node.node().clone()).zip(answers).collect()
+}
+
+/// Reads every key once at one node.
+pub async fn read_each(
+    node: &dyn SettleClient,
+    data_type: &DataType,
+    f: &Function,
+    keys: &[Name],
+) -> BTreeMap<Name, Copy> {
+    let requests = keys.iter().map(|key| data_type.question(f.clone(), key)).collect();
+    let copy = |read: Operation| match (read.outcome, read.error.as_deref()) {
+        (Outcome::Ok, _) => Copy::Holds(read.output),
+        (_, Some(NOT_HELD)) => Copy::NotHeld,
+        _ => Copy::NoAnswer,
+    };
+    keys.iter().cloned().zip(node.send(requests).await.into_iter().map(copy)).collect()
 }
 
 /// Whether clients were told anything else than what all copies agree on.

@@ -1,34 +1,37 @@
-//! `type: watch`: a subscription must replay what two writes reported.
+//! The driver test of `type: watch`: a subscription must replay what two writes reported.
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_checkers::watch::Response;
-use splitbrain_targets::driver::{Client, Node, Reply, Request};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::session::Wrong;
-use super::{SEEN, Subject};
-use crate::backend::doctor::Check;
-use crate::workload::watch::WATCH;
+use crate::workload::DriverTest;
 
 const LIMIT: Duration = Duration::from_secs(20);
+/// How long a rejected request is retried.
+const RETRIED_FOR: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(20);
 
-impl Subject<'_> {
-    pub(super) async fn replays(&self, node: &Node) -> Result<Check, Wrong> {
-        let prefix: Name = format!("{}{}", self.prefix, WATCH.name).into();
-        let keys = (WATCH.parts)(&prefix);
-        self.keys.borrow_mut().entry(Some(WATCH.name)).or_default().extend(keys);
+pub struct Replay;
+
+#[async_trait(?Send)]
+impl DriverTest for Replay {
+    async fn run(
+        &self,
+        driver: &dyn Driver,
+        cluster: &Cluster,
+        node: &Node,
+        prefix: &Name,
+    ) -> Result<&'static str, String> {
         let replayed = timeout(LIMIT, async {
-            let mut client = self.driver.connect_for(WATCH.name, self.cluster, node).await?;
-            replay(client.as_mut(), &prefix).await
+            let mut client = driver.connect_for(super::INFO.name, cluster, node).await?;
+            replay(client.as_mut(), prefix).await
         });
         let late = |_| Err(format!("the events of two writes did not arrive within {LIMIT:?}"));
-        match replayed.await.unwrap_or_else(late) {
-            Ok(()) => Ok(Check::ok(WATCH.name, "a subscription replays puts and deletions")),
-            Err(did) => Err(Wrong::new(format!("{}: {did}", node.name), WATCH.promise())),
-        }
+        replayed.await.unwrap_or_else(late).map(|()| "a subscription replays puts and deletions")
     }
 }
 
@@ -89,7 +92,7 @@ async fn ask(
     value: Value,
 ) -> Result<Value, String> {
     let request = Request { f: Function::from_name(f), key: prefix.clone(), value };
-    let deadline = Instant::now() + SEEN;
+    let deadline = Instant::now() + RETRIED_FOR;
     let mut reply = client.request(&request).await;
     // A correct database may reject a request, as when it is busy.
     while matches!(reply, Reply::Fail(_)) && Instant::now() < deadline {

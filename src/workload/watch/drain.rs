@@ -8,22 +8,22 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Function, Kind, Outcome};
 use tokio::time::{Instant, sleep_until};
 
-use super::clients::{ClientContext, NodeClients};
+use crate::workload::final_reads::Settle;
 
 /// The pause before the final writes are retried at the next node.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Writes once more to each prefix and lets all watchers catch up. That write turns events that a
 /// subscription dropped at its end into a gap.
-pub(super) async fn drain(clients: &[NodeClients], shared: &ClientContext, limit: Duration) {
-    let deadline = Instant::now() + limit;
-    let (objects, put) = (&shared.objects, Function::from_name("put"));
-    let mut random = ChaCha8Rng::seed_from_u64(shared.seed);
+pub async fn drain(settle: &Settle<'_>) {
+    let deadline = Instant::now() + settle.limit;
+    let (objects, put) = (settle.objects, Function::from_name("put"));
+    let mut random = ChaCha8Rng::seed_from_u64(settle.seed);
     let mut slots: Vec<usize> = (0..objects.slots()).collect();
-    for node in clients.iter().cycle() {
+    for node in settle.nodes.iter().cycle() {
         let puts: Vec<_> =
             slots.iter().map(|slot| objects.request(&put, *slot, &mut random)).collect();
-        let results = node.ask(puts.clone()).await;
+        let results = node.send(puts.clone()).await;
         let mut failed = Vec::new();
         for ((slot, request), result) in slots.into_iter().zip(&puts).zip(results) {
             if result.outcome == Outcome::Ok {
@@ -38,5 +38,5 @@ pub(super) async fn drain(clients: &[NodeClients], shared: &ClientContext, limit
         }
         sleep_until(deadline.min(Instant::now() + PAUSE)).await;
     }
-    join_all(clients.iter().map(|node| node.catch_up(deadline))).await;
+    join_all(settle.nodes.iter().map(|node| node.finish_background(deadline))).await;
 }

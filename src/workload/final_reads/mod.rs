@@ -1,0 +1,70 @@
+//! The `settle` phase: the clients have stopped, and the final reads show what is left of the data.
+//!
+//! The reads are recorded in the history, where the checkers judge them.
+
+mod audited;
+mod expected;
+pub mod replicas;
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::LocalBoxFuture;
+use splitbrain_checkers::history::{History, Name, Operation, Time};
+use splitbrain_targets::driver::Request;
+use tokio::time::Instant;
+
+use super::{Objects, WorkloadType};
+use crate::support::error::HarnessFault;
+use expected::Expected;
+
+/// The clients of one node.
+#[async_trait]
+pub trait SettleClient: Sync {
+    fn node(&self) -> &Name;
+
+    /// Sends and records the requests, and returns the results in the same order. There are none if the
+    /// clients are gone.
+    async fn send(&self, requests: Vec<Request>) -> Vec<Operation>;
+
+    /// Waits until the node's background processes have [finished](super::BackgroundProcess::finish).
+    async fn finish_background(&self, deadline: Instant);
+}
+
+/// What a run provides to [`WorkloadType::final_reads`].
+pub struct Settle<'a> {
+    pub data_type: &'static dyn WorkloadType,
+    pub nodes: &'a [&'a dyn SettleClient],
+    pub objects: &'a Objects,
+    pub seed: u64,
+    /// The maximum length of the phase, not counting the time to read the history.
+    pub limit: Duration,
+    pub checks_linearizability: bool,
+    /// Reads the history so far when it is awaited.
+    pub history: LocalBoxFuture<'a, Result<History, HarnessFault>>,
+}
+
+impl Settle<'_> {
+    /// Reads every key until the reads are complete and miss nothing, or until the limit has passed.
+    pub async fn read_keys(self) -> Result<(), HarnessFault> {
+        let Settle { data_type, nodes, objects, limit, history, .. } = self;
+        let info = data_type.info();
+        if info.copies.is_some() {
+            let expected = match Expected::applies_to(info) && !self.checks_linearizability {
+                true => Expected::of(info, &history.await?),
+                false => Expected::default(),
+            };
+            replicas::settle(nodes, info, &objects.keys(), &expected, limit).await;
+        } else if data_type.stores_data() {
+            let history = history.await?;
+            audited::until_audited(nodes, data_type, &history, Instant::now() + limit).await;
+        }
+        Ok(())
+    }
+}
+
+/// When the `settle` phase began; [`Time::MAX`] if the history has none.
+pub fn settle_start(history: &History) -> Time {
+    let mark = history.nemesis.iter().rfind(|event| event.f.as_str() == "settle");
+    mark.map_or(Time::MAX, |event| event.time)
+}

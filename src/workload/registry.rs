@@ -1,0 +1,53 @@
+//! The list of the built-in data types.
+
+use super::{
+    DataType, WorkloadType, bank, causal, counter, ids, lists, lock, log, names, priority_queue,
+    queue, register, rw_registers, set, sql, stock, watch,
+};
+
+/// Each implementation is `Copy` and has a field `info`. A static cannot call [`WorkloadType::info`].
+macro_rules! built_in {
+    ($($implementation:expr),* $(,)?) => {
+        /// Every data type, in the order of `splitbrain list types`.
+        pub static REGISTRY: &[&dyn WorkloadType] = &[$(&$implementation),*];
+
+        /// The description of every data type, in the order of `splitbrain list types`.
+        pub static TYPES: &[&DataType] = &[$($implementation.info),*];
+
+        /// The built-in type with the name of `info`, but with that description.
+        pub fn with_info(info: &'static DataType) -> Option<Box<dyn WorkloadType>> {
+            $(if $implementation.info == info {
+                let mut copy = $implementation;
+                copy.info = info;
+                return Some(Box::new(copy));
+            })*
+            None
+        }
+    };
+}
+
+built_in![
+    register::REGISTER_TYPE,
+    set::SET,
+    counter::COUNTER,
+    counter::G_COUNTER,
+    counter::PN_COUNTER,
+    queue::QUEUE,
+    priority_queue::PRIORITY_QUEUE,
+    log::LOG,
+    watch::WATCH_TYPE,
+    lock::LOCK,
+    ids::IDS,
+    names::NAMES,
+    stock::STOCK,
+    bank::BANK,
+    lists::LIST_APPEND,
+    rw_registers::RW_REGISTER,
+    causal::CAUSAL,
+    sql::SQL_TYPE,
+];
+
+/// The built-in type with this name.
+pub fn find(name: &str) -> Option<&'static dyn WorkloadType> {
+    REGISTRY.iter().copied().find(|data_type| data_type.info().name == name)
+}

@@ -1,0 +1,92 @@
+//! Creates what the clients work on, before they start.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::{Cluster, Driver};
+
+use super::sql::Script;
+use super::{Create, Heard, Keys, Objects, Transaction, WorkloadType};
+use crate::support::progress::Progress;
+
+/// How long the cluster may take to accept the empty objects of an emulated type.
+const CREATED_WITHIN: Duration = Duration::from_secs(30);
+
+/// Receives the name of each key or schema before it is created, so that it can be deleted afterwards.
+pub type Announce = Arc<dyn Fn(&Name) + Send + Sync>;
+
+/// What a run provides to [`WorkloadType::set_up`].
+pub struct Setup<'a> {
+    pub data_type: &'static dyn WorkloadType,
+    pub keys: usize,
+    pub writes_per_key: Option<u32>,
+    pub transaction: &'a Transaction,
+    pub hold: Duration,
+    pub script: Option<&'a Script>,
+    /// The target's driver, and its name.
+    pub database: Arc<dyn Driver>,
+    pub driver: &'a str,
+    pub cluster: &'a Cluster,
+    /// Whether the driver implements the type.
+    pub is_native: bool,
+    pub is_attached: bool,
+    /// The name of the run's directory.
+    pub run: &'a str,
+    /// The start of every key.
+    pub prefix: &'a str,
+    pub announce: Option<Announce>,
+    pub progress: &'a Progress,
+}
+
+pub struct Prepared {
+    /// The driver that the clients and the probes use.
+    pub database: Arc<dyn Driver>,
+    pub objects: Objects,
+    pub warm_up_objects: Objects,
+}
+
+#[derive(Debug)]
+pub enum SetupFailure {
+    /// The database did not respond, or rejected a request.
+    Database(String),
+    /// The database found errors in the workload. The run stores `errors`.
+    Workload { message: String, errors: serde_json::Value },
+}
+
+/// The start of the keys of the run with this name in an existing cluster, which may hold those of other
+/// runs.
+pub fn key_prefix(run: &str) -> String {
+    format!("splitbrain-{run}-")
+}
+
+impl Setup<'_> {
+    /// The setup of a type whose objects are stored under keys.
+    pub async fn create_keys(&self) -> Result<Prepared, SetupFailure> {
+        Ok(Prepared {
+            database: self.database.clone(),
+            objects: self.objects("k").await?,
+            warm_up_objects: self.objects("warm-up-").await?.for_warm_up(),
+        })
+    }
+
+    /// An object that is built on compare-and-set has to be written first, empty.
+    async fn objects(&self, infix: &str) -> Result<Objects, SetupFailure> {
+        let (info, prefix) = (self.data_type.info(), &format!("{}{infix}", self.prefix));
+        let heard =
+            self.announce.clone().map(|announce| -> Heard { Box::new(move |key| announce(key)) });
+        let keys = match info.on_cas.filter(|_| !self.is_native) {
+            None => Keys::new(prefix, self.keys, self.writes_per_key, heard),
+            Some(specification) => {
+                let create = Create { specification, prefix, keys: self.keys, heard };
+                create.at(&*self.database, self.cluster, CREATED_WITHIN).await.map_err(|why| {
+                    SetupFailure::Database(format!(
+                        "cannot create the {} in a register within {CREATED_WITHIN:?}: {why}",
+                        info.name
+                    ))
+                })?
+            }
+        };
+        Ok(Objects::of(self.data_type, keys, self.transaction).held_for(self.hold))
+    }
+}
