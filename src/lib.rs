@@ -25,6 +25,7 @@ pub mod backend;
 mod campaign;
 pub mod cli;
 mod compat;
+mod document;
 pub mod faults;
 pub mod install;
 pub mod plan;

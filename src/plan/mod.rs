@@ -1,111 +1,70 @@
-//! A complete, validated, serialisable plan of a run.
+//! Planning: from the command line, a workload file and a target file to a validated run.
 //!
-//! The workload file, the target file and the command line are parsed into trees that keep the position
-//! of every value, validated together, and turned into a [`Plan`]. All errors are reported at once, before
-//! anything starts.
+//! The three are parsed into trees that keep the position of every value, and are validated together. All
+//! errors are reported at once, before anything starts.
 //!
-//! - [`load`]: turns a [`Request`] into a [`Plan`], or returns all [`Mistakes`]
+//! - [`load()`]: turns a [`Request`] into a [`Plan`], or returns all [`Mistakes`]
 //! - [`stored`]: writes and reads `plan.yaml`
 //! - [`printed`]: the output of `splitbrain plan`
 //!
-//! Internally, `files` resolves names and paths, `document` parses YAML, `workload` (with `phases`) and
-//! `recipe` (with `layer`, `needs` and `matrix`) read the two files, `adapt` adapts built-in workloads to
-//! the target, `fit` validates the combination, and `target` fills in settings and placeholders.
+//! Internally it produces a `RunSpec`. Each folder imports only those before it:
+//!
+//! | Folder | Job |
+//! | --- | --- |
+//! | `yaml` | reads fields and values |
+//! | `rules` | validates a workload against a cluster |
+//! | `target` | reads a recipe and resolves it with its settings |
+//! | `workload` | reads a workload and adapts it to the cluster |
+//! | `load` | runs the stages: read, adapt, validate, resolve |
+//! | `output` | writes `plan.yaml`, workload files, schemas and the summary |
 
-mod adapt;
-pub(crate) mod admin;
-mod again;
-mod attached;
-mod audit;
-mod behaviour;
-mod built_in;
-pub(crate) mod command;
-mod configuration;
-pub(crate) mod data;
-mod descriptions;
-mod document;
-mod draw;
-pub(crate) mod drivers;
-mod encoding;
-pub mod enough;
-pub mod expect;
-pub(crate) mod extras;
-pub(crate) mod fail_fast;
-mod fault;
-mod fields;
-mod files;
-mod fit;
-mod fitting;
-mod gentle;
-mod kinds;
-mod layer;
+mod arguments;
 mod load;
-pub mod login;
-pub(crate) mod maelstrom;
-mod matrix;
-mod mistakes;
-mod model;
-mod names;
-mod needs;
-mod node_options;
-mod opened;
-mod other_faults;
-mod own_target;
-mod partition;
-mod phases;
-pub mod printed;
-pub(crate) mod pypi;
-mod random;
-mod recipe;
+mod output;
 mod registry;
-mod render;
-mod repeat;
-mod request;
-mod scale;
-pub(crate) mod search_space;
-mod shape;
-mod site;
-mod source;
-mod sql;
-pub mod stored;
-mod target;
-mod target_ref;
-mod template;
+mod rules;
+pub(crate) mod target;
 #[cfg(test)]
 mod tests;
-mod timing;
-mod unseen;
-mod workload;
-mod written;
+pub(crate) mod workload;
+mod yaml;
 
 #[doc(hidden)]
-pub use crate::compat::plan::*;
-pub use crate::faults::partition::shape::dealt;
-pub use again::as_recorded;
-pub(crate) use attached::ignored_containers;
-pub(crate) use audit::{AUDIT_PREFIX, EVERY_NODE};
-pub use behaviour::Behaviour;
-pub(crate) use built_in::is_listed;
-pub use built_in::{OWN_TARGETS, WORKLOADS, for_any_target};
-pub use configuration::Configuration;
-pub use kinds::Kind;
-pub use load::{Measured, load, load_matrix, load_needs, load_target};
-pub(crate) use load::{load_admin_operations, load_labelled_matrix, load_with_command};
-pub(crate) use matrix::RowLabels;
-pub use matrix::{Claim, Promise, Row, word};
-pub use mistakes::{Mistake, Mistakes};
-pub(crate) use model::cap_phases;
-pub use model::{
-    CHECKS, Check, NodeFault, NodePlan, Partition, Phase, Plan, Ready, ReadyProbe, Target, Workload,
+pub use crate::compat::plan::{Moment, Turn, schedule};
+pub use crate::compat::plan::{
+    NodeFault, NodePlan, Phase, Plan, Request, Target, Workload, command, enough, expect, login,
+    printed, stored,
 };
-pub use names::nearest;
-pub use needs::{CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin};
-pub use partition::CUTS;
+pub(crate) use crate::compat::plan::{SourceFlag, TargetRef, extras};
+pub use crate::document::mistakes::{Mistake, Mistakes};
+pub use crate::document::source::{Place, Source};
+pub use crate::faults::partition::shape::dealt;
+pub(crate) use crate::spec::built_in::{AUDIT_PREFIX, EVERY_NODE, is_listed};
+pub use crate::spec::built_in::{OWN_TARGETS, WORKLOADS, for_any_target};
+pub use crate::spec::{
+    Behaviour, CHECKS, Check, Clients, CondaPackage, Configuration, GoModule, MavenArtifacts, Need,
+    NpmPackage, Origin, Partition, Process, Ready, ReadyProbe, Server, Site, SshHost, word,
+};
+pub(crate) use crate::spec::{fail_fast, pypi};
+pub use crate::support::names::nearest;
+pub use load::kinds::Kind;
+pub use load::{Measured, load, load_matrix, load_needs, load_target};
+pub(crate) use load::{
+    load_admin_operations, load_labelled_matrix, load_with_command, search_space,
+};
+pub use output::schema::schema;
+pub use output::workload_file::{as_drawn, in_yaml, written};
+pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
-pub(crate) use request::quoted;
-pub use request::{Request, command};
-pub use shape::schema;
-pub use site::{Clients, Process, Server, Site, SshHost};
-pub use source::{Place, Source};
-pub(crate) use target_ref::{SourceFlag, TargetRef};
-pub use written::{as_drawn, in_yaml, written};
+pub(crate) use target::attached::ignored_containers;
+pub(crate) use target::matrix::RowLabels;
+pub use target::matrix::{Claim, Promise, Row};
+pub(crate) use workload::adapt::partition_length;
+pub(crate) use workload::expectations;
+pub(crate) use workload::maelstrom;
+pub use workload::partition::CUTS;
+pub use workload::replay::as_recorded;
+
+pub(crate) mod command {
+    pub(crate) use super::target::program;
+}

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use splitbrain_checkers::history::Function;
 
-use super::target_ref::TargetRef;
+use crate::spec::TargetRef;
 
 /// Targets and drivers that exist.
 pub struct Registry<'a> {
@@ -20,7 +20,7 @@ pub struct Registry<'a> {
 
 impl Registry<'_> {
     /// Whether a target needs no file. An existing cluster needs only the name of a driver.
-    pub(super) fn knows(&self, target: TargetRef) -> bool {
+    pub(crate) fn knows(&self, target: TargetRef) -> bool {
         self.targets.iter().any(|(name, _)| *name == target.base)
             || target.attaches() && self.drivers.contains(&target.base)
     }

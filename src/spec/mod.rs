@@ -1,8 +1,26 @@
 //! The internal model of a run: what planning produces, and what every later stage reads.
 
-pub(crate) use crate::plan::{
-    Behaviour, CHECKS, Check, Clients, CondaPackage, Configuration, GoModule, MavenArtifacts, Need,
-    NodePlan as NodeSpec, NpmPackage, Origin, Partition, Phase as PhaseSpec, Plan as RunSpec,
-    Process, Ready, ReadyProbe, Request as RunRequest, Server, Site, SshHost, Target as TargetSpec,
-    Workload as WorkloadSpec, admin, cap_phases, command, data, drivers, expect, fail_fast, quoted,
+pub(crate) mod admin;
+mod behaviour;
+pub(crate) mod built_in;
+mod check;
+pub(crate) mod command;
+mod configuration;
+pub(crate) mod data;
+pub(crate) mod drivers;
+pub(crate) mod expect;
+pub(crate) mod fail_fast;
+mod needs;
+pub(crate) mod pypi;
+pub(crate) mod site;
+
+pub(crate) use crate::compat::plan::{
+    NodePlan as NodeSpec, Phase as PhaseSpec, Plan as RunSpec, Request as RunRequest, SourceFlag,
+    Target as TargetSpec, TargetRef, Workload as WorkloadSpec, cap_phases, quoted, spans_phase,
 };
+pub use crate::faults::partition::shape::Partition;
+pub use behaviour::{Behaviour, word};
+pub use check::{CHECKS, Check};
+pub use configuration::Configuration;
+pub use needs::{CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin};
+pub use site::{Clients, Process, Ready, ReadyProbe, Server, Site, SshHost};

@@ -10,6 +10,7 @@ pub mod exit;
 mod layering;
 pub(crate) mod logging;
 pub mod memory;
+pub(crate) mod names;
 pub(crate) mod netns;
 pub(crate) mod progress;
 pub(crate) mod pulse;

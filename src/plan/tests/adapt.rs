@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::Function;
 
-use super::super::{Able, Check, Mistakes, Partition, Plan, Registry, Request, load, stored};
+use super::super::{Able, Mistakes, Registry, load, stored};
 use super::{TARGET, WORKLOAD, built_in, load_texts, registry, with};
 use crate::faults::{Choice, FaultTarget};
+use crate::spec::{Check, Partition, RunRequest, RunSpec};
 
 fn without_cas() -> String {
     with(TARGET, "[read, write, cas]", "[read, write]")
@@ -16,18 +17,18 @@ fn leaderless(target: &str) -> String {
     with(target, "nodes: 3", "nodes: 3\nprimary: false")
 }
 
-fn plan(workload: &str, target: &str, faults: &[&str]) -> Result<Plan, Mistakes> {
-    let request = Request {
+fn plan(workload: &str, target: &str, faults: &[&str]) -> Result<RunSpec, Mistakes> {
+    let request = RunRequest {
         workload: workload.into(),
         target: "store".into(),
         fault: faults.iter().map(ToString::to_string).collect(),
-        ..Request::default()
+        ..RunRequest::default()
     };
     load(&request, &registry(&[("store", target)]))
 }
 
 #[track_caller]
-fn good(workload: &str, target: &str, faults: &[&str]) -> Plan {
+fn good(workload: &str, target: &str, faults: &[&str]) -> RunSpec {
     plan(workload, target, faults).unwrap_or_else(|errors| panic!("{workload}: {errors}"))
 }
 
@@ -99,15 +100,15 @@ fn a_copy_of_a_built_in_workload_is_not_adapted() {
 }
 
 /// Plans a built-in workload, or the text of a workload file.
-fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<Plan, Mistakes> {
+fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<RunSpec, Mistakes> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), workload).unwrap();
     let path = file.path().to_string_lossy().into_owned();
-    let request = Request {
+    let request = RunRequest {
         workload: if workload.contains(':') { path } else { workload.into() },
         target: "store".into(),
         fault: faults.iter().map(ToString::to_string).collect(),
-        ..Request::default()
+        ..RunRequest::default()
     };
     load(&request, registry)
 }

@@ -11,7 +11,7 @@ admin:
   rebalance: { command: store rebalance, node: all }
 ";
 
-fn load_with(fault: &str, section: &str) -> Result<Plan, Mistakes> {
+fn load_with(fault: &str, section: &str) -> Result<RunSpec, Mistakes> {
     let workload = with(WORKLOAD, "convergent, available", "convergent");
     let workload = with(&workload, "partition: { isolate: one }", &format!("admin: {fault}"));
     load_texts(&workload, &format!("{TARGET}{section}"), &[], None)

@@ -8,11 +8,10 @@ use std::time::Duration;
 use serde_json::json;
 use splitbrain_checkers::verdict::Kind as Verdict;
 
-use super::super::{
-    Clients, Mistakes, Site, SshHost, Target, enough, load_matrix, load_needs, load_target,
-};
+use super::super::{Mistakes, enough, load_matrix, load_needs, load_target};
 use super::{TARGET, WORKLOAD, good as plan, load_texts, registry, with};
 use crate::faults::KINDS;
+use crate::spec::{Clients, Site, SshHost, TargetSpec};
 
 const LOCAL: &str = "\
 driver: store
@@ -22,14 +21,14 @@ nodes:
   n2: localhost:7002
 ";
 
-fn load(text: &str) -> Result<Target, Mistakes> {
+fn load(text: &str) -> Result<TargetSpec, Mistakes> {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("mine.yaml");
     std::fs::write(&path, text).unwrap();
     load_target(path.to_str().unwrap(), &[], &registry(&[("store", TARGET)]))
 }
 
-fn good(text: &str) -> Target {
+fn good(text: &str) -> TargetSpec {
     load(text).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::*;
-use crate::plan::command::UserCommand;
 use crate::plan::{load_with_command, stored};
+use crate::spec::command::UserCommand;
 
 const FAULTS_ONLY: &str = "\
 type: register
@@ -15,11 +15,11 @@ phases:
   - settle: 1s
 ";
 
-fn plan(workload: &str, words: &[&str]) -> Result<Plan, Mistakes> {
+fn plan(workload: &str, words: &[&str]) -> Result<RunSpec, Mistakes> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, workload).unwrap();
     let workload = file.path().to_string_lossy().into_owned();
-    let request = Request { workload, target: "store".into(), ..Request::default() };
+    let request = RunRequest { workload, target: "store".into(), ..RunRequest::default() };
     let words: Vec<String> = words.iter().map(ToString::to_string).collect();
     let command = UserCommand::new(&words, Some(Duration::from_secs(5)));
     load_with_command(&request, &registry(&[("store", TARGET)]), command)

@@ -1,8 +1,8 @@
 //! `value-size` and `preload`.
 
 use super::*;
-use crate::plan::data::{Data, Preload};
 use crate::plan::stored;
+use crate::spec::data::{Data, Preload};
 
 #[test]
 fn sizes_and_counts_are_read_stored_and_written_back() {

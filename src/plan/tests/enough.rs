@@ -7,8 +7,9 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::super::enough::{needed, shortest, warning};
-use super::super::{Check, Phase, stored};
+use super::super::stored;
 use super::{TARGET, WORKLOAD, good, with};
+use crate::spec::{Check, PhaseSpec};
 
 const ROUNDS: usize = 150;
 
@@ -105,7 +106,7 @@ fn the_time_that_is_advised_lets_every_cut_be_judged() {
         assert!(plan.workload.checks.contains(&Check::Available));
         let needed = needed(&plan.workload, plan.target.failover_allowance).expect("a length");
         let cuts = plan.workload.phases.iter().filter(|phase| phase.has_partition());
-        assert!(cuts.map(Phase::length).all(|length| length >= needed), "{warning}");
+        assert!(cuts.map(PhaseSpec::length).all(|length| length >= needed), "{warning}");
     }
 }
 

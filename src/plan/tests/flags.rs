@@ -1,22 +1,23 @@
 //! `--attach` gives the same target as a file.
 
-use super::super::{Request, Target, load_target};
+use super::super::load_target;
 use super::{TARGET, registry};
+use crate::spec::{RunRequest, TargetSpec};
 
 const ATTACH: &str = "--attach 127.0.0.1:7001,localhost:7002";
 const NODES: &str = "access: local\nnodes: { n1: '127.0.0.1:7001', n2: '127.0.0.1:7002' }\n";
 
-fn load(target: &str) -> Result<Target, String> {
+fn load(target: &str) -> Result<TargetSpec, String> {
     load_target(target, &[], &registry(&[("store", TARGET)])).map_err(|errors| errors.to_string())
 }
 
 /// The target of a file with these flags, without what depends on the file's path.
-fn of_file(text: &str, flags: &str) -> Target {
+fn of_file(text: &str, flags: &str) -> TargetSpec {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("store.yaml");
     std::fs::write(&path, text).unwrap();
     let target = load(format!("{} {flags}", path.display()).trim_end()).unwrap();
-    Target { folder: None, ..target }
+    TargetSpec { folder: None, ..target }
 }
 
 #[test]
@@ -49,7 +50,7 @@ fn every_invalid_address_is_reported() {
 #[test]
 fn the_command_that_repeats_a_run_has_the_flag() {
     let target = format!("store {ATTACH}");
-    let request = Request { workload: "register".into(), target, ..Request::default() };
+    let request = RunRequest { workload: "register".into(), target, ..RunRequest::default() };
     assert_eq!(
         request.command(7),
         format!("splitbrain run register --target store {ATTACH} --seed 7")

@@ -9,10 +9,10 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Function;
 
 use super::super::printed::printed;
-use super::super::stored;
-use super::super::{Check, Partition, Phase, Plan, Request, Site, WORKLOADS, Workload, load};
+use super::super::{WORKLOADS, load, stored};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, server, with};
 use crate::faults::{Choice, FaultTarget, KINDS, Membership};
+use crate::spec::{Check, Partition, PhaseSpec, RunRequest, RunSpec, Site, WorkloadSpec};
 use crate::workload::{REGISTER, TYPES};
 
 fn seconds(seconds: u64) -> Duration {
@@ -28,15 +28,15 @@ fn the_workload_is_what_was_written() {
     assert_eq!((workload.keys, workload.writes_per_key, workload.clients), (10, Some(50), 3));
     assert_eq!((workload.rate, workload.timeout), (Some(50.0), seconds(1)));
     let expected = [
-        Phase::Healthy { length: seconds(3) },
-        Phase::Faults {
+        PhaseSpec::Healthy { length: seconds(3) },
+        PhaseSpec::Faults {
             partitions: vec![Partition::IsolateOne],
             drawn: Vec::new(),
             nodes: Vec::new(),
             length: seconds(8),
             most: seconds(8),
         },
-        Phase::Settle { limit: seconds(10) },
+        PhaseSpec::Settle { limit: seconds(10) },
     ];
     assert_eq!(workload.as_written().phases, expected);
     assert_eq!(workload.checks, [Check::Linearizable, Check::Convergent, Check::Available]);
@@ -97,7 +97,7 @@ fn a_type_with_phases_is_a_workload() {
         let phases =
             "phases: [{ healthy: 3s }, { partition: { isolate: one }, for: 30s }, { settle: 5s }]";
         let workload = format!("type: {}\n{phases}\n", data_type.name);
-        let Workload { operations, checks, clients, rate, .. } =
+        let WorkloadSpec { operations, checks, clients, rate, .. } =
             good(&workload, TARGET, &[], None).workload;
         assert_eq!(operations.len(), data_type.operations.len());
         assert!(clients > 0 && rate.is_some());
@@ -117,17 +117,17 @@ fn a_type_with_phases_is_a_workload() {
 #[test]
 fn faults_of_the_command_line_take_the_place_of_others() {
     let load = |workload: &str, faults: &[&str]| {
-        let request = Request {
+        let request = RunRequest {
             workload: workload.into(),
             target: "store".into(),
             fault: faults.iter().map(ToString::to_string).collect(),
-            ..Request::default()
+            ..RunRequest::default()
         };
         load(&request, &registry(&[("store", TARGET)]))
     };
     let plan = load("register", &["kill: primary", "partition: { isolate: n1 }"]).unwrap();
     let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
-    let words: Vec<String> = faults.map(Phase::faults_in_words).collect();
+    let words: Vec<String> = faults.map(PhaseSpec::faults_in_words).collect();
     assert_eq!(words, vec![format!("isolate n1 and kill {}", Choice::Primary); 2]);
     assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent, Check::Durable]);
     let refused = |workload, fault| load(workload, &[fault]).unwrap_err().to_string();
@@ -190,10 +190,10 @@ fn several_faults_at_once() {
 #[test]
 fn time_scales_all_phases_but_the_settling() {
     let plan = good(WORKLOAD, TARGET, &[], Some("22s"));
-    let lengths: Vec<Duration> = plan.workload.phases.iter().map(Phase::length).collect();
+    let lengths: Vec<Duration> = plan.workload.phases.iter().map(PhaseSpec::length).collect();
     assert_eq!(lengths, [seconds(6), seconds(16), seconds(10)]);
     let plan = good(WORKLOAD, TARGET, &[], Some("8s"));
-    let lengths: Vec<Duration> = plan.workload.phases[..2].iter().map(Phase::length).collect();
+    let lengths: Vec<Duration> = plan.workload.phases[..2].iter().map(PhaseSpec::length).collect();
     assert_eq!(lengths.iter().sum::<Duration>(), seconds(8));
 }
 
@@ -214,11 +214,11 @@ fn every_built_in_workload_loads() {
             "sql" => super::sql::target(),
             _ => TARGET.to_string(),
         };
-        let request = Request {
+        let request = RunRequest {
             workload: name.to_string(),
             target: "store".to_string(),
             seed: Some(1),
-            ..Request::default()
+            ..RunRequest::default()
         };
         let plan = load(&request, &registry(&[("store", &target)]));
         assert_eq!(plan.unwrap_or_else(|mistakes| panic!("{mistakes}")).workload.name, name);
@@ -228,8 +228,11 @@ fn every_built_in_workload_loads() {
 #[test]
 fn where_no_node_leads_a_scenario_cuts_off_any_of_them() {
     let nobody = with(TARGET, "write, cas]", "write]\nprimary: false");
-    let request =
-        Request { workload: "inventory".into(), target: "store".into(), ..Request::default() };
+    let request = RunRequest {
+        workload: "inventory".into(),
+        target: "store".into(),
+        ..RunRequest::default()
+    };
     let plan = load(&request, &registry(&[("store", &nobody)])).unwrap();
     assert_eq!(plan.workload.phases[1].shapes(), [Partition::IsolateOne]);
 }
@@ -258,7 +261,7 @@ fn every_workload_of_the_repository_is_built_in() {
 #[test]
 fn without_a_seed_one_is_taken() {
     let request =
-        Request { workload: "register".into(), target: "store".into(), ..Request::default() };
+        RunRequest { workload: "register".into(), target: "store".into(), ..RunRequest::default() };
     let targets = [("store", TARGET)];
     let seed = || load(&request, &registry(&targets)).map(|plan| plan.seed);
     // Three equal ones by chance: once in 2^64 runs.
@@ -266,7 +269,7 @@ fn without_a_seed_one_is_taken() {
 }
 
 /// A plan with everything that could be hard to write as YAML.
-fn difficult() -> Plan {
+fn difficult() -> RunSpec {
     let target = with(
         TARGET,
         "start:",
@@ -339,8 +342,9 @@ fn a_plan_that_was_edited_is_checked_again() {
 #[test]
 fn the_timeline() {
     let plan = good(WORKLOAD, TARGET, &["mode=quorum"], None);
-    let rules =
-        |phase: &Phase| format!("rules of {:?}", [(&phase.shapes()[0], &phase.faults()[0].drawn)]);
+    let rules = |phase: &PhaseSpec| {
+        format!("rules of {:?}", [(&phase.shapes()[0], &phase.faults()[0].drawn)])
+    };
     let expected = "\
 workload      w
 target        t (driver http)
@@ -385,7 +389,7 @@ n3            10.77.0.3
 fn any_text_survives_being_written_and_read() {
     let mut plan = difficult();
     plan.target.nodes.truncate(1);
-    plan.workload.phases = vec![Phase::Healthy { length: seconds(1) }];
+    plan.workload.phases = vec![PhaseSpec::Healthy { length: seconds(1) }];
     plan.workload.checks = vec![Check::Linearizable];
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let letters: Vec<char> = " \n\t:#'\"{}[]>|-,&*!%@`\\?=<~0né…\r".chars().collect();
@@ -411,7 +415,7 @@ fn any_text_survives_being_written_and_read() {
 
 #[test]
 fn the_command_to_ask_again_is_one_that_a_shell_reads_back() {
-    let request = Request {
+    let request = RunRequest {
         workload: "my workloads/it's.yaml".to_string(),
         target: "etcd".to_string(),
         set: vec!["read=serializable".to_string()],

@@ -24,10 +24,8 @@ use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::Function;
 
-use super::{
-    Able, Mistakes, NodePlan, Plan, Registry, Request, SectionMistake, Server, Site, WORKLOADS,
-    load,
-};
+use super::{Able, Mistakes, Registry, SectionMistake, WORKLOADS, load};
+use crate::spec::{NodeSpec, RunRequest, RunSpec, Server, Site};
 
 /// A workload that fits [`TARGET`]; every test changes a part of it.
 const WORKLOAD: &str = "\
@@ -109,20 +107,20 @@ fn load_texts(
     target: &str,
     set: &[&str],
     time: Option<&str>,
-) -> Result<Plan, Mistakes> {
+) -> Result<RunSpec, Mistakes> {
     let folder = tempfile::tempdir().expect("a folder");
     let write = |name: &str, text: &str| {
         let path = folder.path().join(name);
         std::fs::write(&path, text).expect("written");
         path.to_str().expect("a path in UTF-8").to_string()
     };
-    let request = Request {
+    let request = RunRequest {
         workload: write("w.yaml", workload),
         target: write("t.yaml", target),
         set: set.iter().map(|set| set.to_string()).collect(),
         seed: Some(7),
         time: time.map(str::to_string),
-        ..Request::default()
+        ..RunRequest::default()
     };
     load(&request, &registry(&[]))
 }
@@ -135,7 +133,7 @@ fn with(text: &str, part: &str, replacement: &str) -> String {
 
 /// A plan that loads.
 #[track_caller]
-fn good(workload: &str, target: &str, set: &[&str], time: Option<&str>) -> Plan {
+fn good(workload: &str, target: &str, set: &[&str], time: Option<&str>) -> RunSpec {
     load_texts(workload, target, set, time).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
@@ -145,7 +143,7 @@ fn built_in(name: &str) -> &'static str {
 }
 
 /// What starts a node of the sandbox.
-fn server(node: &NodePlan) -> &Server {
+fn server(node: &NodeSpec) -> &Server {
     match &node.site {
         Site::Sandbox(server) => server,
         other => panic!("{other:?}"),

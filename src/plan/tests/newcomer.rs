@@ -1,10 +1,11 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
-use super::super::{Mistakes, Request, load};
+use super::super::{Mistakes, load};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
+use crate::spec::RunRequest;
 
 #[track_caller]
-fn only(mistakes: Result<super::Plan, Mistakes>) -> (String, String) {
+fn only(mistakes: Result<super::RunSpec, Mistakes>) -> (String, String) {
     let mistakes = mistakes.expect_err("refused");
     assert_eq!(mistakes.len(), 1, "{mistakes}");
     let mistake = mistakes.iter().next().expect("one");
@@ -76,7 +77,7 @@ fn what_stands_in_the_place_of_the_other_gets_one_sentence() {
     let (message, _) = only(load_texts(TARGET, TARGET, &[], None));
     assert!(message.contains("w.yaml` is a target, not a workload"), "{message}");
     let request =
-        Request { workload: "store".into(), target: "register".into(), ..Request::default() };
+        RunRequest { workload: "store".into(), target: "register".into(), ..RunRequest::default() };
     let (message, accepted) = only(load(&request, &registry(&[("store", TARGET)])));
     assert!(message.ends_with("`register` is a workload and `store` is a target"), "{message}");
     assert_eq!(accepted, "use `register --target store`");
@@ -84,18 +85,19 @@ fn what_stands_in_the_place_of_the_other_gets_one_sentence() {
 
 #[test]
 fn an_unsupported_built_in_workload_leads_to_a_supported_one() {
-    let request = Request {
+    let request = RunRequest {
         workload: "register".into(),
         target: "store".into(),
         set: vec!["mode=single".into()],
-        ..Request::default()
+        ..RunRequest::default()
     };
     let targets = [("store", TARGET)];
     let (message, accepted) = only(load(&request, &registry(&targets)));
     assert!(message.starts_with("cannot run `register`: "), "{message}");
     assert_eq!(message.matches("`isolate`").count(), 1, "{message}");
     assert_eq!(accepted, "use the workload `single`, which this target supports");
-    load(&Request { workload: "single".into(), ..request }, &registry(&targets)).expect("it fits");
+    load(&RunRequest { workload: "single".into(), ..request }, &registry(&targets))
+        .expect("it fits");
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use super::{TARGET, good, load_texts, registry, with};
 use crate::faults::run::Commands;
-use crate::plan::Configuration;
-use crate::plan::{Plan, load_needs, stored, written};
+use crate::plan::{load_needs, stored, written};
+use crate::spec::{Configuration, RunSpec};
 
 const SETTINGS: &str = "settings:
   version: [\"2.9\", \"2.10\"]
@@ -26,7 +26,7 @@ fn workload(phases: &[&str]) -> String {
 }
 
 /// Also checks that `plan.yaml` and a workload file written from the plan give the same faults.
-fn plan(phases: &[&str]) -> Plan {
+fn plan(phases: &[&str]) -> RunSpec {
     let plan = good(&workload(phases), &target(), &[], None);
     assert_eq!(stored::parse("plan", &stored::to_yaml(&plan).unwrap()).unwrap(), plan);
     let again = good(&written(&plan.workload, "t.yaml", &[], ""), &target(), &[], None);

@@ -1,7 +1,8 @@
 //! Workloads that name their target, and their controls.
 
-use super::super::{Mistakes, Plan, Request, load};
+use super::super::{Mistakes, load};
 use super::{TARGET, WORKLOAD, registry};
+use crate::spec::{RunRequest, RunSpec};
 
 const OWN: &str = "\
 target: store
@@ -10,7 +11,7 @@ control: { set: { mode: quorum } }
 ";
 
 /// Loads a workload that ends with these lines.
-fn asked(own: &str, target: &str, set: &[&str], control: bool) -> Result<Plan, Mistakes> {
+fn asked(own: &str, target: &str, set: &[&str], control: bool) -> Result<RunSpec, Mistakes> {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("w.yaml");
     // One node has no partitions.
@@ -18,18 +19,18 @@ fn asked(own: &str, target: &str, set: &[&str], control: bool) -> Result<Plan, M
     let workload = workload.replace(", available]", "]");
     std::fs::write(&path, workload + own).expect("written");
     std::fs::write(folder.path().join("mine.yaml"), TARGET).expect("written");
-    let request = Request {
+    let request = RunRequest {
         workload: path.to_string_lossy().into_owned(),
         target: target.into(),
         set: set.iter().map(ToString::to_string).collect(),
         control,
-        ..Request::default()
+        ..RunRequest::default()
     };
     load(&request, &registry(&[("store", TARGET), ("other", TARGET)]))
 }
 
 #[track_caller]
-fn runs(asked: Result<Plan, Mistakes>, target: &str, read: &str, mode: &str) {
+fn runs(asked: Result<RunSpec, Mistakes>, target: &str, read: &str, mode: &str) {
     let plan = asked.unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let settings = &plan.target.settings;
     let found = (&*plan.target.name, &*settings["read"], &*settings["mode"]);

@@ -7,14 +7,12 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 use splitbrain_checkers::verdict::Kind as Verdict;
 
-use super::super::document;
-use super::super::fields::Reader;
-use super::super::recipe;
-use super::super::{
-    Able, Behaviour, Claim, Mistakes, Process, ReadyProbe, Registry, Request, Row, Source, load,
-    load_matrix,
-};
+use super::super::{Able, Behaviour, Claim, Mistakes, Registry, Row, Source, load, load_matrix};
 use super::{TARGET, WORKLOAD, built_in, good, registry, server, with};
+use crate::document;
+use crate::plan::target::recipe;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{Process, ReadyProbe, RunRequest};
 
 #[test]
 fn what_runs_beside_a_server_is_started_in_the_order_of_the_file() {
@@ -159,7 +157,7 @@ fn a_target_can_have_the_driver_and_the_requests_of_another() {
     let other = with(TARGET, "http: { read: { method: GET } }\n", "");
     let other = with(&other, "driver: http", "driver: store");
     let request =
-        Request { workload: "register".into(), target: "other".into(), ..Request::default() };
+        RunRequest { workload: "register".into(), target: "other".into(), ..RunRequest::default() };
     let plan = load(&request, &registry(&[("store", TARGET), ("other", &other)]));
     let target = plan.unwrap_or_else(|mistakes| panic!("{mistakes}")).target;
     assert_eq!((target.name.as_str(), target.driver.as_str()), ("other", "http"));
@@ -176,8 +174,11 @@ fn rqlite_gets_the_heartbeat_flag_of_its_version() {
         },
         ..registry(&targets)
     };
-    let request =
-        Request { workload: "register".into(), target: "rqlite".into(), ..Request::default() };
+    let request = RunRequest {
+        workload: "register".into(),
+        target: "rqlite".into(),
+        ..RunRequest::default()
+    };
     let target = load(&request, &registry).unwrap_or_else(|errors| panic!("{errors}")).target;
     let folder = tempfile::tempdir().expect("a folder");
     for (version, flag) in [

@@ -1,7 +1,8 @@
 //! `type: sql`.
 
-use super::super::{Check, Phase, Plan, stored, written};
+use super::super::{stored, written};
 use super::{TARGET, WORKLOAD, good, load_texts, with};
+use crate::spec::{Check, PhaseSpec, RunSpec};
 use crate::workload::sql::Script;
 use crate::workload::sql::script::{Generator, Text};
 
@@ -33,7 +34,7 @@ pub fn target() -> String {
     with(&with(TARGET, "driver: http", "driver: postgres"), "http: { read: { method: GET } }", "")
 }
 
-fn script(plan: &Plan) -> Script {
+fn script(plan: &RunSpec) -> Script {
     plan.target.extras().sql.unwrap()
 }
 
@@ -50,7 +51,10 @@ fn errors(workload: &str, target: &str) -> Vec<(usize, String, String)> {
 fn the_plan_has_the_script_with_its_lines_and_a_final_check() {
     let plan = good(SHOP, &target(), &[], None);
     assert_eq!(plan.workload.checks, [Check::Model("invariants")]);
-    assert!(matches!(plan.workload.phases[..], [Phase::Healthy { .. }, Phase::Settle { .. }]));
+    assert!(matches!(
+        plan.workload.phases[..],
+        [PhaseSpec::Healthy { .. }, PhaseSpec::Settle { .. }]
+    ));
     let script = script(&plan);
     let line = |text: &Text, word: &str| text.line_at(text.text.find(word).unwrap()).0;
     let (setup, select) = (&script.setup[0], &script.transactions[0].steps[0].sql);

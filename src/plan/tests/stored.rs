@@ -7,23 +7,24 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition;
 
-use super::super::{Partition, Phase, Plan, as_recorded, stored};
+use super::super::{as_recorded, stored};
 use super::{TARGET, WORKLOAD, good, with};
+use crate::spec::{Partition, PhaseSpec, RunSpec};
 
 const REFERENCE: [&str; 2] =
     [include_str!("stored/reference/plan.yaml"), include_str!("stored/reference/partitions.jsonl")];
 const ETCD: [&str; 2] =
     [include_str!("stored/etcd/plan.yaml"), include_str!("stored/etcd/partitions.jsonl")];
 
-fn read([plan, partitions]: [&str; 2]) -> (Plan, Vec<partition::Partition>) {
+fn read([plan, partitions]: [&str; 2]) -> (RunSpec, Vec<partition::Partition>) {
     let plan = stored::parse("plan.yaml", plan).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let cuts = partitions.lines().map(|line| serde_json::from_str(line).expect("a partition"));
     (plan, cuts.collect())
 }
 
 /// What each phase that cuts has drawn, with its lengths.
-fn cuts(plan: &Plan) -> Vec<(Vec<Vec<Name>>, Duration, Duration)> {
-    let cut = |phase: &Phase| {
+fn cuts(plan: &RunSpec) -> Vec<(Vec<Vec<Name>>, Duration, Duration)> {
+    let cut = |phase: &PhaseSpec| {
         let drawn = phase.faults().into_iter().map(|fault| fault.drawn).collect();
         (drawn, phase.length(), phase.longest())
     };
@@ -62,7 +63,7 @@ fn a_recorded_cut_is_repeated_whatever_was_drawn() {
         let workload = with(WORKLOAD, "{ isolate: one }", partition);
         for seed in 0..5 {
             let mut plan = good(&workload, &target, &[], None);
-            let Phase::Faults { drawn: planned, .. } = &mut plan.workload.phases[1] else {
+            let PhaseSpec::Faults { drawn: planned, .. } = &mut plan.workload.phases[1] else {
                 panic!("a cut")
             };
             planned.clear();

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use super::super::{Check, Phase, Plan, Request, cap_phases, load, stored, written};
+use super::super::{load, stored, written};
 use super::{TARGET, good, load_texts, registry, with};
 use crate::faults::{At, Call, Trigger, TriggerEvent};
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, cap_phases};
 
 const ISOLATE: &str = "{ partition: { isolate: one }, for: 20s }";
 const KILL: &str = "{ kill: one, for: 3s }";
@@ -15,7 +16,7 @@ fn workload(phases: &str) -> String {
 
 /// Plans the phases, and checks that `plan.yaml` and a written workload give the same faults.
 #[track_caller]
-fn plan(phases: &str) -> Plan {
+fn plan(phases: &str) -> RunSpec {
     let plan = good(&workload(phases), TARGET, &[], None);
     assert_eq!(stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()), Ok(plan.clone()));
     let again = good(&written(&plan.workload, "t.yaml", &[], ""), TARGET, &[], None);
@@ -209,7 +210,7 @@ fn only_a_partition_with_a_cap_result_is_extended() {
     let short = with(ISOLATE, "20s", "5s");
     let workload = workload(&format!("{short}, {KILL}, {short}")) + "check: [available]";
     let phases = good(&workload, TARGET, &[], None).workload.phases;
-    let is_extended = |phase: &Phase| phase.longest() > phase.length();
+    let is_extended = |phase: &PhaseSpec| phase.longest() > phase.length();
     assert_eq!(
         phases.iter().map(is_extended).collect::<Vec<_>>(),
         [false, true, false, false, false]
@@ -224,7 +225,8 @@ fn the_command_line_takes_timing_and_bare_partitions() {
         ("{ partition: { isolate: n1 }, from: 1s, for: 2s }", "isolate n1 after 1s for 2s", false),
     ] {
         let (workload, target) = ("register".into(), "store".into());
-        let request = Request { workload, target, fault: vec![fault.into()], ..Request::default() };
+        let request =
+            RunRequest { workload, target, fault: vec![fault.into()], ..RunRequest::default() };
         let workload = load(&request, &registry(&[("store", TARGET)])).unwrap().workload;
         assert_eq!(workload.phases[1].faults_in_words(), words);
         assert_eq!(workload.checks.contains(&Check::Available), is_judged);

@@ -3,8 +3,9 @@
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::{Request, WORKLOADS, is_listed, load};
+use super::super::{WORKLOADS, is_listed, load};
 use super::{TARGET, WORKLOAD, load_texts, registry, with};
+use crate::spec::RunRequest;
 
 const ROUNDS: usize = 300;
 
@@ -66,10 +67,10 @@ fn an_empty_file_and_one_without_a_map_are_refused() {
 
 #[test]
 fn a_missing_file_is_named_with_what_is_near() {
-    let request = Request {
+    let request = RunRequest {
         workload: "registr".to_string(),
         target: "no/such/etdc.yaml".to_string(),
-        ..Request::default()
+        ..RunRequest::default()
     };
     let targets = [("etcd", TARGET), ("redis", TARGET)];
     let mistakes = load(&request, &registry(&targets)).expect_err("both are missing");
@@ -102,10 +103,10 @@ fn a_missing_file_is_named_with_what_is_near() {
 #[test]
 fn one_rendered_mistake_of_a_built_in_target() {
     let target = with(TARGET, "ok, within: 30s", "it_is_up, within: soon");
-    let request = Request {
+    let request = RunRequest {
         workload: "register".to_string(),
         target: "store".to_string(),
-        ..Request::default()
+        ..RunRequest::default()
     };
     let mistakes = load(&request, &registry(&[("store", &target)])).expect_err("no duration");
     let expected = "  \

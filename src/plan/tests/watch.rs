@@ -1,7 +1,7 @@
 //! `type: watch`.
 
-use super::super::{Check, Phase};
 use super::{TARGET, good, load_texts, with};
+use crate::spec::{Check, PhaseSpec};
 
 const WORKLOAD: &str = "type: watch\nphases: [{ healthy: 1s }]\n";
 
@@ -13,7 +13,7 @@ fn target() -> String {
 fn the_defaults_are_two_prefixes_and_a_settle_phase() {
     let workload = good(WORKLOAD, &target(), &[], None).workload;
     assert_eq!((workload.keys, workload.checks), (2, vec![Check::Model("watch")]));
-    assert!(matches!(workload.phases[..], [Phase::Healthy { .. }, Phase::Settle { .. }]));
+    assert!(matches!(workload.phases[..], [PhaseSpec::Healthy { .. }, PhaseSpec::Settle { .. }]));
 }
 
 #[test]

@@ -4,8 +4,9 @@
 mod targets;
 mod workloads;
 
-use super::super::{Mistakes, Plan};
+use super::super::Mistakes;
 use super::{TARGET, WORKLOAD, built_in, load_texts, with};
+use crate::spec::RunSpec;
 use targets::TARGETS;
 use workloads::WORKLOADS;
 
@@ -46,7 +47,7 @@ const ARGUMENTS: &[(&str, &str, &str)] = &[
 ];
 
 /// What is wrong with the answer to a case; empty if nothing is.
-fn check(result: Result<Plan, Mistakes>, file: &str, case: &Case) -> String {
+fn check(result: Result<RunSpec, Mistakes>, file: &str, case: &Case) -> String {
     let (part, replacement, line, column, message, accepted) = case;
     let Err(mistakes) = result else {
         return format!("`{part}` -> `{replacement}` is accepted\n");
@@ -68,7 +69,7 @@ fn check(result: Result<Plan, Mistakes>, file: &str, case: &Case) -> String {
 }
 
 /// Every case of a table, all failures at once.
-fn check_all(cases: &[Case], file: &str, load: impl Fn(&Case) -> Result<Plan, Mistakes>) {
+fn check_all(cases: &[Case], file: &str, load: impl Fn(&Case) -> Result<RunSpec, Mistakes>) {
     let failures: String = cases.iter().map(|case| check(load(case), file, case)).collect();
     assert!(failures.is_empty(), "{failures}");
 }

@@ -1,0 +1,80 @@
+//! Advice for a workload that the target does not support: a setting with which it does, or another
+//! built-in workload.
+
+use std::collections::BTreeMap;
+
+use crate::plan::arguments::Arguments;
+use crate::plan::registry::Registry;
+use crate::plan::rules::{self, Cluster, Problem, Subject, Unclear};
+use crate::plan::target::recipe::Recipe;
+use crate::plan::workload::{self, adapt};
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{PhaseSpec, WorkloadSpec, built_in};
+
+/// Whether the target lacks the workload's data type or one of its operations.
+pub fn is_unsupported(problem: &Problem) -> bool {
+    matches!(problem.subject, Subject::Type | Subject::Operation(_))
+}
+
+/// Names the values of single settings with which the target supports the workload's data type and
+/// operations; `None` if there are none. The driver of `recipe` must not have been asked yet.
+pub fn other_settings(
+    workload: &WorkloadSpec,
+    recipe: &Recipe,
+    settings: &BTreeMap<String, String>,
+    arguments: &Arguments,
+    registry: &Registry,
+) -> Option<String> {
+    let supports = |name: &str, value: &str| {
+        let (mut recipe, mut settings) = (recipe.clone(), settings.clone());
+        settings.insert(name.to_string(), value.to_string());
+        let errors = Reader::new(&arguments.source);
+        recipe.refuse_combinations(&errors, arguments, &settings);
+        recipe.ask_driver(&errors, registry, &settings);
+        let problems =
+            rules::problems(workload, Unclear::default(), &recipe.cluster("", &settings));
+        errors.into_mistakes().is_empty() && !problems.iter().any(is_unsupported)
+    };
+    let option = |(name, values): (&String, &Vec<String>)| {
+        let values = values.iter().map(String::as_str).filter(|value| supports(name, value));
+        let values: Vec<&str> = values.collect();
+        (!values.is_empty()).then(|| format!("`--set {name}={}`", values.join("|")))
+    };
+    let options: Vec<String> = recipe.settings.iter().filter_map(option).collect();
+    (!options.is_empty()).then(|| format!("use {}, which supports it", options.join(" or ")))
+}
+
+/// Names the most similar built-in workload that the target supports; `None` if it supports none.
+pub fn other_workload(asked: &WorkloadSpec, cluster: &Cluster) -> Option<String> {
+    let names = built_in::for_any_target().map(|(name, _)| *name);
+    let supported = names.filter(|name| built_in::is_listed(name)).filter_map(|name| {
+        let mut draft = workload::read_built_in(name, 0)?;
+        adapt::to_target(&mut draft, cluster, true);
+        let workload = draft.workload;
+        rules::problems(&workload, Unclear::default(), cluster).is_empty().then_some(workload)
+    });
+    // Of equally similar ones the first.
+    let best = supported.min_by_key(|other| std::cmp::Reverse(similarity(asked, other)))?;
+    Some(format!("use the workload `{}`, which this target supports", best.name))
+}
+
+/// One message for all problems of a built-in workload, whose text the user cannot edit.
+pub fn summary(workload: &WorkloadSpec, problems: &[Problem]) -> String {
+    let mut reasons: Vec<&str> = Vec::new();
+    for problem in problems {
+        if !reasons.contains(&&*problem.message) {
+            reasons.push(&problem.message);
+        }
+    }
+    format!("cannot run `{}`: {}", workload.name, reasons.join("; "))
+}
+
+/// Whether two workloads have the same data type, and how many operations and partitions they share.
+fn similarity(one: &WorkloadSpec, other: &WorkloadSpec) -> (bool, usize) {
+    let operations =
+        one.operations.keys().filter(|function| other.operations.contains_key(function));
+    let partitions = one.phases.iter().map(PhaseSpec::shapes).filter(|partitions| {
+        !partitions.is_empty() && other.phases.iter().any(|phase| phase.shapes() == *partitions)
+    });
+    (one.data_type == other.data_type, operations.count() + partitions.count())
+}

@@ -1,0 +1,165 @@
+//! Finds a workload or target by its built-in name or its path.
+
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::kinds::Kind;
+use crate::document::encoding::{Unreadable, decode};
+use crate::document::mistakes::Mistake;
+use crate::document::source::{Place, Source};
+use crate::plan::registry::Registry;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::built_in::is_listed;
+use crate::support::names::nearest;
+
+/// A workload or target that was found.
+pub struct Found {
+    pub name: String,
+    /// What it is; `None`: a file, whose fields have to say.
+    pub kind: Option<Kind>,
+    /// Where the file is; `None` if it is built in.
+    pub folder: Option<PathBuf>,
+    pub source: Arc<Source>,
+}
+
+/// Finds what is built in under that name, else reads the file of that path, else finds what of the
+/// other kind is built in. A mistake goes to the reader of the command line.
+pub fn find(
+    line: &Reader,
+    bytes: &Range<usize>,
+    written: &str,
+    kind: Kind,
+    registry: &Registry,
+) -> Option<Found> {
+    let built_in = |kind: Kind| {
+        let (name, text) = kind.built_in(registry).iter().find(|(name, _)| *name == written)?;
+        let source = Source::new(format!("built-in {} {name}", kind.as_str()), *text);
+        let name = name.rsplit('/').next().unwrap_or(name);
+        Some(Found { name: name.to_string(), kind: Some(kind), folder: None, source })
+    };
+    if let Some(found) = built_in(kind) {
+        return Some(found);
+    }
+    let path = Path::new(written);
+    match std::fs::read(path) {
+        Ok(bytes) => {
+            let text = decode(&bytes).map_err(|error| line.note(not_utf8(written, error))).ok()?;
+            let folder = std::path::absolute(path).ok();
+            let folder = folder.and_then(|path| path.parent().map(Path::to_path_buf));
+            let source = Source::new(written, text);
+            Some(Found { name: name_of(path), kind: None, folder, source })
+        }
+        Err(error) => built_in(kind.other()).or_else(|| {
+            let what = kind.as_str();
+            let message = match error.kind() {
+                std::io::ErrorKind::NotFound => {
+                    format!("`{written}` is neither a built-in {what} nor a file")
+                }
+                _ => format!("cannot read the {what} `{written}`: {error}"),
+            };
+            let names = kind.built_in(registry).iter().map(|(name, _)| *name);
+            let names: Vec<&str> = names.filter(|name| is_listed(name)).collect();
+            line.refuse(bytes, message, accepted(path, what, &names));
+            None
+        }),
+    }
+}
+
+/// A file in the code page of some computer.
+fn not_utf8(written: &str, Unreadable { text, start }: Unreadable) -> Mistake {
+    let source = Source::new(written, text);
+    let end = start + char::REPLACEMENT_CHARACTER.len_utf8();
+    Mistake {
+        place: Place::new(&source, start..end),
+        message: "the file is not valid UTF-8".into(),
+        accepted: "save it as UTF-8, or convert it with `iconv -f WINDOWS-1252 -t UTF-8`".into(),
+    }
+}
+
+/// The file name without its ending; of a `cluster.yaml` the folder that it is in.
+fn name_of(path: &Path) -> String {
+    let stem = |path: &Path| path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
+    let folder = || {
+        let path = std::path::absolute(path).ok()?;
+        Some(path.parent()?.file_name()?.to_string_lossy().into_owned())
+    };
+    match stem(path) {
+        Some(stem) if stem == "cluster" => folder().unwrap_or(stem),
+        Some(stem) => stem,
+        None => path.to_string_lossy().into_owned(),
+    }
+}
+
+/// Names and files near to what was written, then all built-in names.
+fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
+    let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
+    let mut similar: Vec<String> = Vec::new();
+    if let Some(stem) = &stem {
+        similar.extend(nearest(stem, built_in.iter().copied()).map(str::to_string));
+    }
+    similar.extend(similar_file(path).map(|path| path.display().to_string()));
+    let mut text = match similar.is_empty() {
+        true => "the path of a YAML file".to_string(),
+        false => {
+            format!("did you mean `{}`? Expected the path of a YAML file", similar.join("` or `"))
+        }
+    };
+    if !built_in.is_empty() {
+        text += &format!(", or a built-in {kind}: {}", built_in.join(", "));
+    }
+    text
+}
+
+/// The YAML file in the same folder whose name is nearest.
+fn similar_file(path: &Path) -> Option<PathBuf> {
+    let wanted = path.file_name()?.to_string_lossy().into_owned();
+    let folder = match path.parent() {
+        Some(parent) if parent != Path::new("") => parent,
+        _ => Path::new("."),
+    };
+    let mut files: Vec<String> = std::fs::read_dir(folder)
+        .ok()?
+        .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+        .filter(|name| name.ends_with(".yaml") || name.ends_with(".yml"))
+        .collect();
+    files.sort();
+    let name = nearest(&wanted, files.iter().map(String::as_str))?;
+    Some(path.with_file_name(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::tests::registry;
+
+    #[test]
+    fn a_file_that_is_not_utf8_is_refused_where_it_begins_not_to_be() {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(file.path(), b"keys: 1\n# gr\xf6\xdfe\n").expect("written");
+        let line = Reader::new(&Source::new("command line", ""));
+        let written = file.path().display().to_string();
+        assert!(find(&line, &(0..0), &written, Kind::Workload, &registry(&[])).is_none());
+        let [mistake] = &line.into_mistakes()[..] else { panic!("one mistake") };
+        assert_eq!(mistake.place.source.name, written);
+        assert_eq!((mistake.place.line(), mistake.place.column()), (2, 5));
+    }
+
+    #[test]
+    fn names_of_files() {
+        assert_eq!(name_of(Path::new("workloads/register.yaml")), "register");
+        assert_eq!(name_of(Path::new("targets/etcd/cluster.yaml")), "etcd");
+    }
+
+    #[test]
+    fn a_similar_file_of_the_same_folder_is_named() {
+        let folder = tempfile::tempdir().expect("a folder");
+        std::fs::write(folder.path().join("register.yaml"), "").expect("written");
+        let written = folder.path().join("registr.yaml");
+        assert_eq!(similar_file(&written), Some(folder.path().join("register.yaml")));
+        let text = accepted(&written, "workload", &["register", "single"]);
+        assert!(text.starts_with("did you mean `register` or `"), "{text}");
+        assert!(text.ends_with("a built-in workload: register, single"), "{text}");
+        assert_eq!(similar_file(&folder.path().join("zookeeper.yaml")), None);
+    }
+}

@@ -1,0 +1,190 @@
+//! What `hunt` may vary in a workload without a schedule, and which schedules the target accepts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use super::{Loaded, Purpose, load_for};
+use crate::document::mistakes::Mistakes;
+use crate::document::source::Source;
+use crate::document::{self, Kind, Node};
+use crate::faults::FaultSpec;
+use crate::plan::registry::Registry;
+use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
+use crate::plan::target::recipe::Condition;
+use crate::plan::target::resolve::holds;
+use crate::plan::workload::{self, Draft, adapt, data, phases};
+use crate::plan::yaml::fields::Reader;
+use crate::spec::built_in::{AUDIT_PREFIX, WORKLOADS};
+use crate::spec::data::Data;
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use crate::workload::DataType;
+
+/// The default workload of `hunt`.
+const DEFAULT: &str = "hunt";
+/// Every drawn schedule lies between these phases.
+const FRAME: &str = "phases: [{ healthy: 1500ms }, { settle: 30s }]";
+
+/// A workload and a target, with everything that a search for failing schedules needs to know.
+#[derive(Debug, Clone)]
+pub(crate) struct SearchSpace {
+    /// Its phases are the first and the last of every schedule. Its target has the programs of all
+    /// admin operations and membership changes among its needs.
+    pub plan: RunSpec,
+    pub fixed: Fixed,
+    /// The recipe's stress settings that neither the command line nor the workload sets.
+    pub stress: Condition,
+    /// The faults that the recipe excludes with the chosen settings, each with its reason.
+    pub excluded: BTreeMap<String, String>,
+    cluster: Cluster,
+    max_value_size: Option<usize>,
+}
+
+/// The fields that the user's workload sets, and that must therefore not vary.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Fixed {
+    pub operations: bool,
+    pub keys: bool,
+    pub writes_per_key: bool,
+    pub clients: bool,
+    pub rate: bool,
+}
+
+/// What to hunt with.
+pub(crate) enum HuntInput {
+    /// The workload has its own schedule.
+    Scheduled(Box<RunSpec>),
+    Open(Box<SearchSpace>),
+}
+
+impl HuntInput {
+    pub fn plan(&self) -> &RunSpec {
+        match self {
+            HuntInput::Scheduled(plan) => plan,
+            HuntInput::Open(space) => &space.plan,
+        }
+    }
+}
+
+/// Like [`load`](super::load()), but a workload file may omit `phases`. The phases of the default
+/// workload, and of the built-in ones that are named after a data type, are ignored.
+pub(crate) fn load_for_hunt(
+    request: &RunRequest,
+    registry: &Registry,
+) -> Result<HuntInput, Mistakes> {
+    let Loaded { mut plan, cluster, recipe, written } = load_for(request, registry, Purpose::Hunt)?;
+    let Some(written) = written else { return Ok(HuntInput::Scheduled(Box::new(plan))) };
+    let workload = &mut plan.workload;
+    if !written.contains(&Subject::Checks) {
+        workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
+        workload.checks.extend(workload.data_type.stores_data().then_some(Check::Durable));
+    }
+    let fixed = Fixed {
+        operations: written.contains(&Subject::Operations),
+        keys: written.contains(&Subject::Keys),
+        writes_per_key: written.contains(&Subject::WritesPerKey),
+        clients: written.contains(&Subject::Clients),
+        rate: written.contains(&Subject::Rate),
+    };
+    let mut stress = recipe.hunt.stress.clone();
+    for (name, _) in plan.request.set.iter().filter_map(|setting| setting.split_once('=')) {
+        stress.remove(name.trim());
+    }
+    let mut excluded = BTreeMap::new();
+    for entry in recipe.hunt.exclude.iter().filter(|it| holds(&it.setting, &plan.target.settings)) {
+        for fault in &entry.faults {
+            excluded.entry(fault.clone()).or_insert_with(|| entry.because.clone());
+        }
+    }
+    let max_value_size = recipe.max_value_size(&plan.target);
+    let space = SearchSpace { plan, fixed, stress, excluded, cluster, max_value_size };
+    Ok(HuntInput::Open(Box::new(space)))
+}
+
+/// Whether the hunt draws the schedule of this workload. `built_in` is its name if it is built in.
+pub(crate) fn is_open(root: &Node, built_in: Option<&str>) -> bool {
+    match built_in {
+        Some(name) => name == DEFAULT || DataType::find(name).is_some(),
+        None => matches!(root.kind, Kind::Map(_)) && root.entry("phases").is_none(),
+    }
+}
+
+/// Reads an [open](is_open) workload, with [`FRAME`] as its phases.
+pub(crate) fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
+    let mut frame = document::parse(&Source::new("frame", FRAME)).expect("it is YAML");
+    frame.place_at(&(0..0));
+    let mut root = root.clone();
+    if let (Kind::Map(entries), Kind::Map(phases)) = (&mut root.kind, frame.kind) {
+        entries.retain(|entry| entry.key != "phases");
+        entries.extend(phases);
+    }
+    let mut draft = workload::read(reader, &root, name, seed);
+    // The rules about phases apply to each drawn schedule instead.
+    draft.unclear.phases = true;
+    draft
+}
+
+/// The parts of an open workload that its author chose. A built-in workload has none.
+pub(crate) fn written(draft: &Draft, is_built_in: bool) -> BTreeSet<Subject> {
+    draft.places.keys().filter(|_| !is_built_in).cloned().collect()
+}
+
+/// One fault in the syntax of a workload, such as `kill: primary`.
+pub(crate) fn parse_fault(text: &str) -> Option<FaultSpec> {
+    let source = Source::new("fault", format!("{{ {text} }}"));
+    let reader = Reader::new(&source);
+    let read = phases::fault(&reader, &document::parse(&source).ok()?, &mut Draft::new("", 0))?;
+    reader.into_mistakes().is_empty().then_some(read.spec)
+}
+
+/// The fault phases of all schedules of `audit`, in their order.
+pub(crate) static AUDIT_PHASES: LazyLock<Vec<PhaseSpec>> = LazyLock::new(|| {
+    let names = WORKLOADS.iter().map(|(name, _)| name).filter(|it| it.starts_with(AUDIT_PREFIX));
+    let drafts = names.filter_map(|name| workload::read_built_in(name, 0));
+    drafts.flat_map(|draft| draft.workload.phases).filter(PhaseSpec::is_fault).collect()
+});
+
+impl SearchSpace {
+    pub fn admin_operations(&self) -> Vec<&str> {
+        self.cluster.admin.keys().map(String::as_str).collect()
+    }
+
+    pub fn failover_allowance(&self) -> Duration {
+        self.plan.target.failover_allowance
+    }
+
+    /// The workload with these phases inside its frame. On a target without a known leader, the node
+    /// at position `leader` plays that role.
+    pub fn with_phases(&self, phases: &[PhaseSpec], leader: usize) -> WorkloadSpec {
+        let mut workload = self.plan.workload.clone();
+        workload.phases.splice(1..1, phases.iter().cloned());
+        admin::fill_in_nodes(&mut workload, &self.cluster);
+        if self.cluster.no_primary {
+            let nodes = self.plan.target.node_names();
+            let leader = &nodes[leader % nodes.len()];
+            workload.phases.iter_mut().for_each(|it| adapt::without_leader(it, leader, &nodes));
+        }
+        workload
+    }
+
+    /// Why the target does not accept these fault phases, if it does not.
+    pub fn fault_rejection(&self, phases: &[PhaseSpec]) -> Option<String> {
+        let workload = self.with_phases(phases, 0);
+        let problems = rules::problems(&workload, Unclear::default(), &self.cluster).into_iter();
+        problems.filter(|it| it.subject.fault().is_some()).map(|it| it.message).next()
+    }
+
+    /// Why a complete workload cannot run, if it cannot.
+    pub fn rejection(&self, workload: &WorkloadSpec) -> Option<String> {
+        let problems = rules::problems(workload, Unclear::default(), &self.cluster);
+        problems.into_iter().map(|problem| problem.message).next()
+    }
+
+    /// Whether the data type and the target support this value size and preload.
+    pub fn supports(&self, data: Data) -> bool {
+        let reader = Reader::new(&Source::new("data", ""));
+        let RunSpec { workload, target, .. } = &self.plan;
+        data::DataFields::of(data).check(&reader, workload, target, self.max_value_size);
+        reader.into_mistakes().is_empty()
+    }
+}

@@ -1,0 +1,135 @@
+//! `plan.yaml`: a plan as a file, to run the same again.
+
+use std::path::Path;
+
+use crate::document;
+use crate::document::mistakes::{Mistake, Mistakes};
+use crate::document::source::{Place, Source};
+use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
+use crate::plan::workload::draw;
+use crate::spec::{PhaseSpec, RunSpec};
+use crate::workload::sql::SQL;
+
+/// The content of `plan.yaml`. [`parse`] reads back an equal plan.
+pub fn to_yaml(plan: &RunSpec) -> Result<String, serde_yaml::ser::Error> {
+    serde_yaml::to_string(plan)
+}
+
+/// Reads a `plan.yaml`. Someone may have edited it, so the rules are checked again.
+pub fn read(path: &Path) -> Result<RunSpec, Mistakes> {
+    let name = path.display().to_string();
+    match std::fs::read_to_string(path) {
+        Ok(text) => parse(&name, &text),
+        Err(error) => {
+            let source = Source::new("command line", format!("--plan {name}"));
+            Err(Mistakes::from(Mistake {
+                place: Place::new(&source, 7..7 + name.len()),
+                message: format!("cannot read the plan `{name}`: {error}"),
+                accepted: "the `plan.yaml` in the directory of a recorded run".into(),
+            }))
+        }
+    }
+}
+
+/// Reads a plan from the text of a file of that name.
+pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
+    let source = Source::new(name, text);
+    let tree = document::parse(&source).map_err(|mistake| Mistakes::from(*mistake))?;
+    let mut plan: RunSpec = serde_yaml::from_str(text).map_err(|error| {
+        let mut mistake = document::does_not_parse(&source, &error);
+        mistake.message = mistake.message.replacen("invalid YAML", "invalid plan", 1);
+        mistake.accepted =
+            "a `plan.yaml` written by this or an earlier version of splitbrain".into();
+        Mistakes::from(mistake)
+    })?;
+    let target = &plan.target;
+    let nodes = target.node_names();
+    let cluster = Cluster {
+        description: target.name.clone(),
+        nodes: Some(nodes.clone()),
+        operations: Some(target.operations.clone()),
+        types: target.types.clone(),
+        // Whether cuts are long enough was asked when the plan was made; old runs have to be read.
+        failover_allowance: None,
+        no_primary: false,
+        forgets: false,
+        may_keep_data: false,
+        members: true,
+        admin: admin::declared_in(target),
+        names: true,
+        attached: target.is_attached(),
+        remote: target.is_remote(),
+        has_command: plan.command().is_some(),
+    };
+    let mistake = |steps: &[String], message: String, accepted: String| Mistake {
+        place: Place::new(&source, tree.find(steps)),
+        message,
+        accepted,
+    };
+    let is_sql = *plan.workload.data_type == SQL;
+    let error = match target.try_extras() {
+        Ok(extras) => (is_sql != extras.sql.is_some_and(|script| script.is_complete()))
+            .then(|| "`type: sql` requires a transaction and an invariant".to_string()),
+        Err(error) => Some(error.to_string()),
+    };
+    if let Some(error) = error {
+        return Err(Mistakes::from(mistake(
+            &["target", "driver_config"].map(str::to_string),
+            format!("invalid plan: {error}"),
+            "a `plan.yaml` written by this or an earlier version of splitbrain".into(),
+        )));
+    }
+    let mistakes: Vec<Mistake> = rules::problems(&plan.workload, Unclear::default(), &cluster)
+        .into_iter()
+        .map(|it| mistake(&path(&it.subject, &plan.workload.phases), it.message, it.accepted))
+        .collect();
+    if !mistakes.is_empty() {
+        return Err(Mistakes::new(mistakes));
+    }
+    // A plan of splitbrain 0.1 may have nothing drawn.
+    draw::draw(&mut plan.workload.phases, &nodes, plan.seed);
+    match draw::misdrawn(&plan.workload.phases, &nodes) {
+        None => Ok(plan),
+        Some((phase, count)) => {
+            let steps = ["workload", "phases", &phase.to_string(), "faults", "drawn"];
+            Err(Mistakes::from(mistake(
+                &steps.map(str::to_string),
+                "`drawn` does not match the faults of this phase".into(),
+                format!("use {count} distinct nodes of the cluster, or remove `drawn`"),
+            )))
+        }
+    }
+}
+
+/// Where a part of the workload stands in a `plan.yaml`.
+fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
+    let steps = match subject {
+        Subject::Type => vec!["data_type".to_string()],
+        Subject::Operations => vec!["operations".to_string()],
+        Subject::Operation(function) => vec!["operations".to_string(), function.to_string()],
+        Subject::Keys => vec!["keys".to_string()],
+        Subject::WritesPerKey => vec!["writes_per_key".to_string()],
+        Subject::Hold => vec!["hold".to_string()],
+        Subject::Clients => vec!["clients".to_string()],
+        Subject::Rate => vec!["rate".to_string()],
+        Subject::Timeout => vec!["timeout".to_string()],
+        Subject::Phases => vec!["phases".to_string()],
+        Subject::Phase(number) => vec!["phases".to_string(), number.to_string()],
+        Subject::Fault(phase, number)
+        | Subject::Node(phase, number, _)
+        | Subject::Option(phase, number, _) => {
+            let (list, number) = match &phases[*phase] {
+                PhaseSpec::Faults { partitions, .. } if *number >= partitions.len() => {
+                    ("nodes", number - partitions.len())
+                }
+                _ => ("partitions", *number),
+            };
+            ["phases", &phase.to_string(), "faults", list, &number.to_string()]
+                .map(str::to_string)
+                .to_vec()
+        }
+        Subject::Checks | Subject::Check(_) => vec!["checks".to_string()],
+        Subject::Expectation(number) => vec!["expect".to_string(), number.to_string()],
+    };
+    [vec!["workload".to_string()], steps].concat()
+}

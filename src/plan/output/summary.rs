@@ -1,0 +1,342 @@
+//! The output of `splitbrain plan`. Firewall rules are shown verbatim and never wrapped.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::faults::FaultSpec;
+use crate::plan::workload::running_time;
+use crate::spec::expect::Expectation;
+use crate::spec::{
+    Clients, NodeSpec, PhaseSpec, ReadyProbe, RunSpec, Server, Site, SshHost, TargetSpec,
+    WorkloadSpec,
+};
+use crate::support::duration::format as time;
+use crate::support::screen::wrap_beside;
+use crate::support::text;
+use crate::workload::sql::{SQL, Script};
+use crate::workload::watch::{Role, WATCH};
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
+
+/// Column of values beside a label.
+const INDENT: usize = 14;
+/// Column of what happens in a phase.
+const PHASE_INDENT: usize = 22;
+/// Column of the rules: far enough to the left for them to fit.
+const RULES_INDENT: usize = 8;
+
+/// Lines of at most that many columns.
+struct Page {
+    text: String,
+    columns: usize,
+}
+
+impl Page {
+    /// An empty line.
+    fn gap(&mut self) {
+        self.text.push('\n');
+    }
+
+    /// One line as it is, without blanks at its end.
+    fn put(&mut self, line: &str) {
+        self.text += line.trim_end();
+        self.text.push('\n');
+    }
+
+    /// A head and words after it; lines that follow are indented.
+    fn wrapped(&mut self, head: &str, indent: usize, words: &str) {
+        wrap_beside(head, indent, words, self.columns).iter().for_each(|line| self.put(line));
+    }
+}
+
+/// The whole text in lines of at most `columns`. `rules` gives the text of the rules of a phase that
+/// cuts links; what it returns is printed below the phase as it is.
+pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> String) -> String {
+    let mut page = Page { text: String::new(), columns };
+    let (workload, target) = (&plan.workload, &plan.target);
+    line(&mut page, "workload", &workload.name);
+    line(&mut page, "target", &format!("{} (driver {})", target.name, target.driver));
+    for (name, value) in &target.settings {
+        line(&mut page, "", &format!("--set {name}={value}"));
+    }
+    line(&mut page, "seed", &plan.seed.to_string());
+    page.gap();
+    phases(&mut page, workload, rules);
+    page.gap();
+    if let Some(command) = plan.command() {
+        line(&mut page, "command", &text::plain(&command.to_string()));
+        line(&mut page, "time limit", &command.time_limit());
+    }
+    match workload.clients {
+        0 => line(&mut page, "clients", "none"),
+        _ => clients(&mut page, workload, target),
+    }
+    page.gap();
+    cluster(&mut page, target);
+    for node in &target.nodes {
+        page.gap();
+        node_lines(&mut page, node);
+    }
+    page.text
+}
+
+/// Start, length and content of every phase.
+fn phases(page: &mut Page, workload: &WorkloadSpec, rules: &dyn Fn(&PhaseSpec) -> String) {
+    let mut start = Duration::ZERO;
+    page.put(&format!("{:>8}  {:>9}  phase", "start", "length"));
+    for phase in &workload.phases {
+        let length = match phase {
+            PhaseSpec::Settle { limit } => format!("<= {}", time(*limit)),
+            _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
+            _ => time(phase.length()),
+        };
+        let mut what = match phase {
+            PhaseSpec::Healthy { .. } => "healthy".to_string(),
+            PhaseSpec::Settle { .. } if *workload.data_type == SQL => {
+                "settle: final check of every invariant".to_string()
+            }
+            PhaseSpec::Settle { .. } if *workload.data_type == WATCH => {
+                "settle: watchers catch up with the last write".to_string()
+            }
+            PhaseSpec::Settle { .. } => {
+                "settle: final reads of every key until all nodes agree".to_string()
+            }
+            PhaseSpec::Faults { .. } if phase.shapes().len() < phase.faults().len() => {
+                phase.faults_in_words()
+            }
+            PhaseSpec::Faults { .. } => {
+                let longer = match phase.longest() > phase.length() {
+                    true => format!(
+                        ", extended to at most {} if more operations are needed",
+                        time(phase.longest())
+                    ),
+                    false => String::new(),
+                };
+                format!("partition: {}{longer}", phase.faults_in_words())
+            }
+        };
+        if phase.has_fixed_roles() {
+            what += ", with the roles fixed at the start of the phase";
+        }
+        let head = format!("{:>8}  {length:>9}  ", time(start));
+        page.wrapped(&head, PHASE_INDENT, &what);
+        if phase.has_partition() {
+            for rule in rules(phase).lines() {
+                page.put(&format!("{:RULES_INDENT$}{rule}", ""));
+            }
+        }
+        start += phase.length();
+    }
+    let running = running_time(&workload.phases);
+    let phases = || workload.phases.iter().filter(|phase| !phase.is_settle());
+    let longest: Duration = phases().map(PhaseSpec::longest).sum();
+    let mut total = time(running);
+    if longest > running {
+        total += &format!(" to {}", time(longest));
+    }
+    if start > running {
+        total += &format!(", plus at most {} to settle", time(start - running));
+    }
+    page.put(&format!("{:>8}  {total}", "total"));
+}
+
+/// A phase with an `until` ends as soon as all its faults have ended.
+fn may_end_early(phase: &PhaseSpec) -> bool {
+    let faults = phase.faults();
+    let has_until = |fault: &FaultSpec| fault.timing.until.is_some();
+    faults.iter().any(has_until) && faults.iter().all(|it| has_until(it) || it.has_own_end())
+}
+
+/// Clients, rates, operations, keys and checks.
+fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
+    let nodes = target.nodes.len();
+    let all = workload.clients * nodes;
+    let number = workload.clients;
+    let where_they_are = match target.clients {
+        Clients::Beside if workload.faults().any(|it| it.names_clients(&target.node_names())) => {
+            format!("{number} per node, {all} in total, on a separate host for each node")
+        }
+        Clients::Beside => {
+            format!("{number} per node, {all} in total, partitioned together with their node")
+        }
+        Clients::Outside => {
+            format!("{number} per node, {all} in total, outside the cluster and never partitioned")
+        }
+    };
+    line(page, "clients", &where_they_are);
+    let rate = match workload.rate {
+        Some(rate) => {
+            let all = (rate * all as f64 * 1e3).round() / 1e3;
+            format!("{rate}/s per client, {all}/s in total (open loop)")
+        }
+        None => "unlimited (closed loop)".to_string(),
+    };
+    line(page, "rate", &rate);
+    let sum: u64 = workload.operations.values().map(|weight| u64::from(*weight)).sum();
+    let shares: Vec<String> = workload
+        .operations
+        .iter()
+        .map(|(function, &weight)| {
+            format!("{function} {:.0} %", 100.0 * f64::from(weight) / sum.max(1) as f64)
+        })
+        .collect();
+    line(page, "operations", &shares.join(", "));
+    let retire = match workload.writes_per_key {
+        Some(AUTO_WRITES_PER_KEY) => ", replaced around each fault".to_string(),
+        Some(writes) => format!(", replaced after {writes} writes"),
+        None => String::new(),
+    };
+    match target.extras().sql {
+        Some(script) => sql(page, &script),
+        None if *workload.data_type == WATCH => {
+            let prefixes = crate::support::text::count(workload.keys, "prefix", "prefixes");
+            let watchers = Role::ALL.len();
+            line(page, "keys", &format!("{prefixes} with {watchers} watchers each per node"));
+        }
+        None => line(page, "keys", &format!("{} active{retire}", workload.keys)),
+    }
+    let data = target.extras().data;
+    if let Some(size) = data.value_size {
+        let size = crate::support::bytes::format(size);
+        line(page, "values", &format!("padded to {size}, verified on every read"));
+    }
+    if let Some(preload) = data.preload {
+        line(page, "preload", &format!("{preload}, written before the run"));
+    }
+    if workload.hold != HOLD {
+        line(page, "hold", &format!("a lock is held for {}", time(workload.hold)));
+    }
+    line(
+        page,
+        "timeout",
+        &format!("{}, then the outcome is indeterminate", time(workload.timeout)),
+    );
+    let checks: Vec<&str> = workload.checks.iter().map(|check| check.as_str()).collect();
+    line(page, "checks", &checks.join(", "));
+    let expected: Vec<String> = workload.expect.iter().map(Expectation::to_string).collect();
+    if !expected.is_empty() {
+        line(page, "expected", &expected.join(", "));
+    }
+}
+
+fn sql(page: &mut Page, script: &Script) {
+    line(page, "setup", "in a new schema, where the server checks all SQL before the first fault");
+    let transactions =
+        script.transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
+    line(page, "transactions", &transactions.collect::<Vec<_>>().join(", "));
+    let invariants: Vec<&str> = script.invariants.iter().map(|it| &*it.name).collect();
+    line(page, "invariants", &invariants.join(", "));
+}
+
+/// What belongs to the cluster as a whole.
+fn cluster(page: &mut Page, target: &TargetSpec) {
+    let able: Vec<&str> = target.operations.iter().map(|function| function.as_str()).collect();
+    line(
+        page,
+        "cluster",
+        &format!("{} nodes, supported operations: {}", target.nodes.len(), able.join(", ")),
+    );
+    line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
+    line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
+    for need in &target.needs {
+        line(page, "needs", &format!("{}: {}", need.program, need.from));
+    }
+    for (label, command) in [("version", &target.version), ("prepare", &target.prepare)] {
+        if let Some(command) = command {
+            line(page, label, command);
+        }
+    }
+    for (operation, commands) in target.extras().admin {
+        if let Some((node, command)) = commands.first_key_value() {
+            line(page, "admin", &format!("{operation}, as run on {node}: {command}"));
+        }
+    }
+    pairs(page, "sysctl", &target.sysctl);
+}
+
+fn node_lines(page: &mut Page, node: &NodeSpec) {
+    line(page, &node.name, &node.address());
+    let runs = match &node.site {
+        Site::Sandbox(server) => return server_lines(page, server),
+        Site::Local { process: None } => {
+            "the local process that listens on this address".to_string()
+        }
+        Site::Local { process: Some(process) } => format!("local process {process}"),
+        Site::Namespace { process } => format!("in the network namespace of process {process}"),
+        Site::Docker { container, process, .. } => {
+            format!("container {container}, process {process}")
+        }
+        Site::Ssh(host) => format!("on {}", ssh_host(host)),
+    };
+    line(page, "  runs", &runs);
+}
+
+/// `admin@db1, port 2222, through bastion`.
+fn ssh_host(host: &SshHost) -> String {
+    let user = host.user.as_ref().map(|user| format!("{user}@")).unwrap_or_default();
+    let port = host.port.map(|port| format!(", port {port}")).unwrap_or_default();
+    let jump = host.jump.as_ref().map(|jump| format!(", through {jump}")).unwrap_or_default();
+    format!("{user}{}{port}{jump}", host.host)
+}
+
+fn server_lines(page: &mut Page, server: &Server) {
+    for process in &server.beside {
+        line(page, "  beside", &format!("{}: {}", process.name, process.start));
+    }
+    line(page, "  start", &server.start);
+    if server.restart {
+        line(page, "  restart", "processes that exit are restarted");
+    }
+    if !server.errors.is_empty() {
+        line(page, "  errors", &format!("log lines containing `{}`", server.errors.join("` or `")));
+    }
+    pairs(page, "  environment", &server.environment);
+    for (path, content) in &server.files {
+        let lines = content.lines().count();
+        let plural = if lines == 1 { "" } else { "s" };
+        line(page, "  file", &format!("{path}, {lines} line{plural}"));
+    }
+    let Some(ready) = &server.ready else {
+        return line(page, "  ready", "when clients get responses");
+    };
+    let probe = match &ready.probe {
+        ReadyProbe::Http(url) => format!("GET {url}"),
+        ReadyProbe::Command(command) => command.clone(),
+    };
+    let contains = match ready.contains.is_empty() {
+        true => String::new(),
+        false => format!(", response contains `{}`", ready.contains),
+    };
+    line(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
+}
+
+fn pairs(page: &mut Page, label: &str, pairs: &BTreeMap<String, String>) {
+    for (name, value) in pairs {
+        line(page, label, &format!("{name}={value}"));
+    }
+}
+
+/// A label with its value.
+fn line(page: &mut Page, label: &str, value: &str) {
+    page.wrapped(&format!("{label:<width$} ", width = INDENT - 1), INDENT, value);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn wrap(words: &str) -> Vec<String> {
+        let mut page = Page { text: String::new(), columns: 80 };
+        line(&mut page, "start", words);
+        page.text.lines().map(str::to_string).collect()
+    }
+
+    #[test]
+    fn long_values_are_wrapped_and_long_words_stay_whole() {
+        assert_eq!(wrap("a\n  b"), ["start         a b"]);
+        assert_eq!(wrap(""), ["start"]);
+        let lines = wrap(&format!("exec {} {}", "x".repeat(60), "y".repeat(100)));
+        assert_eq!(lines.len(), 2, "{lines:#?}");
+        assert_eq!(lines[0], format!("start         exec {}", "x".repeat(60)));
+        assert_eq!(lines[1], format!("{}{}", " ".repeat(14), "y".repeat(100)));
+    }
+}

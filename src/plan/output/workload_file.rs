@@ -1,0 +1,316 @@
+//! A workload as a file: what [`load`](super::load) reads back.
+
+use splitbrain_checkers::history::Name;
+
+use crate::faults::partition::BOTH_WAYS;
+use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
+use crate::plan::dealt;
+use crate::plan::workload::AUTO;
+use crate::plan::workload::timing::EVENTS;
+use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
+use crate::support::duration::format as time;
+use crate::workload::sql::SQL;
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
+
+/// The phases with the nodes that the seed drew by their names, so that they stay the same when others
+/// are left out. What waits for who leads goes on to wait.
+pub fn as_drawn(phases: &[PhaseSpec], nodes: &[Name]) -> Vec<PhaseSpec> {
+    let mut phases = phases.to_vec();
+    for phase in &mut phases {
+        phase.change_faults(|fault| {
+            let drawn = std::mem::take(&mut fault.drawn);
+            match &mut fault.target {
+                FaultTarget::Links(shape) => *shape = drawn_shape(shape, &drawn, nodes),
+                FaultTarget::Nodes(choice) if choice.needs_primary() => {}
+                FaultTarget::Nodes(choice) => *choice = Choice::Nodes(choice.pick(&drawn, None)),
+            }
+        });
+        phase.set_lengths(phase.length(), phase.length());
+    }
+    phases
+}
+
+fn drawn_shape(shape: &Partition, drawn: &[Name], nodes: &[Name]) -> Partition {
+    match (shape, drawn) {
+        (_, []) => shape.clone(),
+        (Partition::IsolateOne, [node]) => Partition::IsolateNode(node.clone()),
+        (Partition::HalvesRandom | Partition::Minority, side) => {
+            let others = nodes.iter().filter(|node| !side.contains(node)).cloned();
+            Partition::Groups(vec![side.to_vec(), others.collect()])
+        }
+        (Partition::GroupsRandom(count), order) => Partition::Groups(dealt(order, *count)),
+        _ => shape.clone(),
+    }
+}
+
+/// The text of a workload file that does the same to this target with these settings (`NAME=VALUE`); what
+/// is expected of it is left out. Each line of `about` is a comment at its top.
+pub fn written(workload: &WorkloadSpec, target: &str, set: &[String], about: &str) -> String {
+    let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
+    text += &format!("\ntarget: {}\n", in_yaml(target));
+    if !set.is_empty() {
+        let set = set.iter().filter_map(|setting| setting.split_once('='));
+        let set = set.map(|(name, value)| format!("{}: {}", in_yaml(name.trim()), in_yaml(value)));
+        text += &format!("set: {{ {} }}\n", joined(set));
+    }
+    text += &format!("\ntype: {}\n", workload.data_type.name);
+    if let Some(promise) = &workload.promise {
+        text += &format!("promise: {}\n", in_yaml(promise));
+    }
+    let weights = workload.operations.iter().map(|(name, weight)| format!("{name}: {weight}"));
+    text += &format!("operations: {{ {} }}\n", joined(weights));
+    if workload.transaction != Transaction::default() {
+        let Transaction { length: (least, most), reads_percent, appends_alone } =
+            workload.transaction;
+        let appends = if appends_alone { "alone" } else { "mixed" };
+        text += &format!(
+            "transaction: {{ length: {least}..{most}, reads: {reads_percent}%, appends: {appends} }}\n"
+        );
+    }
+    if *workload.data_type != SQL {
+        text += &format!("keys: {}\n", workload.keys);
+    }
+    match workload.writes_per_key {
+        Some(AUTO_WRITES_PER_KEY) => text += &format!("writes-per-key: {AUTO}\n"),
+        Some(writes) => text += &format!("writes-per-key: {writes}\n"),
+        None => {}
+    }
+    if workload.hold != HOLD {
+        text += &format!("hold: {}\n", time(workload.hold));
+    }
+    text += &format!("\nclients: {}\n", workload.clients);
+    if let Some(rate) = workload.rate {
+        text += &format!("rate: {rate}/s\n");
+    }
+    text += &format!("timeout: {}\n\nphases:\n", time(workload.timeout));
+    workload.phases.iter().for_each(|phase| text += &written_phase(phase));
+    // A minimised schedule may have lost the faults that a check requires.
+    let applies = |check: &&Check| match check {
+        Check::Durable => workload.is_durable_by_default(),
+        Check::Available => !cap_phases(&workload.phases).is_empty(),
+        _ => true,
+    };
+    let checks = workload.checks.iter().filter(applies).map(|check| match check {
+        check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
+        _ => check.as_str().to_string(),
+    });
+    text + &format!("\ncheck: [{}]\n", joined(checks))
+}
+
+fn written_phase(phase: &PhaseSpec) -> String {
+    let faults: Vec<String> = match phase {
+        PhaseSpec::Healthy { length } => return format!("  - healthy: {}\n", time(*length)),
+        PhaseSpec::Settle { limit } => return format!("  - settle: {}\n", time(*limit)),
+        PhaseSpec::Faults { .. } => phase.faults().iter().map(written_fault).collect(),
+    };
+    let length = time(phase.length());
+    let has_own_times = phase.faults().iter().any(|fault| !fault.timing.lasts.is_zero());
+    let roles = if phase.has_fixed_roles() { "    roles: fixed\n" } else { "" };
+    if let ([fault], false, "") = (&faults[..], has_own_times, roles) {
+        return format!("  - {{ {fault}, for: {length} }}\n");
+    }
+    let faults = faults.iter().map(|fault| format!("{{ {fault} }}"));
+    format!("  - faults: [{}]\n    for: {length}\n{roles}", joined(faults))
+}
+
+fn written_cut(cut: &Partition) -> String {
+    match cut {
+        Partition::IsolateOne => "{ isolate: one }".into(),
+        Partition::IsolatePrimary => "{ isolate: primary }".into(),
+        Partition::IsolateReplica => "{ isolate: replica }".into(),
+        Partition::IsolateNode(node) => format!("{{ isolate: {} }}", in_yaml(node)),
+        Partition::Minority => "minority".into(),
+        Partition::HalvesRandom => "{ halves: random }".into(),
+        Partition::GroupsRandom(count) => format!("{{ groups: {count} }}"),
+        Partition::Groups(groups) => {
+            format!("{{ groups: [{}] }}", joined(groups.iter().map(|group| list(group))))
+        }
+        Partition::Bridge(node) => format!("{{ bridge: {} }}", in_yaml(node)),
+        Partition::Ring => "ring".into(),
+        Partition::MajoritiesRing => "majorities-ring".into(),
+        Partition::OneWay { from, to } => {
+            format!("{{ one-way: {{ from: {}, to: {} }} }}", list(from), list(to))
+        }
+    }
+}
+
+fn written_fault(fault: &FaultSpec) -> String {
+    // JSON values are valid YAML.
+    let options = fault.options.iter().filter(|(name, _)| *name != BOTH_WAYS);
+    let options = options.map(|(name, value)| format!("{name}: {value}"));
+    let options: Vec<String> = options.collect();
+    let (value, beside) = match &fault.target {
+        FaultTarget::Links(Partition::OneWay { from, to })
+            if fault.options.value(BOTH_WAYS).is_some() =>
+        {
+            (format!("{{ between: [{}, {}] }}", list(from), list(to)), options)
+        }
+        FaultTarget::Links(shape) => (written_cut(shape), options),
+        FaultTarget::Nodes(nodes) if options.is_empty() => (written_nodes(nodes), options),
+        FaultTarget::Nodes(nodes) => {
+            (format!("{{ node: {}, {} }}", written_nodes(nodes), options.join(", ")), Vec::new())
+        }
+    };
+    let timing = &fault.timing;
+    let times = [("from", timing.from), ("for", timing.lasts), ("rolling", timing.rolling)];
+    let times = times.into_iter().filter(|(_, length)| !length.is_zero());
+    let times = times.map(|(name, length)| format!("{name}: {}", time(length)));
+    let triggers = [("when", &timing.when), ("until", &timing.until)].into_iter();
+    let triggers =
+        triggers.filter_map(|(name, it)| Some(format!("{name}: {}", trigger(it.as_ref()?))));
+    joined(
+        [format!("{}: {value}", fault.fault)]
+            .into_iter()
+            .chain(beside)
+            .chain(times)
+            .chain(triggers),
+    )
+}
+
+fn trigger(Trigger { event, plus }: &Trigger) -> String {
+    let mut fields = Vec::new();
+    if let TriggerEvent::Log { pattern, .. } = event {
+        fields.push(format!("log: {}", in_yaml(pattern)));
+    } else if let TriggerEvent::File { pattern, call, at, nth, .. } = event {
+        fields.push(format!("file: {}, call: {call}, at: {at}", in_yaml(pattern)));
+        fields.extend((*nth != 1).then(|| format!("nth: {nth}")));
+    } else if let Some((word, _)) = EVENTS.into_iter().find(|(_, known)| *known == event) {
+        if plus.is_zero() {
+            return word.into();
+        }
+        fields.push(format!("event: {word}"));
+    }
+    fields.extend(event.node().map(|node| format!("node: {}", in_yaml(node))));
+    if !plus.is_zero() {
+        fields.push(format!("plus: {}", time(*plus)));
+    }
+    format!("{{ {} }}", fields.join(", "))
+}
+
+fn written_nodes(choice: &Choice) -> String {
+    match choice {
+        Choice::Nodes(nodes) if nodes.len() == 1 => in_yaml(&nodes[0]),
+        Choice::Nodes(nodes) => list(nodes),
+        choice => choice.word().into(),
+    }
+}
+
+fn list(names: &[Name]) -> String {
+    format!("[{}]", joined(names.iter().map(|name| in_yaml(name))))
+}
+
+/// A text that YAML reads back as the same whatever is in it.
+pub fn in_yaml(text: &str) -> String {
+    let mut letters = text.chars();
+    let is_word = letters.next().is_some_and(|letter| letter.is_ascii_alphabetic())
+        && letters.all(|letter| letter.is_ascii_alphanumeric() || letter == '-');
+    // Words that some versions of YAML take for something else.
+    let is_other = ["true", "false", "yes", "no", "on", "off", "y", "n", "null", "inf", "nan"];
+    if is_word && !is_other.contains(&text.to_lowercase().as_str()) {
+        return text.into();
+    }
+    let escaped = text.chars().map(|letter| match letter {
+        '"' | '\\' => format!("\\{letter}"),
+        ' '..='~' => letter.into(),
+        _ if letter.is_alphanumeric() => letter.into(),
+        _ => format!("\\U{:08X}", u32::from(letter)),
+    });
+    format!("\"{}\"", escaped.collect::<String>())
+}
+
+fn joined(parts: impl Iterator<Item = String>) -> String {
+    parts.collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::document;
+    use crate::document::source::Source;
+    use crate::plan::workload::{self, draw};
+    use crate::plan::yaml::fields::Reader;
+
+    fn read(phases: &str) -> WorkloadSpec {
+        let text = format!(
+            "type: register\noperations: {{ read: 5, write: 3 }}\nkeys: 10\nclients: 2\nrate: 0.5/s\n\
+             phases:\n{phases}\ncheck: [linearizable, convergent]"
+        );
+        read_back(&text)
+    }
+
+    fn read_back(text: &str) -> WorkloadSpec {
+        let source = Source::new("w.yaml", text);
+        let reader = Reader::new(&source);
+        let workload = workload::read(&reader, &document::parse(&source).unwrap(), "w", 1).workload;
+        let mistakes = reader.into_mistakes();
+        assert!(mistakes.is_empty(), "{text}\n{mistakes:?}");
+        workload
+    }
+
+    #[test]
+    fn what_is_written_is_read_back() {
+        let workload = read(
+            "  - healthy: 1.5s
+  - { partition: { isolate: n1 }, for: 8s }
+  - { partition: { groups: [[n1], [n2, 'a b']] }, for: 8s }
+  - { partition: { groups: 3 }, for: 8s }
+  - { partition: majorities-ring, for: 8s }
+  - { partition: { one-way: { from: [n1], to: [n3] } }, for: 8s }
+  - { faults: [{ partition: ring }, { kill: primary, from: 2s, for: 3s }], for: 9s }
+  - { run: { command: 'echo {data} # : x', undo: 'true', node: [n1, '7'] }, for: 1s }
+  - { restart: all, rolling: 2s, for: 9s }
+  - { partition: { between: [[clients], [primary]] }, from: 1s, after: 2s, for: 9s }
+  - { partition: { bridge: primary }, until: { event: new-leader, plus: 1s }, roles: fixed, for: 9s }
+  - faults:
+      - { kill: replicas, when: { log: 'a \"b\": c', node: n2, plus: 1s }, until: write-elsewhere }
+      - { pause: n1, until: others-end }
+    for: 9s
+  - settle: 10s",
+        );
+        assert_eq!(workload.phases.len(), 13);
+        assert_eq!(read_back(&written(&workload, "etcd", &[], "two\nlines")), workload);
+    }
+
+    #[test]
+    fn so_are_transactions_with_their_target_and_its_settings() {
+        let phases = "phases: [{ healthy: 3s }, { partition: { isolate: one }, for: 8s }]";
+        let workload = read_back(&format!(
+            "type: list-append\npromise: 'no \"seat\": sold twice'\n\
+             transaction: {{ length: 2..3, reads: 20%, appends: alone }}\n\
+             check: [list-append, {{ isolation: serializable }}, {{ isolation: strong-session-causal }}]\n{phases}"
+        ));
+        let set = ["pre-vote=true", "find-by=name", "n=5"].map(String::from);
+        let path = "/a b/\u{85}\u{1f98a}\\\"$.yaml";
+        let text = written(&workload, path, &set, "about");
+        assert_eq!(read_back(&text), workload);
+        let tree: serde_json::Value = serde_yaml::from_str(&text).unwrap();
+        assert_eq!(tree["target"], path);
+        let values = ["pre-vote", "find-by", "n"].map(|name| &tree["set"][name]);
+        assert_eq!(values, ["true", "name", "5"]);
+    }
+
+    #[test]
+    fn what_was_drawn_stays_when_others_are_left_out() {
+        let nodes: Vec<Name> = ["n1", "n2", "n3"].map(Name::from).to_vec();
+        let mut phases = read(
+            "  - { partition: { isolate: one }, for: 1s }
+  - { partition: { halves: random }, for: 1s }
+  - { kill: minority, for: 1s }
+  - { pause: replica, for: 1s }
+  - { partition: minority, for: 1s }
+  - { partition: { groups: 3 }, for: 1s }",
+        )
+        .phases;
+        draw::draw(&mut phases, &nodes, 7);
+        let drawn = as_drawn(&phases, &nodes);
+        let first = &phases[0].faults()[0].drawn[0];
+        assert_eq!(drawn[0].shapes(), [Partition::IsolateNode(first.clone())]);
+        for (phase, sides) in [(1, 2), (4, 2), (5, 3)] {
+            let cut = &drawn[phase].shapes()[0];
+            assert!(matches!(cut, Partition::Groups(groups) if groups.len() == sides), "{cut}");
+        }
+        let killed = phases[2].faults()[0].drawn[0].clone();
+        assert_eq!(drawn[2].faults()[0].target, FaultTarget::Nodes(Choice::Nodes(vec![killed])));
+        assert_eq!(drawn[3].faults()[0].target, FaultTarget::Nodes(Choice::Replica));
+    }
+}

@@ -1,0 +1,80 @@
+//! Validates a fault against a cluster.
+
+use super::{Cluster, Problems, Subject, nodes};
+use crate::faults::{self, Capabilities, FaultSpec, InvalidOption, KINDS, NodeState};
+use crate::support::names::instead_of;
+
+/// `place` is the number of the fault's phase and its position there.
+pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, problems: &mut Problems) {
+    let subject = Subject::Fault(place.0, place.1);
+    let name = &fault.fault;
+    let Some(known) = fault.kind() else {
+        let names = faults::KINDS.iter().map(|fault| fault.name);
+        return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
+    };
+    let backend = match cluster.attached {
+        true => Capabilities::attached(cluster.remote),
+        false => Capabilities::SANDBOX,
+    };
+    if let Some(message) = backend.rejection(fault, cluster.nodes.as_deref().unwrap_or_default()) {
+        let accepted =
+            "use `partition`, `pause` or `kill` on nodes, or a target that splitbrain starts";
+        return problems.add(subject, message, accepted);
+    }
+    invalid_options(place, known.validate(&fault.options), problems);
+    let hits_server = faults::process::of(&fault.options).is_none_or(|name| name == faults::SERVER);
+    if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
+        let target = &cluster.description;
+        let mut message =
+            format!("{target} keeps its data only in memory, so `{name}` always loses it");
+        if cluster.may_keep_data {
+            message += ". If it persists its data, use `--set keeps-data=true`";
+        }
+        problems.add(subject.clone(), message, "use `pause`, `partition` or another target");
+    }
+    let needs = known.needs(&fault.options);
+    if needs.members && !cluster.members {
+        let message = format!("{} does not support membership changes", cluster.description);
+        problems.add(
+            subject.clone(),
+            message,
+            "add `members` to the target file (etcd has an example), or use another fault",
+        );
+    }
+    if needs.names && !cluster.names {
+        let target = &cluster.description;
+        let message = format!(
+            "`{name}` has no effect on {target}: its nodes do not look each other up by name"
+        );
+        problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
+    }
+    if cluster.no_primary && fault.has_roles(cluster.nodes.as_deref().unwrap_or_default()) {
+        let key = if fault.shape().is_some() { "isolate" } else { name };
+        problems.add(
+            subject.clone(),
+            format!(
+                "{} has no known leader, so `primary` and `replica` cannot be chosen",
+                cluster.description
+            ),
+            format!("use `{key}: one` or a node name"),
+        );
+    }
+    if let Some(names) = &cluster.nodes {
+        nodes::check(place, fault, names, cluster.no_primary, problems);
+    }
+}
+
+pub fn invalid_options(
+    place: (usize, usize),
+    invalid: Vec<InvalidOption>,
+    problems: &mut Problems,
+) {
+    for InvalidOption { option, message, accepted } in invalid {
+        problems.add(Subject::Option(place.0, place.1, option.into()), message, accepted);
+    }
+}
+
+/// What is meant by an unknown name.
+pub fn instead_of_fault(name: &str) -> String {
+    instead_of(name, KINDS.iter().map(|fault| fault.name))
+}

@@ -1,0 +1,393 @@
+//! The rules that a workload has to keep, by itself and together with a target.
+//!
+//! Pure: a rule looks at values and says which part does not fit; where that part was written is
+//! for the caller to know. The same rules hold for a workload file and for a `plan.yaml`.
+
+pub mod admin;
+mod command;
+pub mod expectations;
+mod faults;
+mod nodes;
+pub mod partitions;
+mod timing;
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Function, Name};
+
+pub use faults::instead_of_fault;
+
+use crate::spec::{Check, PhaseSpec, WorkloadSpec, cap_phases};
+use crate::support::names::instead_of;
+use crate::workload::sql::SQL;
+use crate::workload::watch::WATCH;
+use crate::workload::{HOLD, REGISTER};
+
+/// Nodes have the addresses 10.77.0.1, 10.77.0.2, ...
+pub const MOST_NODES: u64 = 100;
+/// The most `keys` of `type: watch`.
+const MOST_PREFIXES: usize = 50;
+
+/// Describes the phases that [`cap_phases`] selects.
+pub const CAP_PHASE: &str = "a phase with only partitions (without `port`, `clients` or timing \
+                             fields) before any other kind of fault";
+
+/// A part of a workload that a rule can point at.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    Type,
+    Operations,
+    Operation(Function),
+    Keys,
+    WritesPerKey,
+    Hold,
+    Clients,
+    Rate,
+    Timeout,
+    Phases,
+    Phase(usize),
+    /// The phase, and the position in [`PhaseSpec::faults`].
+    Fault(usize, usize),
+    /// A fault, and the position in [`Partition::names`](super::Partition::names).
+    Node(usize, usize, usize),
+    /// A fault, and one of its options or timing fields.
+    Option(usize, usize, String),
+    Checks,
+    Check(Check),
+    /// By its number.
+    Expectation(usize),
+}
+
+impl Subject {
+    /// The phase and position of the fault that it belongs to.
+    pub fn fault(&self) -> Option<(usize, usize)> {
+        match self {
+            Subject::Fault(phase, fault)
+            | Subject::Node(phase, fault, _)
+            | Subject::Option(phase, fault, _) => Some((*phase, *fault)),
+            _ => None,
+        }
+    }
+
+    /// What a part is in, if that too is a part.
+    pub fn parent(&self) -> Option<Subject> {
+        match self {
+            Subject::Operation(_) => Some(Subject::Operations),
+            Subject::Phase(_) => Some(Subject::Phases),
+            Subject::Option(phase, fault, _) | Subject::Node(phase, fault, _) => {
+                Some(Subject::Fault(*phase, *fault))
+            }
+            Subject::Fault(phase, _) => Some(Subject::Phase(*phase)),
+            Subject::Check(_) => Some(Subject::Checks),
+            _ => None,
+        }
+    }
+}
+
+/// Parts of a workload that could not be read, so that rules which need all of it must wait.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Unclear {
+    pub operations: bool,
+    pub phases: bool,
+    pub checks: bool,
+}
+
+/// What the rules need to know of a target; `None` where its file could not be read.
+#[derive(Debug, Clone, Default)]
+pub struct Cluster {
+    /// Name and settings, for a sentence: `etcd (read: serializable)`.
+    pub description: String,
+    pub nodes: Option<Vec<Name>>,
+    pub operations: Option<Vec<Function>>,
+    /// The data types that it has by its own means, beside registers.
+    pub types: Vec<String>,
+    pub failover_allowance: Option<Duration>,
+    /// The recipe says that no node leads.
+    pub no_primary: bool,
+    /// The recipe says that a node which is started again has lost its data.
+    pub forgets: bool,
+    /// Whether a setting can change that.
+    pub may_keep_data: bool,
+    /// Whether the recipe says how members come and go.
+    pub members: bool,
+    /// The operations of the recipe's `admin` section.
+    pub admin: std::collections::BTreeMap<String, admin::Declared>,
+    /// Whether nodes look each other up by their names.
+    pub names: bool,
+    /// It runs already: its processes are somebody else's.
+    pub attached: bool,
+    /// Its nodes are reached by ssh.
+    pub remote: bool,
+    /// The user's command runs against it.
+    pub has_command: bool,
+}
+
+/// A broken rule.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Problem {
+    pub subject: Subject,
+    pub message: String,
+    pub accepted: String,
+}
+
+/// Collects problems.
+#[derive(Default)]
+struct Problems(Vec<Problem>);
+
+impl Problems {
+    fn add(&mut self, subject: Subject, message: impl Into<String>, accepted: impl Into<String>) {
+        let (message, accepted) = (message.into(), accepted.into());
+        self.0.push(Problem { subject, message, accepted });
+    }
+}
+
+/// Every rule that is broken.
+pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) -> Vec<Problem> {
+    let mut problems = Problems::default();
+    numbers(workload, &mut problems);
+    operations(workload, unclear, cluster, &mut problems);
+    if !unclear.phases {
+        sequence(workload, &mut problems);
+    }
+    for (number, phase) in workload.phases.iter().enumerate() {
+        for (position, fault) in phase.faults().iter().enumerate() {
+            faults::check((number, position), fault, cluster, &mut problems);
+            timing::check((number, position), fault, workload, cluster, &mut problems);
+        }
+    }
+    problems.0.extend(admin::problems(workload, cluster));
+    problems.0.extend(command::problems(workload, unclear, cluster.has_command));
+    checks(workload, unclear, &mut problems);
+    for (number, expectation) in workload.expect.iter().enumerate() {
+        for (message, accepted) in expectations::problems(expectation, workload, unclear, cluster) {
+            problems.add(Subject::Expectation(number), message, accepted);
+        }
+    }
+    problems.0
+}
+
+fn numbers(workload: &WorkloadSpec, problems: &mut Problems) {
+    for (subject, value, what) in [
+        (Subject::Keys, workload.keys == 0, "keys"),
+        (Subject::WritesPerKey, workload.writes_per_key == Some(0), "writes-per-key"),
+    ] {
+        if value {
+            problems.add(subject, format!("`{what}` must not be zero"), "at least `1`");
+        }
+    }
+    if workload.rate.is_some_and(|rate| rate <= 0.0 || !rate.is_finite()) {
+        let accepted = "use a rate per client such as `50/s`";
+        problems.add(Subject::Rate, "the rate must be greater than zero", accepted);
+    }
+    if workload.hold != HOLD && !workload.data_type.is_held() {
+        let message = format!("`type: {}` does not support `hold`", workload.data_type.name);
+        problems.add(Subject::Hold, message, "remove it: only `type: lock` does");
+    }
+    if *workload.data_type == WATCH && workload.writes_per_key.is_some() {
+        let message = "`type: watch` does not support `writes-per-key`";
+        problems.add(Subject::WritesPerKey, message, "remove it");
+    }
+    if *workload.data_type == WATCH && workload.keys > MOST_PREFIXES {
+        let message = "too many `keys` for `type: watch`: each has two watchers at every node";
+        problems.add(Subject::Keys, message, format!("at most `{MOST_PREFIXES}`"));
+    }
+    if workload.timeout.is_zero() {
+        let message = "`timeout` must not be zero";
+        problems.add(Subject::Timeout, message, "a duration such as `1s`");
+    }
+}
+
+fn operations(
+    workload: &WorkloadSpec,
+    unclear: Unclear,
+    cluster: &Cluster,
+    problems: &mut Problems,
+) {
+    if !unclear.operations && workload.operations.values().all(|weight| *weight == 0) {
+        let accepted = "at least one positive weight, such as `{ read: 5, write: 3 }`";
+        problems.add(Subject::Operations, "no operation has a positive weight", accepted);
+    }
+    let Some(able) = &cluster.operations else { return };
+    let data_type = workload.data_type;
+    if !data_type.is_of_registers() {
+        let (who, kind) = (&cluster.description, data_type.name);
+        match data_type.on_cas {
+            _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
+            None if *data_type == WATCH => {
+                let message = format!("{who} does not support `type: watch`");
+                let accepted = "a target with watches: etcd, reference, or an external driver with \
+                                `types: [watch]`";
+                problems.add(Subject::Type, message, accepted);
+            }
+            None if *data_type == SQL => {
+                let message = format!("{who} does not support `type: sql`");
+                let accepted =
+                    "a target with the driver postgres or mysql, such as postgres or mariadb";
+                problems.add(Subject::Type, message, accepted);
+            }
+            None => {
+                let message =
+                    format!("{who} does not support the transactions that `type: {kind}` requires");
+                problems.add(
+                    Subject::Type,
+                    message,
+                    "use `type: register`, or a target with transactions such as postgres",
+                );
+            }
+            Some(_) if data_type.can_be_built_on(able) => {}
+            Some(_) => {
+                let message = format!(
+                    "{who} supports neither `type: {kind}` nor the compare-and-set to emulate it"
+                );
+                let accepted = "use `type: register`, or a target with read, write and cas";
+                problems.add(Subject::Type, message, accepted);
+            }
+        }
+        return;
+    }
+    if able.is_empty() {
+        let types = cluster.types.iter().map(|name| format!("`type: {name}`, or "));
+        let message = format!("{} does not support registers", cluster.description);
+        problems.add(
+            Subject::Type,
+            message,
+            format!("use {}another target", types.collect::<String>()),
+        );
+        return;
+    }
+    for (function, weight) in &workload.operations {
+        if *weight > 0 && !able.contains(function) {
+            let able: Vec<&str> = able
+                .iter()
+                .filter(|able| data_type.functions().any(|function| function == **able))
+                .map(Function::as_str)
+                .collect();
+            problems.add(
+                Subject::Operation(function.clone()),
+                format!("{} does not support `{function}`", cluster.description),
+                format!("use only the supported operations in `operations`: {}", able.join(", ")),
+            );
+        }
+    }
+}
+
+/// Rejects what the target's own implementation of the data type does not support.
+fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Problems) {
+    let (target, data_type) = (&cluster.description, workload.data_type);
+    let remove = Function::from_name("remove");
+    let removes = workload.operations.get(&remove).is_some_and(|weight| *weight > 0);
+    if removes && data_type.is_grow_only(&cluster.types) {
+        let message = format!("{target} has grow-only sets, which do not support `remove`");
+        problems.add(Subject::Operation(remove), message, "use only `add` and `read`");
+    }
+    if data_type.is_keyless(&cluster.types) {
+        let name = data_type.name;
+        let message = format!("{target} stores a single {name}: its requests have no `{{key}}`");
+        if workload.keys > 1 {
+            problems.add(Subject::Keys, &*message, "use `keys: 1`");
+        }
+        if workload.writes_per_key.is_some() {
+            problems.add(Subject::WritesPerKey, message, "remove `writes-per-key`");
+        }
+    }
+}
+
+/// What the order and the lengths of phases have to keep.
+fn sequence(workload: &WorkloadSpec, problems: &mut Problems) {
+    let phases = &workload.phases;
+    if phases.iter().all(PhaseSpec::is_settle) {
+        let accepted = "add a phase before `settle`, such as `- healthy: 3s`";
+        problems.add(Subject::Phases, "the workload has no phase in which clients run", accepted);
+    }
+    for (number, phase) in phases.iter().enumerate() {
+        let subject = Subject::Phase(number);
+        if phase.length().is_zero() {
+            problems.add(
+                subject.clone(),
+                "a phase must not have zero length",
+                "a duration such as `3s`",
+            );
+        }
+        if number + 1 < phases.len() && phase.is_settle() {
+            let message = "`settle` must be the last phase";
+            problems.add(
+                subject,
+                message,
+                "move it to the end, and use `healthy: 3s` between faults",
+            );
+        } else if number + 1 == phases.len() && phase.is_fault() {
+            problems.add(
+                subject,
+                match phase.has_partition() {
+                    false => "the run ends during a fault",
+                    true => "the run ends during a partition",
+                },
+                "add a phase for recovery: `- settle: 10s` or `- healthy: 3s`",
+            );
+        }
+    }
+}
+
+/// Whether each check can come to a verdict that means something.
+fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
+    let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
+    let needed = workload.data_type.needed.iter();
+    let missing: Vec<&str> =
+        needed.filter(|name| weight(Function::from_name(name)) == 0).copied().collect();
+    // A register may be observed in two ways.
+    let is_register = workload.data_type == &REGISTER;
+    let observes = !is_register || weight(Function::Read) > 0 || weight(Function::Cas) > 0;
+    for &check in &workload.checks {
+        let mut needs = |met: bool, message: &str, accepted: &str| {
+            if !met {
+                problems.add(
+                    Subject::Check(check),
+                    format!("`{}` {message}", check.as_str()),
+                    accepted,
+                );
+            }
+        };
+        if !unclear.operations && check != Check::Available {
+            for name in &missing {
+                let message = format!("cannot detect anything without `{name}` operations");
+                needs(false, &message, &format!("add a weight for `{name}`"));
+            }
+        }
+        match check {
+            Check::Linearizable if !unclear.operations => needs(
+                observes,
+                "cannot detect anything without reads",
+                "add a weight for `read` or `cas`",
+            ),
+            Check::Convergent | Check::Durable if !unclear.phases => needs(
+                workload.phases.iter().any(PhaseSpec::is_settle),
+                "requires a `settle` phase for its final reads",
+                "add `- settle: 10s` as the last phase",
+            ),
+            Check::Available if !unclear.phases => needs(
+                workload.phases.iter().any(PhaseSpec::has_partition),
+                "requires a partition",
+                "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
+            ),
+            _ => {}
+        }
+        if check == Check::Available
+            && workload.phases.iter().any(PhaseSpec::has_partition)
+            && cap_phases(&workload.phases).is_empty()
+            && !unclear.phases
+        {
+            problems.add(
+                Subject::Check(check),
+                "`available` requires a partition that gets a CAP result",
+                format!("remove the check, or add {CAP_PHASE}"),
+            );
+        }
+    }
+}
+
+fn count(nodes: &[Name]) -> String {
+    match nodes.len() {
+        1 => "one node".to_string(),
+        number => format!("{number} nodes"),
+    }
+}

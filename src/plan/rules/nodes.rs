@@ -1,0 +1,127 @@
+//! Validates the nodes that a fault names, for every node that could have each role.
+
+use std::collections::BTreeSet;
+
+use splitbrain_checkers::history::Name;
+
+use super::faults::invalid_options;
+use super::{Problems, Subject, count, partitions};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Roles, is_role};
+use crate::sandbox::hosts::is_clients;
+use crate::support::names::instead_of;
+
+/// `place` is the number of the fault's phase and its position there.
+pub fn check(
+    place: (usize, usize),
+    fault: &FaultSpec,
+    nodes: &[Name],
+    no_primary: bool,
+    problems: &mut Problems,
+) {
+    let subject = Subject::Fault(place.0, place.1);
+    if let FaultTarget::Nodes(choice) = &fault.target {
+        selection(&subject, fault, choice, nodes, problems);
+    }
+    let check = |roles: &Roles| resolved(place, &fault.with_roles(nodes, roles), nodes, no_primary);
+    let any = Roles { primary: nodes.first().cloned(), ..Roles::default() };
+    if fault.with_roles(nodes, &any) == *fault {
+        return problems.0.extend(check(&any).0);
+    }
+    let outcomes: Vec<(Roles, Problems)> =
+        assignments(nodes).map(|roles| (roles.clone(), check(&roles))).collect();
+    let Some((roles, found)) = outcomes.iter().find(|(_, found)| !found.0.is_empty()) else {
+        return;
+    };
+    for mut problem in found.0.iter().cloned() {
+        let recurs = |(_, other): &(Roles, Problems)| other.0.contains(&problem);
+        if !outcomes.iter().all(recurs) {
+            problem.message +=
+                &format!(" if {} is the leader", roles.primary.as_deref().unwrap_or(""));
+            problem.accepted =
+                "use roles (`primary`, `replica`, `replicas`) that fit any leader, or only node names"
+                    .into();
+        }
+        // `replicas` shifts the positions of the names.
+        if let Subject::Node(..) = problem.subject {
+            problem.subject = subject.clone();
+        }
+        problems.0.push(problem);
+    }
+}
+
+/// Every pair of a leader and a node for `replica`.
+fn assignments(nodes: &[Name]) -> impl Iterator<Item = Roles> {
+    nodes.iter().flat_map(move |primary| {
+        let roles = move |replica: &Name| Roles {
+            primary: Some(primary.clone()),
+            preferred: Some(replica.clone()),
+        };
+        nodes.iter().map(roles)
+    })
+}
+
+/// The problems of a fault whose role words have been replaced.
+fn resolved(
+    place: (usize, usize),
+    fault: &FaultSpec,
+    nodes: &[Name],
+    no_primary: bool,
+) -> Problems {
+    let mut problems = Problems::default();
+    let choice = match &fault.target {
+        FaultTarget::Links(shape) => {
+            partitions::check(place.0, place.1, shape, nodes, no_primary, &mut problems);
+            &Choice::All
+        }
+        FaultTarget::Nodes(choice) => choice,
+    };
+    if let Some(kind) = fault.kind() {
+        invalid_options(place, kind.validate_for(choice, &fault.options, nodes), &mut problems);
+    }
+    for (key, trigger) in [("when", &fault.timing.when), ("until", &fault.timing.until)] {
+        if let Some(node) = trigger.as_ref().and_then(|it| it.event.node())
+            && !nodes.contains(node)
+        {
+            problems.add(
+                Subject::Option(place.0, place.1, key.into()),
+                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
+                instead_of(node, nodes.iter().map(|it| &**it).chain(["primary", "replica"])),
+            );
+        }
+    }
+    problems
+}
+
+/// Validates the nodes that a fault selects.
+fn selection(
+    subject: &Subject,
+    fault: &FaultSpec,
+    choice: &Choice,
+    nodes: &[Name],
+    problems: &mut Problems,
+) {
+    let name = &fault.fault;
+    if let Choice::Nodes(names) = choice {
+        let is_known = |node: &Name| {
+            nodes.contains(node)
+                || is_role(node, nodes) && (nodes.len() > 1 || node.as_str() == "primary")
+                || is_clients(node, nodes) && fault.names_clients(nodes)
+        };
+        let words = || Choice::WORDS.iter().map(|(word, _)| *word);
+        for node in names.iter().filter(|node| !is_known(node)) {
+            problems.add(
+                subject.clone(),
+                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
+                instead_of(node, words().chain(nodes.iter().map(|node| &**node))),
+            );
+        }
+        if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
+            let message = format!("`{name}` lists a node twice");
+            problems.add(subject.clone(), message, "remove the duplicate");
+        }
+    } else if choice.pick(nodes, nodes.first()).is_empty() {
+        let word = choice.word();
+        let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
+        problems.add(subject.clone(), message, format!("use `{name}: one`"));
+    }
+}

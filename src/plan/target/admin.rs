@@ -1,0 +1,77 @@
+//! Reads the `admin` section of a recipe.
+
+use std::collections::BTreeMap;
+
+use super::template::{Scope, Template};
+use crate::document::{Entry, Kind};
+use crate::faults::Choice;
+use crate::faults::admin::TRANSFER_LEADER;
+use crate::plan::rules::admin::Declared;
+use crate::plan::yaml::fields::{Field, Reader, Schema};
+use crate::plan::yaml::shape::Shape;
+use crate::spec::admin::SUCCESSOR;
+
+pub const FIELD: Field = (
+    "admin",
+    "{ snapshot: \"storectl --at {ip} snapshot\" }",
+    Shape::Named(&Shape::Either(&[Shape::Text, Shape::Fields(&LONG_FORM)])),
+);
+
+const LONG_FORM: Schema = Schema {
+    what: "an admin operation",
+    fields: &[
+        ("command", "storectl --at {ip} compact", Shape::Text),
+        ("node", "all", Shape::Word(|| Choice::WORDS.map(|(word, _)| word).to_vec())),
+    ],
+};
+
+/// An entry of the `admin` section.
+#[derive(Debug, Clone)]
+pub struct Operation {
+    pub command: Template,
+    /// Where it runs unless the workload specifies a node.
+    node: Option<Choice>,
+}
+
+impl Operation {
+    pub fn declared(&self) -> Declared {
+        let takes_successor = SUCCESSOR.iter().any(|name| self.command.uses(name));
+        Declared { node: self.node.clone(), takes_successor }
+    }
+}
+
+/// Reads the section. `names` are the recipe's settings and lists.
+pub fn read(
+    reader: &Reader,
+    section: &Entry,
+    names: &[String],
+) -> Option<BTreeMap<String, Operation>> {
+    let entries = reader.entries(&section.value, "admin", &["NAME: COMMAND"])?;
+    let named = |entry: &Entry| Some((entry.key.clone(), operation(reader, entry, names)?));
+    Some(entries.iter().filter_map(named).collect())
+}
+
+fn operation(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Operation> {
+    let is_letter = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
+    if entry.key.is_empty() || !entry.key.chars().all(is_letter) {
+        let message = format!("invalid operation name `{}`", entry.key);
+        reader.refuse(&entry.key_bytes, message, "letters, digits, `-` and `_`");
+    }
+    let (mut command, mut node) = (&entry.value, None);
+    if let Kind::Map(_) = &entry.value.kind {
+        let fields = reader.fields(&entry.value, &entry.key_bytes, &LONG_FORM)?;
+        let positions: Vec<(&str, usize)> =
+            Choice::WORDS.iter().map(|(word, _)| *word).zip(0..).collect();
+        node = fields
+            .get("node")
+            .and_then(|node| reader.word(&node.value, "default node", &positions))
+            .map(|position| Choice::WORDS[position].1.clone());
+        command = &fields.require("command")?.value;
+    }
+    let mut names = names.to_vec();
+    if entry.key == TRANSFER_LEADER {
+        names.extend(SUCCESSOR.map(String::from));
+    }
+    let what = format!("the command of `{}`", entry.key);
+    Some(Operation { command: Template::read(reader, command, &what, Scope::Node, &names)?, node })
+}

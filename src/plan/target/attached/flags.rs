@@ -1,0 +1,149 @@
+//! `--attach` and `--compose`. Each builds the `access` and `nodes` of a target file, which are then read
+//! like any other.
+
+use std::net::SocketAddrV4;
+use std::ops::Range;
+use std::path::Path;
+
+use super::values::address_of;
+use super::{FIELDS, compose, read_nodes};
+use crate::document::{Entry, Kind, Node};
+use crate::plan::registry::Registry;
+use crate::plan::target::recipe::Recipe;
+use crate::plan::yaml::fields::{Reader, Schema};
+use crate::support::netns;
+
+/// A flag that supplies the nodes of an existing cluster.
+pub struct Flag<'a> {
+    /// Collects the errors.
+    pub line: &'a Reader,
+    /// The position of the flag's value in `line`.
+    pub bytes: Range<usize>,
+    /// The file that `--target` names.
+    pub file: &'a Node,
+    pub registry: &'a Registry<'a>,
+}
+
+/// The target file `driver: NAME`.
+pub fn driver_only(name: &str, bytes: &Range<usize>) -> Node {
+    map(vec![entry("driver", text(name, bytes))], bytes)
+}
+
+impl Flag<'_> {
+    /// Addresses of this host are `access: local`. Any others must be in its network namespaces.
+    pub fn attach(&self, list: &str, recipe: &mut Recipe) {
+        let mut start = self.bytes.start;
+        let item = |item: &str| {
+            let bytes = start..start + item.len();
+            start = bytes.end + 1;
+            let node = text(item.trim(), &bytes);
+            Some((self.address(&node)?, node))
+        };
+        // Collected first, so that every invalid address is reported.
+        let nodes: Vec<_> = list.split(',').map(item).collect();
+        let Some(nodes) = nodes.into_iter().collect::<Option<Vec<_>>>() else { return };
+        let (own, other): (Vec<_>, Vec<_>) =
+            nodes.into_iter().partition(|(address, _)| netns::is_own((*address.ip()).into()));
+        match (own.first(), other.first()) {
+            (_, None) => self.read("local", own.into_iter().map(|(_, node)| node), recipe),
+            (None, _) => {
+                let nodes: Vec<_> = other.into_iter().map(|it| self.in_namespace(it)).collect();
+                if let Some(nodes) = nodes.into_iter().collect::<Option<Vec<_>>>() {
+                    self.read("namespace", nodes, recipe);
+                }
+            }
+            (Some((own, _)), Some((other, node))) => self.line.refuse(
+                &node.bytes,
+                format!("{own} is an address of this host, but {other} is not"),
+                "use only addresses of this host, or only addresses in its network namespaces",
+            ),
+        }
+    }
+
+    /// `selection` is `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
+    pub fn compose(&self, selection: &str, recipe: &mut Recipe) {
+        let socket = self.file.entry("docker").and_then(|it| it.value.entry("socket"));
+        let socket = socket.and_then(|it| it.value.as_text()).map(Path::new);
+        match compose::nodes(selection, socket, client_port(recipe), self.registry) {
+            Ok(nodes) => {
+                let node = |(container, port)| text(&format!("{container}:{port}"), &self.bytes);
+                self.read("docker", nodes.into_iter().map(node), recipe);
+            }
+            Err(errors) => {
+                for compose::Rejection { message, advice } in errors {
+                    self.line.refuse(&self.bytes, message, advice);
+                }
+            }
+        }
+    }
+
+    fn address(&self, node: &Node) -> Option<SocketAddrV4> {
+        if let Some((_, rest)) = node.as_text()?.split_once("://") {
+            let address = rest.rsplit('@').next().and_then(|it| it.split('/').next());
+            let advice = format!("use `{}`", address.unwrap_or(rest));
+            self.line.refuse(&node.bytes, "`--attach` takes HOST:PORT, not a URL", advice);
+            return None;
+        }
+        address_of(self.line, node).map(|(_, address)| address)
+    }
+
+    fn in_namespace(&self, (address, node): (SocketAddrV4, Node)) -> Option<Node> {
+        let bytes = node.bytes.clone();
+        let (message, advice) = match netns::namespace_of(address) {
+            Ok(Some(process)) => {
+                let process = Node { bytes: bytes.clone(), kind: Kind::Number(process.into()) };
+                return Some(map(vec![entry("address", node), entry("process", process)], &bytes));
+            }
+            Ok(None) => (
+                format!("the server at {address} is not on this host"),
+                "use a target file with `access: ssh` for other hosts (docs/attach.md)",
+            ),
+            Err(error) => (
+                format!("cannot connect to {address}: {error}"),
+                "check the address and the server. For other hosts, use a target file with \
+                 `access: ssh` (docs/attach.md)",
+            ),
+        };
+        self.line.refuse(&bytes, message, advice);
+        None
+    }
+
+    /// Names the nodes n1, n2, ... and reads them with the file's fields that affect them.
+    fn read(&self, access: &str, nodes: impl IntoIterator<Item = Node>, recipe: &mut Recipe) {
+        let nodes = (1..).zip(nodes).map(|(number, node)| entry(&format!("n{number}"), node));
+        let mut entries = vec![
+            entry("access", text(access, &self.bytes)),
+            entry("nodes", map(nodes.collect(), &self.bytes)),
+        ];
+        let docker = self.file.entry("docker").filter(|_| access == "docker");
+        for mut kept in self.file.entry("clients").into_iter().chain(docker).cloned() {
+            kept.place_at(&self.bytes);
+            entries.push(kept);
+        }
+        let (root, schema) =
+            (map(entries, &self.bytes), Schema { what: "a target", fields: &FIELDS });
+        if let Some(fields) = self.line.fields(&root, &self.bytes, &schema) {
+            read_nodes(self.line, &fields, self.registry, recipe);
+        }
+    }
+}
+
+/// The driver's default port, if it has one.
+fn client_port(recipe: &Recipe) -> Option<u16> {
+    let settings = recipe.choose([]);
+    splitbrain_targets::make_driver(&recipe.driver, &recipe.section(), &settings)
+        .ok()?
+        .client_port()
+}
+
+fn text(text: &str, bytes: &Range<usize>) -> Node {
+    Node { bytes: bytes.clone(), kind: Kind::Text(text.into()) }
+}
+
+fn map(entries: Vec<Entry>, bytes: &Range<usize>) -> Node {
+    Node { bytes: bytes.clone(), kind: Kind::Map(entries) }
+}
+
+fn entry(key: &str, value: Node) -> Entry {
+    Entry { key: key.into(), key_bytes: value.bytes.clone(), value }
+}

@@ -1,0 +1,200 @@
+//! The file of a cluster that runs already (`access:`): from the tree of its YAML to a [`Recipe`]
+//! that starts nothing. The reference is `docs/attach.md`.
+//!
+//! `driver:` names a driver, or a built-in target, whose requests, settings and operations then
+//! count. Settings that a target's start depends on are left out: the cluster has been started.
+
+mod compose;
+mod flags;
+mod nodes;
+mod values;
+
+use super::recipe::{self, Recipe};
+use super::{layer, login, matrix};
+use crate::document::{Entry, Kind, Node};
+use crate::plan::registry::Registry;
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::{Shape, names as words};
+use crate::spec::{Clients, NodeSpec};
+use crate::support::names::instead_of;
+pub(crate) use compose::ignored_containers;
+pub(crate) use flags::{Flag, driver_only};
+use nodes::Nodes;
+pub(crate) use values::at_home;
+
+/// Fields beside the sections of the drivers.
+pub const FIELDS: [Field; 17] = [
+    ("driver", "redis", Shape::Text),
+    ("access", "local", Shape::Word(|| words(&ACCESS))),
+    ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
+    ("about", "one-line description of the target", Shape::Text),
+    ("clients", "outside", Shape::Word(|| words(&CLIENTS))),
+    ("ssh", "{ user: admin, key: ~/.ssh/id_ed25519 }", Shape::Fields(&values::SSH)),
+    ("docker", "{ socket: /var/run/docker.sock }", Shape::Fields(&nodes::DOCKER)),
+    ("operations", "[read, write, cas]", Shape::List(&Shape::Text)),
+    ("failover-allowance", "3s", Shape::Text),
+    ("warm-up", "1s", Shape::Text),
+    ("primary", "false", Shape::Boolean),
+    layer::MAX_VALUE_SIZE,
+    ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
+    ("matrix", "[{ expect: CP }]", Shape::List(&Shape::Fields(&matrix::ROW))),
+    login::FIELDS[0],
+    login::FIELDS[1],
+    login::FIELDS[2],
+];
+const ACCESS: [(&str, Access); 4] = [
+    ("local", Access::Local),
+    ("namespace", Access::Namespace),
+    ("docker", Access::Docker),
+    ("ssh", Access::Ssh),
+];
+const CLIENTS: [(&str, Clients); 2] = [("outside", Clients::Outside), ("beside", Clients::Beside)];
+
+/// How nodes are reached.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    Local,
+    Namespace,
+    Docker,
+    Ssh,
+}
+
+/// The nodes of a cluster that runs already.
+#[derive(Debug, Clone)]
+pub struct Attached {
+    pub nodes: Vec<NodeSpec>,
+    pub clients: Clients,
+}
+
+/// The names of the fields beside the sections of the drivers.
+pub fn names() -> impl Iterator<Item = &'static str> {
+    FIELDS.into_iter().map(|(name, ..)| name)
+}
+
+/// Whether a target file is about a cluster that runs already.
+pub fn is_attached(root: &Node) -> bool {
+    let Kind::Map(entries) = &root.kind else { return false };
+    entries.iter().any(|entry| match &*entry.key {
+        "access" => !matches!(&entry.value.kind, Kind::Text(text) if text == "sandbox"),
+        "nodes" => matches!(entry.value.kind, Kind::Map(_)),
+        _ => false,
+    })
+}
+
+/// Reads the file; mistakes are with the reader.
+pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+    read_fields(reader, root, registry, |fields, recipe| {
+        read_nodes(reader, fields, registry, recipe);
+    })
+}
+
+/// Reads the client side of any target file, for nodes that a [`Flag`] supplies.
+pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+    if root.entry("start").is_none() {
+        return read_fields(reader, root, registry, |_, _| {});
+    }
+    let mut recipe = recipe::read(reader, root, registry);
+    recipe.leave_out_start();
+    recipe
+}
+
+fn read_fields(
+    reader: &Reader,
+    root: &Node,
+    registry: &Registry,
+    nodes: impl FnOnce(&Fields, &mut Recipe),
+) -> Recipe {
+    let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
+    let known: Vec<Field> = FIELDS.into_iter().chain(sections).collect();
+    let schema = Schema { what: "an attached target", fields: &known };
+    let head = root.bytes.start..root.bytes.start;
+    let Some(fields) = reader.fields(root, &head, &schema) else {
+        return Recipe::default();
+    };
+    let mut recipe = driver(reader, &fields, registry).unwrap_or_default();
+    login::join(reader, &fields, registry, &mut recipe);
+    let own = layer::of_an_attached_cluster(reader, &fields);
+    recipe.base = own.over(recipe.base);
+    recipe.read_measured(reader, &fields);
+    // A built-in target may have nodes of its own.
+    recipe.attached = None;
+    nodes(&fields, &mut recipe);
+    recipe
+}
+
+fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
+    let access = fields
+        .require("access")
+        .and_then(|entry| reader.word(&entry.value, "value of `access`", &ACCESS));
+    if let Some(access) = access {
+        recipe.attached = attached(reader, fields, access, registry);
+    }
+    recipe.base.nodes = recipe.attached.as_ref().map(|attached| attached.nodes.len());
+}
+
+/// The recipe of the built-in target that `driver:` names, without what starts it; or one that
+/// has the driver's section alone.
+fn driver(reader: &Reader, fields: &Fields, registry: &Registry) -> Option<Recipe> {
+    let entry = fields.require("driver")?;
+    let name = reader.text(&entry.value, "driver", "redis")?;
+    let section = if registry.drivers.contains(&&*name) { fields.get(&name) } else { None };
+    let has_its_target = section.is_none() || !recipe::does_without_settings(&name, registry);
+    if has_its_target
+        && let Some(mut recipe) = recipe::inherited(&name, &entry.value.bytes, registry)
+    {
+        recipe.section = section.cloned().or(recipe.section);
+        return Some(recipe);
+    }
+    let targets = registry.targets.iter().map(|(name, _)| *name);
+    let known: Vec<&str> = registry.drivers.iter().copied().chain(targets).collect();
+    if !registry.drivers.contains(&&*name) {
+        let message = format!("unknown driver or target `{name}`");
+        reader.refuse(&entry.value.bytes, message, instead_of(&name, known));
+        return None;
+    }
+    Some(Recipe {
+        section: section.cloned(),
+        driver: name,
+        driver_bytes: entry.value.bytes.clone(),
+        ..Recipe::default()
+    })
+}
+
+fn attached(
+    reader: &Reader,
+    fields: &Fields,
+    access: Access,
+    registry: &Registry,
+) -> Option<Attached> {
+    let clients = match fields.get("clients") {
+        Some(entry) => clients(reader, entry, access)?,
+        None => Clients::Outside,
+    };
+    for (section, its_access) in [("ssh", Access::Ssh), ("docker", Access::Docker)] {
+        if let Some(entry) = fields.get(section)
+            && access != its_access
+        {
+            let message = format!("the section `{section}:` requires `access: {section}`");
+            reader.refuse(
+                &entry.key_bytes,
+                message,
+                format!("use `access: {section}`, or remove the section"),
+            );
+        }
+    }
+    let nodes = Nodes { reader, access, registry, fields };
+    Some(Attached { nodes: nodes.read()?, clients })
+}
+
+fn clients(reader: &Reader, entry: &Entry, access: Access) -> Option<Clients> {
+    let clients = reader.word(&entry.value, "value of `clients`", &CLIENTS)?;
+    if clients == Clients::Beside && matches!(access, Access::Local | Access::Ssh) {
+        reader.refuse(
+            &entry.value.bytes,
+            "`clients: beside` requires nodes with their own network namespace on this host",
+            "use `clients: outside`, `access: namespace` or `access: docker`",
+        );
+        return None;
+    }
+    Some(clients)
+}

@@ -1,0 +1,188 @@
+//! `restart` with `set`: validates the settings and renders the recipe for them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use splitbrain_checkers::history::Name;
+
+use crate::faults::restart::{self, RESTART, SET, Settings};
+use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
+use crate::plan::target::recipe::Recipe;
+use crate::spec::{Configuration, Server, Site, TargetSpec};
+use crate::support::names::instead_of;
+use crate::support::text::assignments;
+
+/// The settings that each node can have after the faults so far. There are several if a fault selects its
+/// nodes at random or by role.
+pub struct History<'a> {
+    recipe: &'a Recipe,
+    possible: BTreeMap<Name, BTreeSet<Settings>>,
+    keeps_members: bool,
+}
+
+impl<'a> History<'a> {
+    pub fn new(recipe: &'a Recipe, target: &TargetSpec, keeps_members: bool) -> History<'a> {
+        let initial = |node| (node, BTreeSet::from([target.settings.clone()]));
+        let possible = target.node_names().into_iter().map(initial).collect();
+        History { recipe, possible, keeps_members }
+    }
+
+    /// Stores the configurations that the next fault can lead to, and adds their needs to the target.
+    pub fn render(
+        &mut self,
+        fault: &mut FaultSpec,
+        target: &mut TargetSpec,
+    ) -> Result<(), InvalidOption> {
+        let set = restart::settings(&fault.options).filter(|_| fault.fault == RESTART.name);
+        let Some(mut set) = set else { return Ok(()) };
+        for (name, value) in &mut set {
+            let is_number = fault.options.value(SET.0).is_some_and(|set| set[name].is_number());
+            *value = self.known_value(name, value, is_number)?;
+        }
+        let nodes = target.node_names();
+        let (selected, is_certain) = match &fault.target {
+            FaultTarget::Nodes(Choice::Nodes(named))
+                if named.iter().all(|node| nodes.contains(node)) =>
+            {
+                (named.clone(), true)
+            }
+            other => (nodes, *other == FaultTarget::Nodes(Choice::All)),
+        };
+        let mut outcomes = Vec::new();
+        for node in selected {
+            let before = self.possible[&node].clone();
+            let mut after = BTreeSet::new();
+            for old in &before {
+                let settings: Settings = old.clone().into_iter().chain(set.clone()).collect();
+                let mut changed = self.resolve(target, old, &settings)?;
+                add_needs(target, &changed)?;
+                if !self.keeps_members {
+                    changed.forget_members();
+                }
+                let own = changed.nodes.into_iter().find(|it| it.name == node);
+                if let Some(Site::Sandbox(server)) = own.map(|it| it.site)
+                    && after.insert(settings.clone())
+                {
+                    outcomes.push(Configuration { node: node.clone(), settings, server });
+                }
+            }
+            if !is_certain {
+                after.extend(before);
+            }
+            self.possible.insert(node, after);
+        }
+        fault.options.set(SET.0, Value::from_iter(set));
+        fault.options.set_rendered(&outcomes);
+        Ok(())
+    }
+
+    /// The value as the recipe spells it. YAML reads an unquoted `2.10` as the number 2.1.
+    fn known_value(
+        &self,
+        name: &str,
+        value: &str,
+        is_number: bool,
+    ) -> Result<String, InvalidOption> {
+        let settings = &self.recipe.settings;
+        let Some(known) = settings.get(name) else {
+            let accepted = match settings.is_empty() {
+                true => "remove `set`: the target has no settings".into(),
+                false => instead_of(name, settings.keys().map(String::as_str)),
+            };
+            return Err(invalid(format!("unknown setting `{name}`"), accepted));
+        };
+        let is_same = |known: &&String| match is_number {
+            true => known.parse::<f64>().ok() == value.parse().ok(),
+            false => *known == value,
+        };
+        match known.iter().filter(is_same).collect::<Vec<_>>()[..] {
+            [known] => Ok(known.clone()),
+            [] => Err(invalid(
+                format!("unknown value `{value}` for the setting `{name}`"),
+                instead_of(value, known.iter().map(String::as_str)),
+            )),
+            _ => Err(invalid(
+                format!("the number {value} matches several values of the setting `{name}`"),
+                "quote the value",
+            )),
+        }
+    }
+
+    /// The target with the new settings, if a restart can apply them.
+    fn resolve(
+        &self,
+        target: &TargetSpec,
+        old: &Settings,
+        new: &Settings,
+    ) -> Result<TargetSpec, InvalidOption> {
+        if let Some((cause, name, accepted)) = self.recipe.conflicts(new).into_iter().next() {
+            let message =
+                format!("{} cannot be combined with {name}={}", assignments(&cause), new[name]);
+            return Err(invalid(message, format!("use {name}={}", accepted.join("|"))));
+        }
+        let resolve = |settings: &Settings| {
+            let incomplete = || format!("the target is incomplete with {}", assignments(settings));
+            let resolved = self.recipe.resolve(&target.name, settings.clone());
+            resolved.ok_or_else(|| invalid(incomplete(), "choose other settings"))
+        };
+        let changed = resolve(new)?;
+        let whole_run = "use `--set` or the workload's `set` to choose it for the whole run";
+        for (name, value) in new.iter().filter(|(name, value)| old[*name] != **value) {
+            let mut reverted = new.clone();
+            reverted.insert(name.clone(), old[name].clone());
+            let reverted = resolve(&reverted)?;
+            if let Some(part) = fixed_part(&reverted, &changed) {
+                let message = format!("a restart cannot apply {name}={value}: it changes {part}");
+                return Err(invalid(message, whole_run));
+            }
+            if reverted.nodes == changed.nodes {
+                let message = format!("{name}={value} does not change how a node is started");
+                return Err(invalid(message, whole_run));
+            }
+        }
+        Ok(changed)
+    }
+}
+
+/// The first difference between two targets that is fixed when the cluster starts.
+fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
+    let server = |target: &TargetSpec| -> Option<Server> {
+        match &target.nodes.first()?.site {
+            Site::Sandbox(server) => Some(server.clone()),
+            _ => None,
+        }
+    };
+    let (one, other) = (server(old)?, server(new)?);
+    let [names, other_names] =
+        [&one, &other].map(|server| server.beside.iter().map(|it| &it.name).collect::<Vec<_>>());
+    let parts = [
+        (old.nodes.len() != new.nodes.len(), "the number of nodes"),
+        (old.operations != new.operations, "the supported operations"),
+        (old.sysctl != new.sysctl, "`sysctl`"),
+        (old.second_ip != new.second_ip, "the addresses of the nodes"),
+        (names != other_names, "which processes run `beside` the server"),
+        (one.restart != other.restart, "`restart`"),
+        (one.errors != other.errors, "`errors`"),
+    ];
+    parts.into_iter().find(|(differs, _)| *differs).map(|(_, part)| part)
+}
+
+fn add_needs(target: &mut TargetSpec, changed: &TargetSpec) -> Result<(), InvalidOption> {
+    for need in &changed.needs {
+        if target.needs.contains(need) {
+            continue;
+        }
+        if target.needs.iter().any(|it| it.program == need.program && it.from != need.from) {
+            return Err(invalid(
+                format!("the old and the new settings need different builds of `{}`", need.program),
+                "use a separate `program` name for each version in the target's `needs`",
+            ));
+        }
+        target.needs.push(need.clone());
+    }
+    Ok(())
+}
+
+fn invalid(message: String, accepted: impl Into<String>) -> InvalidOption {
+    InvalidOption { option: SET.0, message, accepted: accepted.into() }
+}

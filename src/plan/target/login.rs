@@ -1,0 +1,74 @@
+//! Who logs in at the database: `user`, `password` and `tls` at the top of a target file. Drivers find
+//! them in their own section.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::attached::at_home;
+use super::recipe::Recipe;
+use crate::document::source::Source;
+use crate::document::{Entry, Kind, Node};
+use crate::plan::registry::Registry;
+use crate::plan::yaml::fields::{Field, Fields, Reader};
+use crate::plan::yaml::shape::Shape;
+
+pub const FIELDS: [Field; 3] = [
+    ("user", "app", Shape::Any),
+    ("password", "{ env: DB_PASSWORD }", Shape::Any),
+    ("tls", "{ ca: ca.pem }", Shape::Any),
+];
+
+/// Moves what stands at the top into the driver's section, over what a built-in target has there.
+pub fn join(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
+    let written = || FIELDS.iter().filter_map(|(name, ..)| fields.get(name));
+    if recipe.driver.is_empty() || written().next().is_none() {
+        return;
+    }
+    let is_driver = registry.drivers.contains(&&*recipe.driver);
+    let own_section = if is_driver { fields.get(&recipe.driver) } else { None };
+    let bytes = recipe.driver_bytes.clone();
+    let empty = Node { bytes: bytes.clone(), kind: Kind::Map(Vec::new()) };
+    let section = Entry { key: recipe.driver.clone(), key_bytes: bytes, value: empty };
+    let Kind::Map(entries) = &mut recipe.section.get_or_insert(section).value.kind else { return };
+    for entry in written() {
+        if let Some(section) = own_section
+            && section.value.entry(&entry.key).is_some()
+        {
+            let message = format!("`{}` is also set in the section `{}`", entry.key, section.key);
+            reader.refuse(&entry.key_bytes, message, "remove one of the two");
+        }
+        entries.retain(|other| other.key != entry.key);
+        entries.push(entry.clone());
+    }
+}
+
+/// Finishes the login in a target's section, once it is known where the file is: passwords are texts
+/// as they were written, and paths begin in the file's folder.
+pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
+    let Some(folder) = recipe.folder.clone() else { return };
+    let Some(Entry { value: Node { kind: Kind::Map(entries), .. }, .. }) = &mut recipe.section
+    else {
+        return;
+    };
+    for entry in entries.iter_mut().filter(|entry| FIELDS.iter().any(|f| f.0 == entry.key)) {
+        match &mut entry.value.kind {
+            Kind::Map(places) => {
+                for place in places.iter_mut().filter(|place| is_path(&place.key)) {
+                    if let Kind::Text(path) = &mut place.value.kind {
+                        *path = folder.join(at_home(path)).to_string_lossy().into_owned();
+                    }
+                }
+            }
+            Kind::Number(_) | Kind::Bool(_) if entry.key != "tls" => {
+                let written = source.text.get(entry.value.bytes.clone()).unwrap_or_default();
+                entry.value.kind = Kind::Text(written.trim().to_string());
+            }
+            _ => {}
+        }
+    }
+    recipe.file = Some(folder.join(Path::new(&source.name).file_name().unwrap_or_default()));
+}
+
+fn is_path(field: &str) -> bool {
+    ["file", "ca", "cert", "key"].contains(&field)
+}

@@ -1,0 +1,57 @@
+//! Puts the program of `--node` into the Maelstrom recipe.
+
+use std::ops::Range;
+use std::path::{self, Path, PathBuf};
+
+use splitbrain_targets::maelstrom::NAME;
+
+use super::program;
+use super::program::ExecError;
+use super::recipe::Recipe;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::quoted;
+
+/// The setting that holds the program.
+pub const PROGRAM: &str = "program";
+
+/// Puts the program of `--node`, written at `bytes`, into the recipe. Returns the name for the target.
+pub(crate) fn use_program(
+    line: &Reader,
+    bytes: &Range<usize>,
+    program: &str,
+    recipe: &mut Recipe,
+) -> Option<String> {
+    let Some(values) = recipe.settings.get_mut(PROGRAM).filter(|_| recipe.driver == NAME) else {
+        line.refuse(bytes, "this target does not run Maelstrom programs", "remove `--target`");
+        return None;
+    };
+    let found = executable(program);
+    *values = vec![quoted(&found.as_deref().map_or(program.into(), Path::to_string_lossy))];
+    recipe.base.keeps_data.get_or_insert(false);
+    let found = found.map_err(|(message, advice)| line.refuse(bytes, message, advice)).ok()?;
+    Some(found.file_name()?.to_string_lossy().into_owned())
+}
+
+/// The absolute path of a program, or an error with advice. A bare name is looked up in `PATH`.
+fn executable(program: &str) -> Result<PathBuf, (String, String)> {
+    let missing = || {
+        let advice = "the path of an executable file. Use a shell script to pass arguments";
+        (format!("there is no program `{program}`"), advice.into())
+    };
+    match program::resolve(program) {
+        Ok(file) if program::lacks_shebang(&file) => Err((
+            format!("the script `{program}` has no `#!` line"),
+            "add a first line such as `#!/usr/bin/env python3`".into(),
+        )),
+        Ok(file) => path::absolute(file).map_err(|_| missing()),
+        Err(ExecError::NotFound | ExecError::Directory) => Err(missing()),
+        Err(ExecError::NotExecutable) => Err((
+            format!("`{program}` is not executable"),
+            format!("run `chmod +x {}`. A script also needs a `#!` line", quoted(program)),
+        )),
+        Err(ExecError::Interpreter(interpreter)) => Err((
+            format!("the interpreter {interpreter:?} of `{program}` is missing or not executable"),
+            "use an installed interpreter in the `#!` line".into(),
+        )),
+    }
+}

@@ -1,0 +1,14 @@
+//! Reads a target file into a recipe, and resolves the recipe with the chosen settings.
+
+pub mod admin;
+pub mod attached;
+pub mod fault_options;
+pub mod layer;
+pub mod login;
+pub mod maelstrom;
+pub mod matrix;
+pub mod needs;
+pub mod program;
+pub mod recipe;
+pub mod resolve;
+pub mod template;

@@ -1,0 +1,116 @@
+//! The settings of a target, and the choices among them.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use crate::document::{Entry, Kind, Node};
+use crate::plan::target::template::is_reserved;
+use crate::plan::yaml::fields::Reader;
+use crate::support::names::instead_of;
+
+/// Settings with values, one of which each has to have.
+pub type Condition = BTreeMap<String, Vec<String>>;
+
+/// Name and values of each setting.
+pub fn read(reader: &Reader, entry: &Entry) -> BTreeMap<String, Vec<String>> {
+    let mut settings = BTreeMap::new();
+    for setting in reader.entries(&entry.value, "settings", &["NAME: [VALUE, ...]"]).unwrap_or(&[])
+    {
+        if !may_name(reader, setting) {
+            continue;
+        }
+        let what = format!("the value list of the setting `{}`", setting.key);
+        let values = texts(reader, &setting.value, &what, "[linearizable, serializable]");
+        for (value, bytes) in &values {
+            if value.contains(['{', '}', '=']) || value.contains(char::is_whitespace) {
+                let message = format!("invalid setting value `{value}`");
+                reader.refuse(bytes, message, "a word without spaces, braces or `=`");
+            }
+        }
+        settings.insert(setting.key.clone(), values.into_iter().map(|(value, _)| value).collect());
+    }
+    settings
+}
+
+/// Whether a setting or a list can have that name; if not, that is a mistake.
+pub fn may_name(reader: &Reader, entry: &Entry) -> bool {
+    let name = &entry.key;
+    let letters = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    let problem = if is_reserved(name) {
+        format!("`{name}` is a built-in placeholder")
+    } else if name.is_empty() || !letters {
+        format!("`{name}` is not a valid placeholder name")
+    } else {
+        return true;
+    };
+    reader.refuse(
+        &entry.key_bytes,
+        problem,
+        "choose another name made of letters, digits, `-` and `_`",
+    );
+    false
+}
+
+/// A list of texts, none of them twice, with their places.
+pub fn texts(
+    reader: &Reader,
+    node: &Node,
+    what: &str,
+    example: &str,
+) -> Vec<(String, Range<usize>)> {
+    let mut texts: Vec<(String, Range<usize>)> = Vec::new();
+    for item in reader.list(node, what, example).unwrap_or(&[]) {
+        let Some(text) = reader.text(item, what, example) else { continue };
+        if texts.iter().any(|(earlier, _)| *earlier == text) {
+            reader.refuse(
+                &item.bytes,
+                format!("duplicate `{text}` in {what}"),
+                "remove one of the two",
+            );
+        } else {
+            texts.push((text, item.bytes.clone()));
+        }
+    }
+    texts
+}
+
+/// Settings with one value or a list of values each.
+pub fn condition(
+    reader: &Reader,
+    entry: &Entry,
+    settings: &BTreeMap<String, Vec<String>>,
+) -> Option<Condition> {
+    let mut condition = BTreeMap::new();
+    let entries = reader.entries(&entry.value, &entry.key, &["NAME: VALUE"])?;
+    if entries.is_empty() {
+        reader.refuse(
+            &entry.value.bytes,
+            "no setting is given",
+            "a map such as `{ mode: single }`",
+        );
+    }
+    for entry in entries {
+        let Some(known) = settings.get(&entry.key) else {
+            let accepted = instead_of(&entry.key, settings.keys().map(String::as_str));
+            reader.refuse(&entry.key_bytes, format!("unknown setting `{}`", entry.key), accepted);
+            continue;
+        };
+        let what = format!("the value of `{}`", entry.key);
+        let values = match &entry.value.kind {
+            Kind::List(_) => texts(reader, &entry.value, &what, "[single, quorum]"),
+            _ => reader
+                .text(&entry.value, &what, "single")
+                .map(|value| (value, entry.value.bytes.clone()))
+                .into_iter()
+                .collect(),
+        };
+        for (value, bytes) in &values {
+            if !known.contains(value) {
+                let message = format!("unknown value `{value}` for the setting `{}`", entry.key);
+                reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
+            }
+        }
+        condition.insert(entry.key.clone(), values.into_iter().map(|(value, _)| value).collect());
+    }
+    Some(condition)
+}

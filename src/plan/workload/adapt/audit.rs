@@ -1,0 +1,110 @@
+//! The schedules of `splitbrain audit` are written for any system. Their phases are fitted to the time
+//! that the target may take to fail over, and to a target whose leader is unknown.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+
+use super::partition_length;
+use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
+use crate::plan::rules::Cluster;
+use crate::plan::workload;
+use crate::spec::built_in::{self, AUDIT_PREFIX};
+use crate::spec::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec};
+
+/// Time for the faults to build up and for the stale reads after a failover.
+const MARGIN: Duration = Duration::from_secs(5);
+/// The least length of each phase of a rolling fault.
+const TURN: Duration = Duration::from_secs(1);
+
+/// Repeats each episode that is about the leader with every node in the leader's place. A leader stays
+/// in office while others are hit, so one of the repetitions hits it. Equal episodes share the nodes.
+pub fn rotate_leader(workload: &mut WorkloadSpec, nodes: &[Name]) {
+    for phase in &mut workload.phases {
+        // Among all nodes there is a follower too.
+        phase.change_faults(|fault| {
+            if fault.shape() == Some(&Partition::IsolateReplica) {
+                fault.target = FaultTarget::Links(Partition::IsolatePrimary);
+            }
+        });
+    }
+    // An episode is a fault phase with the phase after it.
+    let episodes: Vec<&[PhaseSpec]> =
+        workload.phases.chunk_by(|phase, _| phase.is_fault()).collect();
+    let mut phases = Vec::new();
+    for equal in episodes.chunk_by(|a, b| a[0] == b[0]) {
+        if nodes.is_empty() || !is_about_leader(&equal[0][0]) {
+            phases.extend(equal.concat());
+            continue;
+        }
+        // The order does not depend on the seed, which differs between the runs of one schedule.
+        for turn in 0..equal.len().max(nodes.len()) {
+            let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
+            let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
+            let mut episode = equal[turn % equal.len()].to_vec();
+            super::assign_roles(&mut episode[0], &roles, nodes, false);
+            phases.extend(episode);
+        }
+    }
+    workload.phases = phases;
+}
+
+/// A fault on a single follower is not: any node will do.
+fn is_about_leader(phase: &PhaseSpec) -> bool {
+    let is_of_follower = |fault: &FaultSpec| fault.target == FaultTarget::Nodes(Choice::Replica);
+    phase.faults().iter().any(|fault| fault.has_roles(&[]) && !is_of_follower(fault))
+}
+
+/// Lengthens partitions until availability can be judged, and shortens the wait for a failover: a
+/// system without automatic failover waits until the limit in every episode.
+pub fn fit_phases(workload: &mut WorkloadSpec, cluster: &Cluster) {
+    let failover_allowance = cluster.failover_allowance.unwrap_or_default();
+    let nodes = cluster.nodes.as_deref().unwrap_or_default();
+    workload.phases = workload.phases.iter().flat_map(|phase| unroll(phase, nodes)).collect();
+    let judges_availability = workload.checks.contains(&Check::Available);
+    let needed =
+        partition_length::needed(workload, failover_allowance).filter(|_| judges_availability);
+    for phase in &mut workload.phases {
+        let length = match phase.faults().iter().any(|fault| fault.timing.until.is_some()) {
+            true => phase.length().min(2 * failover_allowance + MARGIN),
+            false => phase.length().max(needed.map(partition_length::whole).unwrap_or_default()),
+        };
+        phase.set_lengths(length, length);
+    }
+}
+
+/// Gives each node of a rolling fault a phase of its own. The healthy phases between them wait for
+/// recovery, which no fixed interval does for every system.
+fn unroll(phase: &PhaseSpec, nodes: &[Name]) -> Vec<PhaseSpec> {
+    let Some(rolling) = phase.faults().pop().filter(|fault| !fault.timing.rolling.is_zero()) else {
+        return vec![phase.clone()];
+    };
+    let turn = |node: &Name| {
+        let fault = FaultSpec::on_nodes(&rolling.fault, Choice::Nodes(vec![node.clone()]));
+        [PhaseSpec::Healthy { length: TURN }, PhaseSpec::of_faults([fault], TURN)]
+    };
+    nodes.iter().flat_map(turn).skip(1).collect()
+}
+
+impl RunSpec {
+    /// Whether its workload is a built-in schedule of `splitbrain audit`.
+    pub(crate) fn is_audit_schedule(&self) -> bool {
+        let name = &self.request.workload;
+        name.starts_with(AUDIT_PREFIX) && built_in::text(name).is_some()
+    }
+
+    /// Whether a fault selects the leader or a follower, so that the run must find the leader.
+    pub(crate) fn needs_leader(&self) -> bool {
+        let nodes = self.target.node_names();
+        self.workload.faults().any(|fault| fault.needs_primary(&nodes))
+    }
+
+    /// Whether it is an audit schedule in which every node takes the leader's place in turn.
+    pub(crate) fn rotates_leader(&self) -> bool {
+        let written = workload::read_built_in(&self.request.workload, self.seed);
+        self.is_audit_schedule()
+            && self.request.fault.is_empty()
+            && !self.needs_leader()
+            && written.is_some_and(|draft| draft.workload.phases.iter().any(is_about_leader))
+    }
+}

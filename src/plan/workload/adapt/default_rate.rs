@@ -1,0 +1,30 @@
+//! The default rate on an existing cluster, which is low enough not to disturb its other users.
+
+use std::time::Duration;
+
+use super::partition_length;
+use crate::spec::{Check, WorkloadSpec, cap_phases};
+
+/// Operations per second, in all.
+const OPERATIONS: f64 = 100.0;
+
+/// Sets the rate, and makes cuts as long as it then takes to judge them. A rate that is written stands.
+pub fn set_for_attached(
+    workload: &mut WorkloadSpec,
+    nodes: usize,
+    failover_allowance: Option<Duration>,
+) {
+    let clients = workload.clients * nodes;
+    if workload.rate.is_some() || clients == 0 {
+        return;
+    }
+    workload.rate = Some(OPERATIONS / clients as f64);
+    let needed = failover_allowance
+        .filter(|_| workload.checks.contains(&Check::Available))
+        .and_then(|allowance| partition_length::needed(workload, allowance));
+    let Some(needed) = needed.map(partition_length::whole) else { return };
+    for number in cap_phases(&workload.phases) {
+        let phase = &mut workload.phases[number];
+        phase.set_lengths(needed.max(phase.length()), needed.max(phase.longest()));
+    }
+}

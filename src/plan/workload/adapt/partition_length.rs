@@ -1,0 +1,290 @@
+//! How long a partition must last before availability can be judged, estimated from the plan's clients,
+//! rate and operation weights.
+//!
+//! An operation counts if it is due after the failover allowance and at least one timeout before the heal.
+//! Each node needs [`ENOUGH_FOR_AVAILABLE`] of each class. A partition is extended until it has them, to at
+//! most three times its written length. If that cannot be enough, it keeps its written length and the run
+//! gets a [`warning`].
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
+use splitbrain_checkers::history::Function;
+
+use super::scale;
+use crate::plan::workload::{MOST_WEIGHT, running_time};
+use crate::spec::expect::{self, Quantity};
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec, built_in, cap_phases};
+use crate::support::duration;
+use crate::workload::REGISTER;
+
+/// So many times as long as the workload says a cut may last.
+const STRETCH: u32 = 3;
+/// Answers are waited for so long at least, whatever the workload's time-out.
+const SHORTEST_WAIT: Duration = Duration::from_secs(1);
+/// No longer cut is advised, unless nothing else helps.
+const LONGEST_ADVISED: Duration = Duration::from_secs(600);
+/// Operations per second and node that any server takes: those of the workload `register`.
+const MOST_ADVISED: f64 = 250.0;
+/// No more clients at each node are advised.
+const MOST_CLIENTS: usize = 100;
+/// Fewer operations per second and node take long whatever else is changed.
+const FEW: f64 = 50.0;
+
+/// How long a cut has to last so that each node surely gets enough operations of each class; `None`
+/// if no length suffices. In a closed loop, whose rate nobody knows, the least that it takes.
+pub fn needed(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<Duration> {
+    let judged = match (workload.rate, rarer_share(workload)) {
+        (_, 0.0) => return None,
+        (None, _) => 0.0,
+        (Some(rate), share) => expected() / (rate * workload.clients as f64 * share),
+    };
+    let needed = margins(workload, failover_allowance).as_secs_f64() + judged;
+    Duration::try_from_secs_f64((needed * 10.0).ceil() / 10.0).ok()
+}
+
+/// As [`needed`], for a cluster that responds quickly. A run leaves out only the measured latency bound
+/// before the heal, which is then one second however long the timeout is. No shorter partition suffices.
+pub(crate) fn shortest(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<Duration> {
+    needed(&responsive(workload), failover_allowance)
+}
+
+fn responsive(workload: &WorkloadSpec) -> WorkloadSpec {
+    WorkloadSpec { timeout: SHORTEST_WAIT, ..workload.clone() }
+}
+
+/// What is not judged: failing over, and the time of the last answers.
+fn margins(workload: &WorkloadSpec, failover_allowance: Duration) -> Duration {
+    failover_allowance + workload.timeout.max(SHORTEST_WAIT)
+}
+
+/// As many operations as are expected where surely enough come: clients choose at random, so three
+/// standard deviations more.
+fn expected() -> f64 {
+    let least = ENOUGH_FOR_AVAILABLE as f64;
+    least + 3.0 * least.sqrt()
+}
+
+/// The share of the rarer class among the operations. A cas is a write; but one on a key of which
+/// nothing was seen becomes a read. So without other writes all of them do, and without other reads
+/// there are a few reads, never enough.
+fn rarer_share(workload: &WorkloadSpec) -> f64 {
+    if workload.data_type != &REGISTER {
+        let mut weights: BTreeMap<Class, f64> = BTreeMap::new();
+        for (function, weight) in &workload.operations {
+            if let Some(class) = Class::of(function) {
+                *weights.entry(class).or_default() += f64::from(*weight);
+            }
+        }
+        let rarer = weights.values().copied().filter(|weight| *weight > 0.0).reduce(f64::min);
+        return rarer.unwrap_or(0.0) / weights.values().sum::<f64>().max(1.0);
+    }
+    let [read, write, cas] = [Function::Read, Function::Write, Function::Cas]
+        .map(|function| f64::from(workload.operations.get(&function).copied().unwrap_or(0)));
+    match (read > 0.0, write > 0.0, cas > 0.0) {
+        (true, true, _) => read.min(write + cas) / (read + write + cas),
+        (false, true, true) => 0.0,
+        _ => 1.0,
+    }
+}
+
+/// Whether a limit such as `available>=99%` is set.
+fn has_limit(workload: &WorkloadSpec) -> bool {
+    expect::limits(&workload.expect).any(|limit| limit.figure.quantity == Quantity::Available)
+}
+
+fn judges_availability(workload: &WorkloadSpec) -> bool {
+    workload.checks.contains(&Check::Available) || has_limit(workload)
+}
+
+/// As [`lengthen`], after the command line has added its limits. With `may_exceed`, a partition can grow
+/// beyond three times its length: a built-in workload cannot be edited, and few are sized for such a limit.
+pub(crate) fn lengthen_for_limit(
+    workload: &mut WorkloadSpec,
+    allowance: Duration,
+    may_exceed: bool,
+) {
+    if !has_limit(workload) {
+        return;
+    }
+    lengthen(workload, allowance);
+    let least =
+        shortest(workload, allowance).filter(|least| may_exceed && *least <= LONGEST_ADVISED);
+    let Some(least) = least else { return };
+    for number in cap_phases(&workload.phases) {
+        let phase = &mut workload.phases[number];
+        if is_too_short(phase, Some(least)) {
+            phase.set_lengths(phase.length(), whole(2 * least));
+        }
+    }
+}
+
+/// If availability is judged, lets each partition be extended until it can be judged: to three times the
+/// estimate, but at most to three times its written length. One that would still be too short is not
+/// extended.
+pub fn lengthen(workload: &mut WorkloadSpec, failover_allowance: Duration) {
+    let judges = judges_availability(workload);
+    let least = shortest(workload, failover_allowance);
+    let estimate = needed(workload, failover_allowance).filter(|_| workload.rate.is_some());
+    let judged = if judges { cap_phases(&workload.phases) } else { Vec::new() };
+    for (number, phase) in workload.phases.iter_mut().enumerate() {
+        let length = phase.length();
+        let stretched = length.saturating_mul(STRETCH).min(duration::LONGEST);
+        let ample = estimate.map_or(stretched, |it| whole(it.saturating_mul(STRETCH)));
+        let is_extended = judged.contains(&number) && least.is_some_and(|it| it <= stretched);
+        let longest = if is_extended { ample.min(stretched).max(length) } else { length };
+        phase.set_lengths(length, longest);
+    }
+}
+
+/// The warning for a plan that judges availability although a partition is too short for it, with the
+/// changes that would help. It is about the shortest partition.
+pub fn warning(plan: &RunSpec) -> Option<String> {
+    let (workload, allowance) = (&responsive(&plan.workload), plan.target.failover_allowance);
+    if !judges_availability(workload) {
+        return None;
+    }
+    let needed = needed(workload, allowance);
+    let judged = cap_phases(&workload.phases).into_iter().map(|at| (at, &workload.phases[at]));
+    let short = judged.filter(|(_, phase)| is_too_short(phase, needed));
+    let (number, phase) = short.min_by_key(|(_, phase)| phase.length())?;
+    let why = match needed {
+        Some(needed) => format!(
+            "a partition of {} is too short to judge it. At this load it must last {}, including {} \
+             for failover",
+            duration::format(phase.length()),
+            duration::format(needed),
+            duration::format(allowance),
+        ),
+        None => "the workload has too few reads to judge it".to_string(),
+    };
+    // The lengths of a scaled workload are set by `--time`, and a built-in one cannot be edited.
+    let is_scaled = plan.request.time.is_some();
+    let is_built_in = built_in::text(&plan.request.workload).is_some();
+    let time = needed
+        .filter(|_| is_scaled || is_built_in)
+        .and_then(|needed| least_time(&workload.phases, running_time(&workload.phases), needed));
+    let ways: Vec<String> = match time {
+        Some(time) => {
+            let time = time.max(scale::least_time(&workload.phases));
+            vec![format!("`--time {}`", duration::format(time))]
+        }
+        None => {
+            let way = |way: Vec<Change>| way.iter().map(Change::to_string).collect::<Vec<_>>();
+            advice(workload, number, allowance)
+                .into_iter()
+                .map(|it| way(it).join(" with "))
+                .collect()
+        }
+    };
+    Some(format!("`available` will be unknown: {why}. Use {}", ways.join(" or ")))
+}
+
+/// Rounded up to a second.
+pub fn whole(length: Duration) -> Duration {
+    Duration::from_secs(length.as_secs() + u64::from(length.subsec_nanos() > 0))
+}
+
+/// Whether a phase cuts links for too short a time to be judged, however long that may last.
+pub fn is_too_short(phase: &PhaseSpec, needed: Option<Duration>) -> bool {
+    phase.has_partition() && needed.is_none_or(|needed| phase.longest() < needed)
+}
+
+/// The least `--time` with which every cut can be judged without lasting longer than it has to.
+pub fn least_time(phases: &[PhaseSpec], running: Duration, needed: Duration) -> Option<Duration> {
+    let cuts = cap_phases(phases).into_iter().map(|number| &phases[number]);
+    let shortest = cuts.map(PhaseSpec::length).min().filter(|length| !length.is_zero())?;
+    let times = running.as_secs_f64() / shortest.as_secs_f64();
+    // A millisecond more, as phases are scaled to the millisecond.
+    let needed = needed + Duration::from_millis(1);
+    Some(whole(Duration::try_from_secs_f64(needed.as_secs_f64() * times).ok()?))
+}
+
+/// A change of a workload.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Change {
+    Length(Duration),
+    Rate(f64),
+    Clients(usize),
+    Weight(Function, u32),
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Change::Length(length) => write!(f, "`for: {}`", duration::format(*length)),
+            Change::Rate(rate) => write!(f, "`rate: {rate}/s`"),
+            Change::Clients(clients) => write!(f, "`clients: {clients}`"),
+            Change::Weight(function, weight) => write!(f, "`{function}: {weight}`"),
+        }
+    }
+}
+
+impl Change {
+    /// Makes it, that of a length in this phase.
+    pub fn make(&self, workload: &mut WorkloadSpec, number: usize) {
+        match self {
+            Change::Length(new) => workload.phases[number].set_lengths(*new, *new),
+            Change::Rate(rate) => workload.rate = Some(*rate),
+            Change::Clients(clients) => workload.clients = *clients,
+            Change::Weight(function, weight) => {
+                workload.operations.insert(function.clone(), *weight);
+            }
+        }
+    }
+}
+
+/// Ways to let the cut of this phase be judged without lasting longer than it has to: each a list of
+/// changes that are all to be made. There is at least one.
+pub fn advice(workload: &WorkloadSpec, number: usize, allowance: Duration) -> Vec<Vec<Change>> {
+    let mut ways = Vec::new();
+    if let Some(needed) = needed(workload, allowance).filter(|needed| *needed <= LONGEST_ADVISED) {
+        ways.push(vec![Change::Length(whole(needed))]);
+    }
+    let judged = workload.phases[number].length().saturating_sub(margins(workload, allowance));
+    let operations = expected() / judged.as_secs_f64() / rarer_share(workload);
+    if let Some(rate) = workload.rate
+        && operations <= MOST_ADVISED
+    {
+        let clients = workload.clients as f64;
+        ways.push(vec![Change::Rate((operations / clients).ceil())]);
+        let needed = (operations / rate).ceil() as usize;
+        ways.extend((needed <= MOST_CLIENTS).then(|| vec![Change::Clients(needed)]));
+    }
+    let suffices = |way: &Vec<Change>| {
+        let mut changed = workload.clone();
+        way.iter().for_each(|change| change.make(&mut changed, number));
+        needed(&changed, allowance).is_some_and(|it| it <= changed.phases[number].length())
+    };
+    ways.retain(suffices);
+    if ways.is_empty() { vec![all_at_once(workload, number, allowance)] } else { ways }
+}
+
+/// What has to change where no single change suffices.
+fn all_at_once(workload: &WorkloadSpec, number: usize, allowance: Duration) -> Vec<Change> {
+    let mut changed = workload.clone();
+    let mut changes = Vec::new();
+    let mut make = |change: Change, workload: &mut WorkloadSpec| {
+        change.make(workload, number);
+        changes.push(change);
+    };
+    if rarer_share(workload) < 0.1 {
+        let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
+        let (reads, writes) =
+            (weight(Function::Read), weight(Function::Write) + weight(Function::Cas));
+        let rarer = if reads < writes { Function::Read } else { Function::Write };
+        make(Change::Weight(rarer, reads.max(writes).min(MOST_WEIGHT)), &mut changed);
+    }
+    if changed.rate.is_some_and(|rate| rate * (changed.clients as f64) < FEW) {
+        let rate = (MOST_ADVISED / changed.clients as f64).ceil().min(FEW);
+        make(Change::Rate(rate), &mut changed);
+    }
+    let length = changed.phases[number].length();
+    if let Some(needed) = needed(&changed, allowance).filter(|needed| *needed > length) {
+        make(Change::Length(whole(needed)), &mut changed);
+    }
+    changes
+}

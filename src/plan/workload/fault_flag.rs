@@ -1,0 +1,86 @@
+//! `--fault`: other faults in the place of those of the workload.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use super::fault::{self, Read};
+use super::{Draft, phases};
+use crate::document;
+use crate::document::source::Source;
+use crate::faults::{Choice, FaultTarget};
+use crate::plan::rules::Subject;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{Check, cap_phases};
+
+/// What was written on the command line, with its places.
+type Written = [(String, Range<usize>)];
+
+/// The position on the command line of each fault, by its phase and its number there.
+#[derive(Default)]
+pub struct Places(BTreeMap<(usize, usize), Range<usize>>);
+
+impl Places {
+    /// The position of the fault that the subject belongs to.
+    pub fn of(&self, subject: &Subject) -> Option<&Range<usize>> {
+        self.0.get(&subject.fault()?)
+    }
+}
+
+/// Replaces the faults of every fault phase with all of those written. `available` is checked only if
+/// they can get a CAP result. With `leaderless`, a fault given by its bare name hits a random node where it
+/// would hit the leader.
+pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool) -> Places {
+    let mut places = Places::default();
+    let Some(((_, first), (_, last))) = written.first().zip(written.last()) else { return places };
+    let mut read = Vec::new();
+    let mut keep =
+        |fault: Read, bytes: &Range<usize>| read.push(Read { bytes: bytes.clone(), ..fault });
+    for (text, bytes) in written {
+        if let Some(mut fault) = by_name(text.trim()) {
+            if let FaultTarget::Nodes(nodes) = &mut fault.spec.target
+                && leaderless
+                && nodes.needs_primary()
+            {
+                *nodes = Choice::One;
+            }
+            keep(fault, bytes);
+            continue;
+        }
+        let source = Source::new("--fault", text.clone());
+        let reader = Reader::new(&source);
+        match document::parse(&source) {
+            Ok(tree) => {
+                phases::fault(&reader, &tree, draft).into_iter().for_each(|read| keep(read, bytes));
+            }
+            Err(mistake) => line.note(*mistake),
+        }
+        reader.into_mistakes().into_iter().for_each(|mistake| line.note(mistake));
+    }
+    let bytes = first.start..last.end;
+    let mut has_fault = false;
+    let phases = draft.workload.phases.iter_mut().enumerate();
+    for (number, phase) in phases.filter(|(_, phase)| phase.is_fault()) {
+        let fixed_roles = phase.has_fixed_roles();
+        read.iter_mut().for_each(|read| read.spec.timing.fixed_roles = fixed_roles);
+        let (replaced, read) = fault::phase_of(read.clone(), phase.length());
+        *phase = replaced;
+        places.0.extend(read.into_iter().enumerate().map(|(at, read)| ((number, at), read.bytes)));
+        has_fault = true;
+    }
+    if !has_fault && !draft.unclear.phases {
+        let message = "`--fault` has nothing to replace: the workload has no fault phase";
+        line.refuse(&bytes, message, "use a workload with a fault phase, such as `register`");
+    }
+    if read.is_empty() || cap_phases(&draft.workload.phases).is_empty() {
+        draft.workload.checks.retain(|check| *check != Check::Available);
+    }
+    places
+}
+
+/// The fault of that name, as its example has it.
+pub fn by_name(name: &str) -> Option<Read> {
+    let fault = crate::faults::fault(name)?;
+    let source = Source::new("example", format!("{}: {}", fault.name, fault.example));
+    let tree = document::parse(&source).ok()?;
+    phases::fault(&Reader::new(&source), &tree, &mut Draft::new("", 0))
+}

@@ -1,0 +1,174 @@
+//! Planning for `--node PROGRAM`: the settings of the Maelstrom recipe that change the workload.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use splitbrain_checkers::transactions::Level;
+use splitbrain_targets::maelstrom::{NAME, workloads};
+
+use crate::faults::TriggerEvent;
+use crate::plan::arguments::Arguments;
+use crate::plan::target::maelstrom::PROGRAM;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use crate::support::text;
+use crate::workload::REGISTER;
+
+/// The settings of the recipe that the planner acts on.
+const WORKLOAD: &str = "workload";
+const NEMESIS: &str = "nemesis";
+const ISOLATION: &str = "isolation";
+const EPISODE: &str = "episode";
+/// The value of `program` without `--node`.
+const NO_PROGRAM: &str = "none";
+
+/// How long a fault of a built-in schedule goes on after a write at another node. A program without a
+/// leader acknowledges that write at once.
+const LEAST_FAULT: Duration = Duration::from_secs(2);
+
+type Settings = BTreeMap<String, String>;
+
+/// The argument of `--set` that selects the RPCs and checks of a Maelstrom workload.
+pub fn workload_setting(name: &str) -> String {
+    format!("{WORKLOAD}={name}")
+}
+
+/// The argument of `--set` that keeps only this fault phase, counted from 1.
+pub fn episode_setting(episode: usize) -> String {
+    format!("{EPISODE}={episode}")
+}
+
+/// Whether these arguments of `--set` select a workload.
+pub fn names_workload(set: &[String]) -> bool {
+    chosen(set, WORKLOAD).is_some()
+}
+
+/// The value of a setting, if it is among the arguments of `--set`.
+fn chosen<'s>(set: &'s [String], name: &str) -> Option<&'s str> {
+    let mut all = set.iter().filter_map(|setting| setting.split_once('='));
+    all.find(|(setting, _)| setting.trim() == name).map(|(_, value)| value.trim())
+}
+
+/// The request of a run on a Maelstrom program, with the command line for errors.
+pub(crate) struct Fitting<'a> {
+    pub line: &'a Reader,
+    pub arguments: &'a Arguments,
+    /// Includes the workload's own settings.
+    pub request: &'a RunRequest,
+    pub is_built_in: bool,
+}
+
+impl Fitting<'_> {
+    /// `None` for any other target.
+    pub fn of(self, driver: &str) -> Option<Self> {
+        (driver == NAME).then_some(self)
+    }
+
+    /// Chooses the RPCs, and applies the settings that change clients, checks and faults.
+    pub fn before_faults(&self, workload: &mut WorkloadSpec, settings: &mut Settings) {
+        if settings.get(PROGRAM).is_some_and(|program| program == NO_PROGRAM) {
+            let message = "the target needs a program to run";
+            self.line.refuse(&self.arguments.target, message, "use `--node PROGRAM`");
+        }
+        if self.is_built_in {
+            borrow_clients(workload, self.request);
+            workload.phases.iter_mut().for_each(outlast_first_write);
+        }
+        if !names_workload(&self.request.set) {
+            settings.extend(self.rpcs(workload).map(|name| (WORKLOAD.into(), name.into())));
+        }
+        if let Some(level) = chosen(&self.request.set, ISOLATION).and_then(Level::find) {
+            match workload.checks.iter_mut().find(|check| check.level().is_some()) {
+                Some(check) => *check = Check::of_level(level),
+                None => self.refuse(ISOLATION, "the workload checks no isolation level"),
+            }
+        }
+        let is_alone = self.is_built_in && is_alone(self.request, &workload.name);
+        if is_alone || chosen(&self.request.set, NEMESIS) == Some("none") {
+            for phase in workload.phases.iter_mut().filter(|phase| phase.is_fault()) {
+                *phase = PhaseSpec::Healthy { length: phase.length() };
+            }
+            workload.checks.retain(|check| *check != Check::Available);
+        }
+    }
+
+    /// Applies `episode`: keeps the phases before the first fault, that fault phase, and the last phase.
+    pub fn select_episode(&self, workload: &mut WorkloadSpec) {
+        let episode = chosen(&self.request.set, EPISODE).and_then(|it| it.parse::<usize>().ok());
+        let Some(episode) = episode else { return };
+        let faults: Vec<&PhaseSpec> = workload.phases.iter().filter(|it| it.is_fault()).collect();
+        let Some(&fault) = episode.checked_sub(1).and_then(|position| faults.get(position)) else {
+            let phases = text::count(faults.len(), "fault phase", "fault phases");
+            return self.refuse(EPISODE, &format!("the workload has {phases}"));
+        };
+        let before = workload.phases.iter().take_while(|phase| !phase.is_fault());
+        workload.phases = before.chain([fault]).chain(workload.phases.last()).cloned().collect();
+    }
+
+    /// The Maelstrom workload of this name, else the one for this data type. Other types are built on
+    /// `lin-kv`, the default.
+    fn rpcs(&self, workload: &WorkloadSpec) -> Option<&'static str> {
+        let fitting = workloads().filter(|(_, types)| types.contains(&workload.data_type.name));
+        let fitting: Vec<&str> = fitting.map(|(name, _)| name).collect();
+        let named = fitting.iter().find(|name| **name == workload.name);
+        if named.is_none() && fitting.len() > 1 {
+            let (name, choices) = (workload.data_type.name, fitting.join("|"));
+            let message = format!("several Maelstrom workloads have `type: {name}`");
+            let accepted = format!("use `--set {}`", workload_setting(&choices));
+            self.line.refuse(&self.arguments.workload, message, accepted);
+        }
+        named.or(fitting.first()).copied()
+    }
+
+    fn refuse(&self, setting: &str, why: &str) {
+        let mut written = self.arguments.named.set.iter();
+        let written = written.find(|(set, _)| chosen(std::slice::from_ref(set), setting).is_some());
+        let bytes = written.map_or(&self.arguments.workload, |(_, bytes)| bytes);
+        self.line.refuse(bytes, format!("cannot set `{setting}`: {why}"), "remove the setting");
+    }
+}
+
+fn is_maelstrom_workload(name: &str) -> bool {
+    workloads().any(|(known, _)| known == name)
+}
+
+/// Whether one of Maelstrom's workloads runs on a single node, which cannot be partitioned.
+fn is_alone(request: &RunRequest, workload: &str) -> bool {
+    is_maelstrom_workload(workload)
+        && request.fault.is_empty()
+        && chosen(&request.set, "n") == Some("1")
+}
+
+/// Gives a built-in register workload, such as an audit schedule, the clients and checks of the Maelstrom
+/// workload that `--set` selects. It keeps its phases.
+pub(crate) fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
+    let name = chosen(&request.set, WORKLOAD).filter(|name| is_maelstrom_workload(name));
+    let Some(lender) = name.and_then(|name| super::read_built_in(name, 0)) else { return };
+    if workload.data_type != &REGISTER || is_maelstrom_workload(&workload.name) {
+        return;
+    }
+    let WorkloadSpec { name, phases, expect, checks, .. } = workload.clone();
+    *workload = WorkloadSpec { name, phases, expect, ..lender.workload };
+    if checks.contains(&Check::Durable) && !workload.checks.contains(&Check::Durable) {
+        workload.checks.push(Check::Durable);
+    }
+}
+
+fn outlast_first_write(phase: &mut PhaseSpec) {
+    phase.change_faults(|fault| {
+        let until = fault.timing.until.as_mut();
+        if let Some(until) = until.filter(|until| until.event == TriggerEvent::WriteElsewhere) {
+            until.plus = until.plus.max(LEAST_FAULT);
+        }
+    });
+}
+
+/// The note for a run whose partitions were left out.
+pub(crate) fn adaptation(RunSpec { request, workload, target, .. }: &RunSpec) -> Option<String> {
+    let name = &workload.name;
+    (target.is_maelstrom() && is_alone(request, name))
+        .then(|| format!("a single node cannot be partitioned, so `{name}` runs without faults"))
+}

@@ -1,0 +1,458 @@
+//! The workload file: from the tree of its YAML to a [`WorkloadSpec`] and the place of every part.
+//!
+//! Here is checked what a value looks like; whether the values make sense together and with the
+//! target is for the rules in [`fit`](super::fit).
+
+pub mod adapt;
+pub mod data;
+pub mod draw;
+pub mod expectations;
+mod fault;
+pub mod fault_flag;
+pub mod maelstrom;
+pub mod own_target;
+pub mod partition;
+pub mod phases;
+mod random;
+mod repeat;
+pub mod replay;
+pub mod sql;
+pub mod timing;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Function, Name};
+use splitbrain_checkers::transactions::Level;
+
+use crate::document::source::Source;
+use crate::document::{self, Entry, Kind, Node};
+use crate::plan::rules::{Subject, Unclear};
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::{Shape, names};
+use crate::plan::yaml::values;
+use crate::spec::{Check, PhaseSpec, WorkloadSpec, built_in, cap_phases};
+use crate::support::duration;
+use crate::support::names::instead_of;
+use crate::workload::sql::Script;
+use crate::workload::watch::WATCH;
+use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
+use data::DataFields;
+use own_target::{CONTROL, OwnTargets};
+
+/// Operations per second of a client: less is none in a day, more is none that could be kept.
+const LEAST_RATE: f64 = 1e-5;
+const MOST_RATE: f64 = 1e6;
+/// No transaction has more steps.
+const MOST_STEPS: usize = 1000;
+/// No operation has a larger weight.
+pub const MOST_WEIGHT: u32 = 1_000_000;
+/// What a workload has that does not say: how long a client waits for an answer, how many keys are in
+/// use, and how many clients are beside each node with which rate.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
+const DEFAULT_KEYS: usize = 10;
+const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
+/// The `keys` of `type: watch`, each of which has its own watchers at every node.
+const DEFAULT_PREFIXES: usize = 2;
+/// The value of `writes-per-key` that retires keys around each fault.
+pub const AUTO: &str = "auto";
+
+/// The fields with an example of each.
+pub const FIELDS: [Field; 22] = [
+    ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
+    ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
+    ("keys", "10", Shape::Count),
+    ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
+    ("transaction", "{ length: 1..4, reads: 50% }", Shape::Fields(&TRANSACTION)),
+    data::VALUE_SIZE,
+    data::PRELOAD,
+    ("hold", "3s", Shape::Text),
+    ("clients", "5", Shape::Count),
+    ("rate", "50/s", Shape::Text),
+    ("timeout", "1s", Shape::Text),
+    (
+        "phases",
+        "[{ healthy: 3s }, { partition: { isolate: one }, for: 8s }, { settle: 10s }]",
+        Shape::List(&Shape::Part("phase")),
+    ),
+    ("await-recovery", "true", Shape::Boolean),
+    (
+        "check",
+        "[linearizable, convergent, available]",
+        Shape::List(&Shape::Either(&[Shape::Word(every_check), Shape::Fields(&ISOLATION)])),
+    ),
+    ("promise", "no seat is sold twice", Shape::Text),
+    ("expect", "[CP, \"writes-back<2s\"]", Shape::List(&Shape::Text)),
+    ("target", "etcd", Shape::Text),
+    ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
+    ("control", "{ set: { read: linearizable } }", Shape::Fields(&CONTROL)),
+    sql::SETUP,
+    sql::TRANSACTIONS,
+    sql::INVARIANTS,
+];
+const TRANSACTION: Schema = Schema {
+    what: "a transaction",
+    fields: &[
+        ("length", "1..4", Shape::Text),
+        ("reads", "50%", Shape::Text),
+        ("appends", "alone", Shape::Word(|| names(&APPENDS))),
+    ],
+};
+/// Whether an append is a transaction of its own.
+const APPENDS: [(&str, bool); 2] = [("mixed", false), ("alone", true)];
+const ISOLATION: Schema = Schema {
+    what: "a check",
+    fields: &[(
+        "isolation",
+        "serializable",
+        Shape::Word(|| Level::all().map(Level::name).collect()),
+    )],
+};
+const WORKLOAD: Schema = Schema { what: "a workload", fields: &FIELDS };
+
+/// The checks of all data types.
+fn every_check() -> Vec<&'static str> {
+    let mut checks: Vec<&str> = Vec::new();
+    for (name, _) in TYPES.iter().copied().flat_map(Check::of) {
+        if !checks.contains(&name) {
+            checks.push(name);
+        }
+    }
+    checks
+}
+
+/// A workload as far as it could be read. It is complete if its reader has no mistakes.
+pub struct Draft {
+    pub workload: WorkloadSpec,
+    /// What it is run against if nothing else is said.
+    pub own_targets: OwnTargets,
+    pub data: DataFields,
+    pub sql: Option<Script>,
+    pub await_recovery: bool,
+    /// Where each part was written.
+    pub places: BTreeMap<Subject, Range<usize>>,
+    /// Where one node was to be isolated and several are named: which, and where.
+    pub isolated_together: Vec<(Range<usize>, Vec<Name>)>,
+    /// Parts that could not be read; rules that need them have to wait.
+    pub unclear: Unclear,
+    /// Of random schedules.
+    pub seed: u64,
+}
+
+impl Draft {
+    pub fn new(name: &str, seed: u64) -> Draft {
+        Draft {
+            workload: WorkloadSpec {
+                name: name.to_string(),
+                data_type: &REGISTER,
+                promise: None,
+                operations: BTreeMap::new(),
+                keys: DEFAULT_KEYS,
+                writes_per_key: None,
+                transaction: Transaction::default(),
+                hold: HOLD,
+                clients: DEFAULT_CLIENTS.0,
+                rate: None,
+                timeout: DEFAULT_TIMEOUT,
+                phases: Vec::new(),
+                checks: Vec::new(),
+                expect: Vec::new(),
+            },
+            own_targets: OwnTargets::default(),
+            data: DataFields::default(),
+            sql: None,
+            await_recovery: false,
+            places: BTreeMap::new(),
+            isolated_together: Vec::new(),
+            unclear: Unclear { operations: true, phases: true, checks: true },
+            seed,
+        }
+    }
+
+    pub fn put(&mut self, subject: Subject, bytes: &Range<usize>) {
+        self.places.insert(subject, bytes.clone());
+    }
+}
+
+/// Reads a workload, with what the seed draws of its schedule; mistakes are with the reader.
+pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
+    let mut draft = Draft::new(name, seed);
+    let head = root.bytes.start..root.bytes.start;
+    let Some(fields) = reader.fields(root, &head, &WORKLOAD) else {
+        return draft;
+    };
+    let types: Vec<_> = TYPES.iter().map(|data_type| (data_type.name, *data_type)).collect();
+    if let Some(entry) = fields.require("type")
+        && let Some(data_type) = reader.word(&entry.value, "type", &types)
+    {
+        draft.workload.data_type = data_type;
+        draft.put(Subject::Type, &entry.value.bytes);
+        if *data_type == WATCH {
+            draft.workload.keys = DEFAULT_PREFIXES;
+        }
+    }
+    if let Some(entry) = fields.get("promise") {
+        draft.workload.promise = reader.text(&entry.value, "promise", fields.example("promise"));
+    }
+    match fields.get("operations") {
+        Some(entry) => operations(reader, entry, &mut draft),
+        None => {
+            let usual = draft.workload.data_type.operations.iter();
+            let weights = usual.map(|(name, weight)| (Function::from_name(name), *weight));
+            draft.workload.operations = weights.collect();
+            draft.unclear.operations = false;
+        }
+    }
+    numbers(reader, &fields, &mut draft);
+    if let Some(entry) = fields.get("transaction") {
+        transaction(reader, entry, &mut draft);
+    }
+    if let Some(entry) = fields.require("phases") {
+        phases::read(reader, entry, &mut draft);
+        sql::add_final_checks(&mut draft);
+    }
+    if fields.get("keys").is_none() && fields.get("writes-per-key").is_none() {
+        default_retirement(&mut draft.workload);
+    }
+    match fields.get("check") {
+        Some(entry) => checks(reader, entry, &mut draft),
+        None => usual_checks(&mut draft),
+    }
+    if let Some(entry) = fields.get("expect") {
+        expectations::read(reader, entry, &mut draft);
+    }
+    draft.await_recovery = values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
+    draft.data = data::read(reader, &fields);
+    sql::read(reader, &fields, &mut draft);
+    draft.own_targets = own_target::read(reader, &fields);
+    draft
+}
+
+fn operations(reader: &Reader, entry: &Entry, draft: &mut Draft) {
+    draft.put(Subject::Operations, &entry.key_bytes);
+    let data_type = draft.workload.data_type;
+    let known: Vec<&str> = data_type.operations.iter().map(|(name, _)| *name).collect();
+    let Some(entries) = reader.entries(&entry.value, "operations", &known) else {
+        return;
+    };
+    let mut complete = true;
+    for operation in entries {
+        if !known.contains(&operation.key.as_str()) {
+            reader.refuse(
+                &operation.key_bytes,
+                format!("unknown operation `{}` for `type: {}`", operation.key, data_type.name),
+                instead_of(&operation.key, known.iter().copied()),
+            );
+            complete = false;
+            continue;
+        }
+        let what = format!("the weight of `{}`", operation.key);
+        let Some(weight) = reader.count(&operation.value, &what, MOST_WEIGHT.into(), "3") else {
+            complete = false;
+            continue;
+        };
+        let function = Function::from_name(&operation.key);
+        draft.put(Subject::Operation(function.clone()), &operation.key_bytes);
+        draft.workload.operations.insert(function, weight as u32);
+    }
+    draft.unclear.operations = !complete;
+}
+
+/// Keys, clients and rate; for how long a lock is held and an answer awaited.
+fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
+    if let Some(entry) = fields.get("keys") {
+        draft.put(Subject::Keys, &entry.value.bytes);
+        if let Some(keys) = reader.count(&entry.value, "the number of keys", 1_000_000, "10") {
+            draft.workload.keys = keys as usize;
+        }
+    }
+    if let Some(entry) = fields.get("writes-per-key") {
+        draft.put(Subject::WritesPerKey, &entry.value.bytes);
+        let count = || reader.count(&entry.value, "writes-per-key", 1_000_000_000, "50");
+        draft.workload.writes_per_key = match is_word(&entry.value, AUTO) {
+            true => Some(AUTO_WRITES_PER_KEY),
+            false => count().map(|count| count as u32),
+        };
+    }
+    match fields.get("clients") {
+        Some(entry) => {
+            draft.put(Subject::Clients, &entry.value.bytes);
+            let clients = reader.count(&entry.value, "the number of clients", 10_000, "5");
+            if let Some(clients) = clients {
+                draft.workload.clients = clients as usize;
+            }
+        }
+        None => draft.workload.rate = Some(DEFAULT_CLIENTS.1),
+    }
+    if let Some(entry) = fields.get("rate") {
+        draft.put(Subject::Rate, &entry.value.bytes);
+        draft.workload.rate = rate(reader, &entry.value);
+    }
+    if let Some(entry) = fields.get("hold") {
+        draft.put(Subject::Hold, &entry.value.bytes);
+        if let Some(hold) = reader.duration(&entry.value, "hold", "3s") {
+            draft.workload.hold = hold;
+        }
+    }
+    if let Some(entry) = fields.get("timeout") {
+        draft.put(Subject::Timeout, &entry.value.bytes);
+        if let Some(timeout) = reader.duration(&entry.value, "timeout", "1s") {
+            draft.workload.timeout = timeout;
+        }
+    }
+}
+
+/// Operations per second: `50/s`, `0.5/s`, `3000/min`.
+fn rate(reader: &Reader, node: &Node) -> Option<f64> {
+    let written = reader.text(node, "rate", "50/s")?;
+    let (number, unit) = match written.split_once('/').or_else(|| written.split_once(" per ")) {
+        Some((number, unit)) => (number.trim(), unit.trim()),
+        None => (written.trim(), ""),
+    };
+    let of_a_unit = duration::unit(unit).map(|unit| unit.as_secs_f64()).filter(|unit| *unit >= 1.0);
+    let (message, number) = match number.parse::<f64>().map(|rate| rate / of_a_unit.unwrap_or(1.0))
+    {
+        Ok(rate) if rate.abs() < LEAST_RATE => {
+            ("the rate must be greater than zero".to_string(), "50")
+        }
+        Ok(rate) if rate.abs() > MOST_RATE => (format!("rate `{written}` is too large"), "1000"),
+        Ok(rate) if rate < 0.0 => (format!("rate `{written}` is negative"), &number[1..]),
+        Ok(rate) if of_a_unit.is_some() && rate.is_finite() => return Some(rate),
+        Ok(rate) if unit.is_empty() && rate.is_finite() => {
+            (format!("rate `{written}` has no unit"), number)
+        }
+        _ => (format!("invalid rate `{written}`"), "50"),
+    };
+    let accepted = format!("use a rate per client such as `{number}/s`");
+    reader.refuse(&node.bytes, message, accepted);
+    None
+}
+
+/// `{ length: 1..4, reads: 50%, appends: alone }`.
+fn transaction(reader: &Reader, entry: &Entry, draft: &mut Draft) {
+    let Some(fields) = reader.fields(&entry.value, &entry.key_bytes, &TRANSACTION) else { return };
+    let read = |name: &str, take: &mut dyn FnMut(&str) -> Option<()>| {
+        let Some(entry) = fields.get(name) else { return };
+        let example = fields.example(name);
+        if let Some(written) = reader.text(&entry.value, name, example)
+            && take(&written).is_none()
+        {
+            let message = format!("invalid `{name}`: `{written}`");
+            reader.refuse(&entry.value.bytes, message, format!("a value such as `{example}`"));
+        }
+    };
+    let Transaction { length, reads_percent, appends_alone } = &mut draft.workload.transaction;
+    read("length", &mut |written| {
+        let (least, most) = written.split_once("..").unwrap_or((written, written));
+        *length = (least.trim().parse().ok()?, most.trim().parse().ok()?);
+        (1 <= length.0 && length.0 <= length.1 && length.1 <= MOST_STEPS).then_some(())
+    });
+    // Without appends nothing changes, without reads nothing is seen.
+    read("reads", &mut |written| {
+        *reads_percent = written.trim().strip_suffix('%')?.trim().parse().ok()?;
+        (1..100).contains(reads_percent).then_some(())
+    });
+    if let Some(entry) = fields.get("appends")
+        && let Some(alone) = reader.word(&entry.value, "appends", &APPENDS)
+    {
+        *appends_alone = alone;
+    }
+}
+
+/// Retires keys where later operations could hide data loss from the final reads.
+fn default_retirement(workload: &mut WorkloadSpec) {
+    if workload.data_type.can_hide_loss() && workload.phases.iter().any(PhaseSpec::is_settle) {
+        workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
+    }
+}
+
+/// Everything that can be judged with these phases.
+fn usual_checks(draft: &mut Draft) {
+    let is_durable = draft.workload.is_durable_by_default();
+    let data_type = draft.workload.data_type;
+    let phases = &draft.workload.phases;
+    let settles = phases.iter().any(PhaseSpec::is_settle);
+    // With other faults, a partition that is too short to judge must not make the run unknown.
+    let faults = phases.iter().filter(|phase| phase.is_fault()).count();
+    let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
+    let is_usual = |check: &Check| match check {
+        Check::Linearizable => true,
+        Check::Convergent => settles,
+        Check::Available => has_cap_result,
+        Check::Model(name) => *name == data_type.model,
+        Check::Durable => is_durable,
+        Check::Isolation(_) => false,
+    };
+    let checks = Check::of(data_type).into_iter().map(|(_, check)| check);
+    draft.workload.checks = checks.filter(is_usual).collect();
+    draft.unclear.checks = draft.unclear.phases;
+}
+
+fn checks(reader: &Reader, entry: &Entry, draft: &mut Draft) {
+    draft.put(Subject::Checks, &entry.key_bytes);
+    // Whether no checks will do depends on the command line.
+    if matches!(&entry.value.kind, Kind::List(items) if items.is_empty()) {
+        draft.unclear.checks = false;
+        return;
+    }
+    let Some(items) = reader.list(&entry.value, "check", "[linearizable, convergent, available]")
+    else {
+        return;
+    };
+    let mut seen = BTreeSet::new();
+    let mut complete = true;
+    let known = Check::of(draft.workload.data_type);
+    for item in items {
+        let check = match &item.kind {
+            Kind::Map(_) => isolation(reader, item, draft.workload.data_type),
+            _ => reader.word(item, "check", &known),
+        };
+        match check {
+            Some(check) if seen.insert(check) => {
+                draft.put(Subject::Check(check), &item.bytes);
+                draft.workload.checks.push(check);
+            }
+            Some(check) => reader.refuse(
+                &item.bytes,
+                format!("duplicate check `{}`", check.as_str()),
+                "remove one of the two",
+            ),
+            None => complete = false,
+        }
+    }
+    draft.unclear.checks = !complete;
+}
+
+/// `{ isolation: serializable }`, of transactions.
+fn isolation(reader: &Reader, item: &Node, data_type: &DataType) -> Option<Check> {
+    let fields = reader.fields(item, &item.bytes, &ISOLATION)?;
+    let entry = fields.require("isolation")?;
+    if !data_type.functions().any(|f| f.as_str() == "txn") {
+        let message = format!(
+            "`isolation` requires transactions, which `type: {}` does not have",
+            data_type.name
+        );
+        reader.refuse(&entry.key_bytes, message, "use `type: list-append`, or remove the check");
+        return None;
+    }
+    let known: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();
+    reader.word(&entry.value, "isolation", &known).map(Check::of_level)
+}
+
+/// How long clients run: all phases but the settling.
+pub fn running_time(phases: &[PhaseSpec]) -> Duration {
+    phases.iter().filter(|phase| !phase.is_settle()).map(PhaseSpec::length).sum()
+}
+
+/// Whether a node of the tree is the bare word.
+pub fn is_word(node: &Node, word: &str) -> bool {
+    matches!(&node.kind, Kind::Text(text) if text == word)
+}
+
+/// The built-in workload of that name, as it is written.
+pub fn read_built_in(name: &str, seed: u64) -> Option<Draft> {
+    let source = Source::new(name, built_in::text(name)?);
+    let root = document::parse(&source).expect("a built-in workload is YAML");
+    Some(read(&Reader::new(&source), &root, built_in::base_name(name), seed))
+}

@@ -1,0 +1,33 @@
+//! `repeat: N` on a phase or on a group of phases. The plan has the repetitions written out.
+
+use super::Draft;
+use crate::document::Entry;
+use crate::plan::yaml::fields::Reader;
+
+const MOST_REPETITIONS: u64 = 1000;
+/// Bounds nested groups, whose counts multiply.
+const MOST_PHASES: usize = 10_000;
+
+/// Calls `read` as often as `repeat` says, or once without it. Each call appends phases to the draft.
+pub fn each(
+    reader: &Reader,
+    repeat: Option<&Entry>,
+    draft: &mut Draft,
+    mut read: impl FnMut(&mut Draft) -> Option<()>,
+) -> Option<()> {
+    let Some(Entry { value, .. }) = repeat else { return read(draft) };
+    let count = reader.count(value, "`repeat`", MOST_REPETITIONS, "4");
+    if count == Some(0) {
+        reader.refuse(&value.bytes, "`repeat` must not be zero", "at least `1`");
+    }
+    // The phases are validated even if the count is invalid.
+    for _ in 0..count.unwrap_or(1).max(1) {
+        read(draft)?;
+        if draft.workload.phases.len() > MOST_PHASES {
+            let message = format!("`repeat` makes the workload longer than {MOST_PHASES} phases");
+            reader.refuse(&value.bytes, message, "use a smaller count");
+            return None;
+        }
+    }
+    count.filter(|count| *count > 0).map(drop)
+}

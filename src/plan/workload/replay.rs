@@ -1,0 +1,57 @@
+//! A recorded run as a plan: the same partitions, for as long as they lasted.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition;
+
+use crate::faults::FaultSpec;
+use crate::spec::{Partition, RunSpec, spans_phase};
+
+/// What a cut lasts longer than it has to if nothing keeps it, because its rules take time.
+const SLACK: Duration = Duration::from_millis(500);
+
+/// Makes each phase repeat its recorded partition, for as long. Where the partition depends on the leader,
+/// the recorded node is preferred if it has the same role again.
+///
+/// A partition with its own timing leaves any number of records, so they cannot be matched from its phase
+/// on. Those phases stay as planned, with the same random choices and triggers.
+pub fn as_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
+    let nodes = plan.target.node_names();
+    // Port and client partitions are recorded with the other faults.
+    let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
+    let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);
+    let phases = plan.workload.phases.iter_mut();
+    let phases = phases.take_while(|phase| !phase.faults().iter().any(is_timed));
+    for (phase, cut) in phases.filter(|phase| phase.faults().iter().any(is_recorded)).zip(cuts) {
+        let lasted = cut.heal_commanded.since(cut.began);
+        if phase.has_only_plain_partitions() && lasted > phase.length() + SLACK {
+            let length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
+            phase.set_lengths(length, length.max(phase.longest()));
+        }
+        let mut names = cut.name.split(" and ");
+        phase.change_faults(|fault| {
+            if is_recorded(fault)
+                && let Some(shape) = fault.shape()
+                && let Some(name) = names.next()
+                && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)
+            {
+                fault.drawn = recorded;
+            }
+        });
+    }
+}
+
+/// The draw that leads to a cut of this name, `isolate n1 (replica)` or `halves n1 n3 | n2`.
+fn draw_of(partition: &Partition, name: &str, drawn: &[Name], nodes: &[Name]) -> Option<Vec<Name>> {
+    let (_, cut) = name.split_once(' ')?;
+    let named = cut.split([' ', '|']).filter_map(|word| nodes.iter().find(|node| **node == *word));
+    let count = partition.draws(nodes.len());
+    let mut recorded: Vec<Name> = named.take(count).cloned().collect();
+    if *partition == Partition::IsolateReplica {
+        let others = drawn.iter().chain(nodes);
+        let other = others.into_iter().find(|node| !recorded.contains(node)).cloned();
+        recorded.extend(other);
+    }
+    (count > 0 && recorded.len() == count).then_some(recorded)
+}

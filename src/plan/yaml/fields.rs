@@ -1,0 +1,290 @@
+//! Reading the tree of a YAML file: maps with known fields, texts, numbers, durations.
+//!
+//! A [`Reader`] goes on after a mistake, so that all mistakes of a file are found at once.
+
+use std::cell::RefCell;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::shape::Shape;
+use crate::document::mistakes::Mistake;
+use crate::document::source::{Place, Source};
+use crate::document::{Entry, Kind, Node, invisible};
+use crate::support::duration;
+use crate::support::names::{instead_of, nearest};
+
+/// A field that a map may have: its name, an example of its value, and the form of that.
+pub type Field<'a> = (&'a str, &'a str, Shape<'a>);
+
+/// What a map may hold.
+pub struct Schema<'a> {
+    /// For a sentence: `a workload`.
+    pub what: &'a str,
+    pub fields: &'a [Field<'a>],
+}
+
+impl<'a> Schema<'a> {
+    pub fn names(&self) -> impl Iterator<Item = &'a str> {
+        self.fields.iter().map(|(name, ..)| *name)
+    }
+
+    fn example(&self, name: &str) -> &'a str {
+        self.fields.iter().find(|(field, ..)| *field == name).map_or("", |(_, example, _)| example)
+    }
+}
+
+/// Reads one source and collects its mistakes.
+pub struct Reader {
+    pub source: Arc<Source>,
+    mistakes: RefCell<Vec<Mistake>>,
+}
+
+/// A map whose fields have been checked against a [`Schema`].
+pub struct Fields<'a> {
+    reader: &'a Reader,
+    schema: &'a Schema<'a>,
+    /// Where a missing field is reported.
+    head: Range<usize>,
+    entries: &'a [Entry],
+}
+
+impl Reader {
+    pub fn new(source: &Arc<Source>) -> Reader {
+        Reader { source: Arc::clone(source), mistakes: RefCell::default() }
+    }
+
+    pub fn into_mistakes(self) -> Vec<Mistake> {
+        self.mistakes.into_inner()
+    }
+
+    pub fn place(&self, bytes: &Range<usize>) -> Place {
+        Place::new(&self.source, bytes.clone())
+    }
+
+    /// Takes note of a mistake. Where a character stands that nobody sees, that is the mistake.
+    pub fn refuse(
+        &self,
+        bytes: &Range<usize>,
+        message: impl Into<String>,
+        accepted: impl Into<String>,
+    ) {
+        let place = self.place(bytes);
+        let is_in_one_line = !self.source.text[place.bytes.clone()].trim_end().contains('\n');
+        let hidden = is_in_one_line.then(|| invisible::mistake(&self.source, place.bytes.clone()));
+        self.note(hidden.flatten().unwrap_or_else(|| Mistake {
+            place,
+            message: message.into(),
+            accepted: accepted.into(),
+        }));
+    }
+
+    /// Takes note of a placeholder that was written without quotes.
+    pub fn refuse_unquoted(&self, node: &Node, name: &str) {
+        let message = format!("`{{{name}}}` without quotes is a map in YAML");
+        self.refuse(&node.bytes, message, format!("quote it: `\"{{{name}}}\"`"));
+    }
+
+    /// Takes note of a mistake, be it in another source.
+    pub fn note(&self, mistake: Mistake) {
+        self.mistakes.borrow_mut().push(mistake);
+    }
+
+    /// Takes note of a value of the wrong kind.
+    fn refuse_kind(&self, node: &Node, what: &str, wanted: &str, example: &str) {
+        let message = match node.kind {
+            Kind::Null => format!("{what} has no value"),
+            _ => format!("{what} must be {wanted}, not {}", node.describe()),
+        };
+        self.refuse(&node.bytes, message, format!("a value such as `{example}`"));
+    }
+
+    /// The fields of a map; unknown fields and duplicates are mistakes. `head` is where a
+    /// missing field is reported.
+    pub fn fields<'a>(
+        &'a self,
+        node: &'a Node,
+        head: &Range<usize>,
+        schema: &'a Schema<'a>,
+    ) -> Option<Fields<'a>> {
+        let entries = self.entries(node, schema.what, &schema.names().collect::<Vec<_>>())?;
+        for entry in entries {
+            if !schema.names().any(|name| name == entry.key) {
+                self.refuse(
+                    &entry.key_bytes,
+                    format!("unknown field `{}` in {}", entry.key, schema.what),
+                    instead_of(&entry.key, schema.names()),
+                );
+            }
+        }
+        Some(Fields { reader: self, schema, head: head.clone(), entries })
+    }
+
+    /// The entries of a map with free keys; duplicates are mistakes. `names` are for the help.
+    pub fn entries<'a>(&self, node: &'a Node, what: &str, names: &[&str]) -> Option<&'a [Entry]> {
+        let Kind::Map(entries) = &node.kind else {
+            let accepted = match colon_without_space(node, names) {
+                Some((name, rest)) => format!("add a space after the colon: `{name}: {rest}`"),
+                None => format!("a map with {}", names.join(", ")),
+            };
+            let message = match self.source.text.trim().is_empty() {
+                true => "the file is empty".to_string(),
+                false => format!("{what} must be a map, not {}", node.describe()),
+            };
+            self.refuse(&node.bytes, message, accepted);
+            return None;
+        };
+        for (position, entry) in entries.iter().enumerate() {
+            if entries[..position].iter().any(|earlier| earlier.key == entry.key) {
+                self.refuse(
+                    &entry.key_bytes,
+                    format!("duplicate key `{}` in {what}", entry.key),
+                    "remove one of the two",
+                );
+            }
+        }
+        Some(entries)
+    }
+
+    /// The items of a list that is not empty; a single item stands for itself.
+    pub fn list<'a>(&self, node: &'a Node, what: &str, example: &str) -> Option<&'a [Node]> {
+        match &node.kind {
+            Kind::List(items) if items.is_empty() => {
+                self.refuse(
+                    &node.bytes,
+                    format!("{what} is empty"),
+                    format!("a value such as `{example}`"),
+                );
+                None
+            }
+            Kind::List(items) => Some(items),
+            Kind::Null => {
+                self.refuse_kind(node, what, "a list", example);
+                None
+            }
+            _ => Some(std::slice::from_ref(node)),
+        }
+    }
+
+    /// A scalar as it was written: `4` and `true` too are texts where a text is wanted.
+    pub fn text(&self, node: &Node, what: &str, example: &str) -> Option<String> {
+        match &node.kind {
+            Kind::Text(text) if text.is_empty() => {
+                self.refuse(
+                    &node.bytes,
+                    format!("{what} is empty"),
+                    format!("a value such as `{example}`"),
+                );
+                None
+            }
+            Kind::Text(text) => Some(text.clone()),
+            Kind::Number(_) | Kind::Bool(_) => {
+                Some(self.source.text[node.bytes.clone()].trim().to_string())
+            }
+            _ => {
+                match node.placeholder() {
+                    Some(name) => self.refuse_unquoted(node, name),
+                    None => self.refuse_kind(node, what, "a string", example),
+                }
+                None
+            }
+        }
+    }
+
+    /// A whole number from 0 to `most`, also `"10"`, `10.0` and `1_000`. Zero is for the caller to
+    /// judge.
+    pub fn count(&self, node: &Node, what: &str, most: u64, example: &str) -> Option<u64> {
+        let number = match &node.kind {
+            Kind::Number(number) => Some(number.clone()),
+            Kind::Text(text) => text.trim().replace('_', "").parse().ok(),
+            _ => None,
+        };
+        let Some(number) = number else {
+            self.refuse_kind(node, what, "a whole number", example);
+            return None;
+        };
+        let written = &self.source.text[node.bytes.clone()];
+        let whole = |number: &f64| number.fract() == 0.0 && (0.0..1e15).contains(number);
+        let whole = || number.as_f64().filter(whole).map(|number| number as u64);
+        let problem = match number.as_u64().or_else(whole) {
+            Some(count) if count <= most => return Some(count),
+            Some(_) => format!("{what} is too large: {written}"),
+            None if number.as_f64().is_some_and(|number| number < 0.0) => {
+                format!("{what} must not be negative: {written}")
+            }
+            None => format!("{what} must be a whole number, not {written}"),
+        };
+        self.refuse(
+            &node.bytes,
+            problem,
+            format!("a whole number up to {most}, such as `{example}`"),
+        );
+        None
+    }
+
+    /// A duration with its unit.
+    pub fn duration(&self, node: &Node, what: &str, example: &str) -> Option<Duration> {
+        let written = self.text(node, what, example)?;
+        match duration::parse(&written) {
+            Ok(duration) => Some(duration),
+            Err(error) => {
+                self.refuse(&node.bytes, format!("{what}: {error}"), error.accepted());
+                None
+            }
+        }
+    }
+
+    /// One of a few known words.
+    pub fn word<T: Copy>(&self, node: &Node, what: &str, known: &[(&str, T)]) -> Option<T> {
+        let words = || known.iter().map(|(word, _)| *word);
+        let written = self.text(node, what, known.first().map_or("", |(word, _)| word))?;
+        let found = known.iter().find(|(word, _)| *word == written).map(|(_, value)| *value);
+        if found.is_none() {
+            let message = format!("unknown {what} `{written}`");
+            self.refuse(&node.bytes, message, instead_of(&written, words()));
+        }
+        found
+    }
+}
+
+impl<'a> Fields<'a> {
+    /// The entry of a field, if it is there.
+    pub fn get(&self, name: &str) -> Option<&'a Entry> {
+        debug_assert!(self.schema.names().any(|field| field == name), "`{name}` is in no schema");
+        self.entries.iter().find(|entry| entry.key == name)
+    }
+
+    /// The entry of a field; that it is missing is a mistake, unless it is there under a name that has
+    /// been refused.
+    pub fn require(&self, name: &str) -> Option<&'a Entry> {
+        let entry = self.get(name);
+        let names = || self.schema.names();
+        let is_misspelt = |entry: &Entry| {
+            !names().any(|known| known == entry.key) && nearest(&entry.key, names()) == Some(name)
+        };
+        if entry.is_none() && !self.entries.iter().any(is_misspelt) {
+            self.reader.refuse(
+                &self.head,
+                format!("missing field `{name}` in {}", self.schema.what),
+                format!("add it, for example `{name}: {}`", self.schema.example(name)),
+            );
+        }
+        entry
+    }
+
+    /// How a field looks.
+    pub fn example(&self, name: &str) -> &'a str {
+        self.schema.example(name)
+    }
+
+    /// All entries in the order of the file.
+    pub fn all(&self) -> &'a [Entry] {
+        self.entries
+    }
+}
+
+/// `kill:n1` is a text to YAML.
+fn colon_without_space<'a>(node: &'a Node, names: &[&str]) -> Option<(&'a str, &'a str)> {
+    let Kind::Text(text) = &node.kind else { return None };
+    text.split_once(':').filter(|(name, _)| names.contains(name))
+}

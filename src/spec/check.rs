@@ -1,0 +1,108 @@
+//! The checks that a workload can ask for.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use splitbrain_checkers::registry;
+use splitbrain_checkers::transactions::{Level, Model as Isolation};
+
+use crate::workload::DataType;
+
+/// The checks that a workload can ask for.
+pub const CHECKS: [(&str, &str); 4] = [
+    (
+        "linearizable",
+        "each key behaves like a single copy: operations take effect in real-time order",
+    ),
+    (
+        "convergent",
+        "after the faults all nodes agree, no acknowledged write is lost, and no value appears \
+         that was never written",
+    ),
+    ("available", "which nodes responded to reads and writes during partitions"),
+    ("durable", "no acknowledged write is missing from the final reads"),
+];
+
+/// A check that the workload asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Check {
+    Linearizable,
+    Convergent,
+    Available,
+    Durable,
+    /// Another model of the data type, by its name in the checkers' registry, or an isolation level
+    /// that the next variant cannot express.
+    Model(&'static str),
+    /// What transactions were promised.
+    Isolation(Isolation),
+}
+
+impl Check {
+    /// Every check that is not for one data type alone, with its name.
+    const COMMON: [(&'static str, Check); 4] = [
+        ("linearizable", Check::Linearizable),
+        ("convergent", Check::Convergent),
+        ("available", Check::Available),
+        ("durable", Check::Durable),
+    ];
+
+    /// The checks of a data type with their names.
+    pub fn of(data_type: &DataType) -> Vec<(&'static str, Check)> {
+        let own = (!data_type.is_one_copy).then_some(data_type.model);
+        let models = own.into_iter().chain(data_type.weaker.iter().copied());
+        let applies = |check: &Check| match check {
+            Check::Linearizable => data_type.is_one_copy,
+            Check::Convergent => data_type.copies.is_some(),
+            Check::Durable => data_type.stores_data(),
+            _ => true,
+        };
+        let common = Check::COMMON.into_iter().filter(|(_, check)| applies(check));
+        common.chain(models.map(|name| (name, Check::Model(name)))).collect()
+    }
+
+    /// The check of an isolation level.
+    pub fn of_level(level: Level) -> Check {
+        match level {
+            Level::Model(model) => Check::Isolation(model),
+            level => Check::Model(level.name()),
+        }
+    }
+
+    /// The isolation level that it checks, if any.
+    pub fn level(self) -> Option<Level> {
+        Level::find(self.as_str()).filter(|level| Check::of_level(*level) == self)
+    }
+
+    /// The name in a workload.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Check::Model(name) => name,
+            Check::Isolation(isolation) => isolation.name(),
+            _ => Check::COMMON.iter().find(|(_, check)| *check == self).expect("it is common").0,
+        }
+    }
+}
+
+/// What an isolation begins with in `plan.yaml`: some have the names of models.
+const ISOLATION: &str = "isolation ";
+
+/// By its name.
+impl Serialize for Check {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let kind = if self.level().is_some() { ISOLATION } else { "" };
+        serializer.collect_str(&format_args!("{kind}{}", self.as_str()))
+    }
+}
+
+impl<'de> Deserialize<'de> for Check {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Check, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        let check = match name.strip_prefix(ISOLATION) {
+            Some(name) => Level::find(name).map(Check::of_level),
+            None => {
+                let common = Check::COMMON.iter().find(|(common, _)| *common == name);
+                let model = || registry::find(&name).map(|checker| Check::Model(checker.name));
+                common.map(|(_, check)| *check).or_else(model)
+            }
+        };
+        check.ok_or_else(|| serde::de::Error::custom(format!("unknown check `{name}`")))
+    }
+}

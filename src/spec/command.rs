@@ -1,0 +1,85 @@
+//! The user's own command of `splitbrain run ... -- COMMAND`.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::{RunSpec, quoted};
+use crate::support::duration;
+
+/// How long a command without a time limit of its own may outlast the schedule.
+pub(crate) const OVERTIME: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct UserCommand {
+    pub program: String,
+    pub arguments: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<Timeout>,
+}
+
+/// A time limit that counts from the command's start.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Timeout(#[serde(with = "duration")] pub Duration);
+
+impl UserCommand {
+    /// `None` if there are no words.
+    pub fn new(words: &[String], timeout: Option<Duration>) -> Option<UserCommand> {
+        let (program, arguments) = words.split_first()?;
+        let (program, arguments) = (program.clone(), arguments.to_vec());
+        Some(UserCommand { program, arguments, timeout: timeout.map(Timeout) })
+    }
+
+    /// The end of a `splitbrain run` line that asks for it: `-- pytest tests/`.
+    pub fn as_options(&self) -> String {
+        match self.timeout {
+            Some(Timeout(limit)) => {
+                format!("--command-timeout {} -- {self}", duration::format(limit))
+            }
+            None => format!("-- {self}"),
+        }
+    }
+
+    /// `60s after the schedule`.
+    pub fn time_limit(&self) -> String {
+        match self.timeout {
+            Some(Timeout(limit)) => duration::format(limit),
+            None => format!("{} after the schedule", duration::format(OVERTIME)),
+        }
+    }
+}
+
+/// As a shell reads it back.
+impl fmt::Display for UserCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&on_one_line(&self.program))?;
+        self.arguments.iter().try_for_each(|word| write!(f, " {}", on_one_line(word)))
+    }
+}
+
+/// Reports replace control characters with spaces, so a word with any is written as `$'a\nb'`.
+fn on_one_line(word: &str) -> String {
+    if !word.contains(|c: char| c.is_ascii_control()) {
+        return quoted(word);
+    }
+    let escaped = |c: char| match c {
+        '\n' | '\t' | '\\' => c.escape_default().to_string(),
+        _ if c.is_ascii_control() || c == '\'' => format!("\\{:03o}", u32::from(c)),
+        _ => c.to_string(),
+    };
+    format!("$'{}'", word.chars().map(escaped).collect::<String>())
+}
+
+impl RunSpec {
+    pub(crate) fn command(&self) -> Option<UserCommand> {
+        self.target.extras().command
+    }
+
+    pub(crate) fn set_command(&mut self, command: UserCommand) {
+        let mut extras = self.target.extras();
+        extras.command = Some(command);
+        self.target.set_extras(&extras);
+    }
+}

@@ -1,0 +1,80 @@
+//! From a target to its driver and the cluster as drivers know it.
+
+pub mod password;
+mod tables;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
+
+pub use self::tables::NewTables;
+use super::{NodeSpec, TargetSpec};
+
+/// The target's driver, made for its settings.
+///
+/// # Errors
+/// If there is no such driver, it does not take the settings, or its login is not to be had.
+pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
+    let section = password::recall(&target.driver, &target.driver_section())?;
+    let mut settings = target.settings.clone();
+    settings.extend(target.extras().no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
+    splitbrain_targets::make_driver(&target.driver, &section, &settings)
+        .map_err(|error| error.to_string())
+}
+
+/// How long nodes have to say which version they are of.
+const VERSION_WITHIN: Duration = Duration::from_secs(3);
+
+/// What the nodes say of their version: each that there is, in the order of the nodes. `None` if the
+/// driver cannot ask, or none answers.
+pub async fn version(target: &TargetSpec) -> Option<String> {
+    let (driver, cluster) = (driver(target).ok()?, cluster(target));
+    let ask = |node| tokio::time::timeout(VERSION_WITHIN, driver.version(&cluster, node));
+    let mut versions: Vec<String> = Vec::new();
+    for version in join_all(cluster.nodes.iter().map(ask)).await.into_iter().flatten().flatten() {
+        if !versions.contains(&version) {
+            versions.push(version);
+        }
+    }
+    (!versions.is_empty()).then(|| versions.join(" and "))
+}
+
+/// How long the driver may take to check an existing cluster.
+const CHECK_WITHIN: Duration = Duration::from_secs(10);
+
+/// Checks that the driver supports the configuration of an existing cluster.
+///
+/// # Errors
+/// What is not supported. An unreachable cluster is no error here: the run reports that.
+pub fn check(target: &TargetSpec) -> Result<(), String> {
+    let (driver, cluster) = (driver(target)?, cluster(target));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
+    let checked = runtime
+        .block_on(async { tokio::time::timeout(CHECK_WITHIN, driver.check(&cluster)).await });
+    runtime.shutdown_background();
+    checked.unwrap_or(Ok(()))
+}
+
+/// The cluster without a partition, with a connection limit if it is attached. Nodes count from 1.
+pub fn cluster(target: &TargetSpec) -> Cluster {
+    let node = |(index, plan): (usize, &NodeSpec)| Node {
+        name: plan.name.clone(),
+        index,
+        ip: plan.ip,
+        port: plan.port,
+    };
+    let nodes = (1..).zip(&target.nodes).map(node).collect();
+    let mut cluster = Cluster::new(nodes, target.settings.clone());
+    if let Some(folder) = &target.folder {
+        cluster.surroundings.folder = folder.clone();
+    }
+    if target.is_attached()
+        && let Ok(driver) = driver(target)
+    {
+        cluster.limit_connections(driver.max_connections());
+    }
+    cluster
+}

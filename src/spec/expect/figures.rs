@@ -1,0 +1,227 @@
+//! The figures of a run that can have a limit: one table. All are in `verdict.json`.
+
+use std::cmp::Ordering::{self, Greater, Less};
+
+use splitbrain_checkers::availability::Class;
+
+use super::amount::Unit;
+use crate::support::names::nearest;
+
+/// A row of the table.
+#[derive(Debug)]
+pub struct Figure {
+    pub quantity: Quantity,
+    pub name: &'static str,
+    pub unit: Unit,
+    pub takes: Takes,
+    pub needs: Needs,
+    /// Whether more of it is worse, or less. Of all that it is about the worst counts.
+    pub worse: Ordering,
+    pub about: &'static str,
+    /// A limit that people set.
+    pub example: &'static str,
+}
+
+/// What is measured.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Quantity {
+    Available,
+    Failover,
+    ReadsBack,
+    WritesBack,
+    Outage,
+    Uptime,
+    P50,
+    P95,
+    P99,
+    Stale,
+    StaleBy,
+    VersionsBehind,
+    Agreed,
+    Lost,
+    MadeUp,
+}
+
+/// What may stand in brackets behind its name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Takes {
+    Nothing,
+    /// Names of nodes, `majority`, `minority`. It is about these operations.
+    Nodes(Class),
+    /// These, and `reads` or `writes`; without a cut there are no sides.
+    NodesAndClasses,
+}
+
+/// What a workload has to do so that the figure can be measured.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Needs {
+    Nothing,
+    Cut,
+    /// A healthy phase behind a cut.
+    Heal,
+    /// The check `linearizable`.
+    Linearizable,
+    /// The final reads: the check `convergent`, or for `lost` only a `settle` phase.
+    Convergent,
+}
+
+pub const FIGURES: [Figure; 15] = [
+    Figure {
+        quantity: Quantity::Available,
+        name: "available",
+        unit: Unit::Share,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Cut,
+        worse: Less,
+        about: "share of operations that got a response during partitions",
+        example: "available(n2,reads)>=99.9%",
+    },
+    Figure {
+        quantity: Quantity::Failover,
+        name: "failover",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Cut,
+        worse: Greater,
+        about: "time from a partition until its larger side responds steadily",
+        example: "failover(writes)<5s",
+    },
+    Figure {
+        quantity: Quantity::ReadsBack,
+        name: "reads-back",
+        unit: Unit::Duration,
+        takes: Takes::Nodes(Class::Read),
+        needs: Needs::Heal,
+        worse: Greater,
+        about: "recovery time after a fault until every node serves reads steadily",
+        example: "reads-back<1s",
+    },
+    Figure {
+        quantity: Quantity::WritesBack,
+        name: "writes-back",
+        unit: Unit::Duration,
+        takes: Takes::Nodes(Class::Write),
+        needs: Needs::Heal,
+        worse: Greater,
+        about: "recovery time after a fault until every node serves writes steadily",
+        example: "writes-back<2s",
+    },
+    Figure {
+        quantity: Quantity::Outage,
+        name: "outage",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "longest outage that no partition explains",
+        example: "outage<500ms",
+    },
+    Figure {
+        quantity: Quantity::Uptime,
+        name: "uptime",
+        unit: Unit::Share,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Less,
+        about: "share of the run in which operations got responses",
+        example: "uptime(writes)>=99.5%",
+    },
+    Figure {
+        quantity: Quantity::P50,
+        name: "p50",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "median latency, by default before the first fault",
+        example: "p50(reads,after-recovery)<5ms",
+    },
+    Figure {
+        quantity: Quantity::P95,
+        name: "p95",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "95th percentile latency, by default before the first fault",
+        example: "p95(reads)<100ms",
+    },
+    Figure {
+        quantity: Quantity::P99,
+        name: "p99",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "99th percentile latency, by default before the first fault",
+        example: "p99(writes,whole-run)<50ms",
+    },
+    Figure {
+        quantity: Quantity::Stale,
+        name: "stale",
+        unit: Unit::Share,
+        takes: Takes::Nothing,
+        needs: Needs::Linearizable,
+        worse: Greater,
+        about: "share of reads that returned an already overwritten value",
+        example: "stale<1%",
+    },
+    Figure {
+        quantity: Quantity::StaleBy,
+        name: "stale-by",
+        unit: Unit::Duration,
+        takes: Takes::Nothing,
+        needs: Needs::Linearizable,
+        worse: Greater,
+        about: "longest time by which a read was stale",
+        example: "stale-by<500ms",
+    },
+    Figure {
+        quantity: Quantity::VersionsBehind,
+        name: "versions-behind",
+        unit: Unit::Count,
+        takes: Takes::Nothing,
+        needs: Needs::Linearizable,
+        worse: Greater,
+        about: "most writes that a single read missed",
+        example: "versions-behind<=1",
+    },
+    Figure {
+        quantity: Quantity::Agreed,
+        name: "agreed",
+        unit: Unit::Duration,
+        takes: Takes::Nothing,
+        needs: Needs::Convergent,
+        worse: Greater,
+        about: "time from the last heal until all nodes converged",
+        example: "agreed<5s",
+    },
+    Figure {
+        quantity: Quantity::Lost,
+        name: "lost",
+        unit: Unit::Count,
+        takes: Takes::Nothing,
+        needs: Needs::Convergent,
+        worse: Greater,
+        about: "acknowledged writes missing from the final reads",
+        example: "lost=0",
+    },
+    Figure {
+        quantity: Quantity::MadeUp,
+        name: "made-up",
+        unit: Unit::Count,
+        takes: Takes::Nothing,
+        needs: Needs::Convergent,
+        worse: Greater,
+        about: "values in the final reads that no client wrote",
+        example: "made-up=0",
+    },
+];
+
+/// The figures that may be meant by a name that is none.
+pub fn near(name: &str) -> Vec<&'static str> {
+    let names = || FIGURES.iter().map(|figure| figure.name);
+    let has_it = |figure: &&str| name.len() > 2 && figure.split('-').any(|word| word == name);
+    let with_it: Vec<&str> = names().filter(has_it).collect();
+    if with_it.is_empty() { nearest(name, names()).into_iter().collect() } else { with_it }
+}

@@ -1,0 +1,69 @@
+//! The part of a run in which a limit measures latency: `p99(writes,after-recovery)<50ms`.
+
+use std::fmt;
+
+use super::{Figure, Limit, Needs, Quantity};
+
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub enum LatencyWindow {
+    #[default]
+    BeforeFaults,
+    WholeRun,
+    DuringFaults,
+    /// From each node's recovery after a fault until the next fault.
+    AfterRecovery,
+}
+
+impl LatencyWindow {
+    /// With their words in a limit.
+    pub const ALL: [(&str, LatencyWindow); 4] = [
+        ("before-faults", LatencyWindow::BeforeFaults),
+        ("whole-run", LatencyWindow::WholeRun),
+        ("during-faults", LatencyWindow::DuringFaults),
+        ("after-recovery", LatencyWindow::AfterRecovery),
+    ];
+
+    pub(super) fn named(word: &str) -> Option<LatencyWindow> {
+        LatencyWindow::ALL.into_iter().find(|(name, _)| *name == word).map(|(_, window)| window)
+    }
+
+    /// The windows among the comma-separated words.
+    pub(super) fn all_in(words: &str) -> impl Iterator<Item = LatencyWindow> {
+        words.split(',').filter_map(LatencyWindow::named)
+    }
+}
+
+/// `before the first fault`.
+impl fmt::Display for LatencyWindow {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            LatencyWindow::BeforeFaults => "before the first fault",
+            LatencyWindow::WholeRun => "in the whole run",
+            LatencyWindow::DuringFaults => "during faults",
+            LatencyWindow::AfterRecovery => "after recovery",
+        })
+    }
+}
+
+impl Figure {
+    pub(crate) fn is_latency(&self) -> bool {
+        matches!(self.quantity, Quantity::P50 | Quantity::P95 | Quantity::P99)
+    }
+}
+
+impl Limit {
+    /// It is read from the text, because [`Part`](super::Part) is released and cannot gain a field.
+    pub(crate) fn window(&self) -> LatencyWindow {
+        let words = self.text.split(['(', ')']).nth(1).unwrap_or_default();
+        LatencyWindow::all_in(words).next().unwrap_or_default()
+    }
+
+    /// What the workload must do for it to be measured.
+    pub(crate) fn needs(&self) -> Needs {
+        match self.window() {
+            LatencyWindow::AfterRecovery => Needs::Heal,
+            LatencyWindow::DuringFaults if self.part.side.is_some() => Needs::Cut,
+            _ => self.figure.needs,
+        }
+    }
+}

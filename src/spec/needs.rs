@@ -1,0 +1,106 @@
+//! What a target needs on this host, and where each program comes from.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::site::is_false;
+
+/// A program, file or folder that a recipe uses.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Need {
+    /// A name on PATH, or a path; `{tools}` at its beginning is left for the run.
+    pub program: String,
+    /// Another one that the recipe uses in its place, where it is there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub or: Option<String>,
+    /// Whether only `member` and `admin` faults use it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub only_for_members: bool,
+    pub from: Origin,
+}
+
+/// Where it comes from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Origin {
+    /// A package of Debian.
+    Debian(String),
+    Go(GoModule),
+    Maven(MavenArtifacts),
+    Npm(NpmPackage),
+    Conda(CondaPackage),
+    /// Nothing that splitbrain can install: installation instructions for the user.
+    Install(String),
+}
+
+/// A program that is built from a Go module.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct GoModule {
+    pub module: String,
+    /// `v1.21.0`
+    pub version: String,
+    /// Import path of its main package.
+    pub package: String,
+    /// Of the module's files, as a `go.sum` has it: `h1:` and 44 letters of base64.
+    pub checksum: String,
+    /// The text of a `main.go` that uses the module, for one that has no program itself.
+    pub main: Option<String>,
+}
+
+/// A folder with the jars of some artifacts and of all that they depend on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MavenArtifacts {
+    /// `GROUP:ARTIFACT:VERSION` of each.
+    pub dependencies: Vec<String>,
+    /// The same of artifacts whose version counts wherever something depends on them.
+    pub managed: Vec<String>,
+    /// Of the whole folder: `sha256:` and 64 digits.
+    pub checksum: String,
+}
+
+/// A program of an npm package.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NpmPackage {
+    pub package: String,
+    pub version: String,
+    /// What it depends on is taken as it was on that day: `2026-11-01`.
+    pub before: String,
+    /// Of everything that is installed with it: `sha256:` and 64 digits.
+    pub checksum: String,
+}
+
+/// A program of a package of conda-forge; what it depends on is what the channel has on that day.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CondaPackage {
+    pub package: String,
+    pub version: String,
+    /// Which one of that version's builds: `h8ca7601_0`. Each is for one kind of machine.
+    pub build: String,
+    /// Of the package itself: `sha256:` and 64 digits.
+    pub checksum: String,
+}
+
+/// What has to be done, or from where splitbrain gets it.
+impl fmt::Display for Origin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Origin::Debian(package) => write!(f, "apt-get install {package}"),
+            Origin::Go(go) => write!(f, "Go module {}@{}", go.module, go.version),
+            Origin::Maven(maven) => write!(f, "Maven artifacts {}", maven.dependencies.join(", ")),
+            Origin::Npm(npm) => write!(f, "npm package {}@{}", npm.package, npm.version),
+            Origin::Conda(conda) => {
+                write!(f, "conda-forge package {} {}", conda.package, conda.version)
+            }
+            Origin::Install(text) => match self.pypi() {
+                Some(pypi) => write!(f, "PyPI package {} {}", pypi.package, pypi.version),
+                None => f.write_str(text.trim_end_matches(' ')),
+            },
+        }
+    }
+}
