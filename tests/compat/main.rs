@@ -14,6 +14,7 @@ mod recording;
 #[expect(dead_code, reason = "nothing here is retried")]
 mod shared;
 mod signatures;
+mod stored_runs;
 mod support;
 mod types;
 mod wrappers;

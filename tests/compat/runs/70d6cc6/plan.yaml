@@ -1,0 +1,148 @@
+request:
+  workload: demo
+  target: reference
+  set:
+  - mode=majority-local-reads
+  seed: 1170671038
+  time: null
+seed: 1170671038
+workload:
+  name: demo
+  data_type: register
+  operations:
+    read: 5
+    write: 3
+    cas: 2
+  keys: 10
+  writes_per_key: 50
+  clients: 5
+  rate: 50.0
+  timeout: 1s
+  phases:
+  - healthy:
+      length: 2s
+  - faults:
+      partitions:
+      - isolate-node: n3
+      length: 8s
+  - healthy:
+      length: 2s
+  - faults:
+      partitions:
+      - isolate-primary
+      length: 8s
+  - healthy:
+      length: 2s
+  - settle:
+      limit: 4s
+  checks:
+  - linearizable
+  - convergent
+  - available
+target:
+  name: reference
+  driver: http
+  driver_config:
+    cas:
+      body:
+        expected: "{expected}"
+        new: "{new}"
+      fail:
+      - 501
+      - 503
+      method: POST
+      mismatch:
+        contains: "\"mismatch\""
+        status: 409
+      url: http://{address}/registers/{key}/cas
+    port: 8000
+    primary:
+      method: GET
+      pointer: /primary
+      url: http://{address}/status
+    read:
+      method: GET
+      missing:
+        contains: "\"missing\""
+        status: 404
+      url: http://{address}/registers/{key}
+      value:
+        pointer: /value
+    replica-read:
+      method: GET
+      missing:
+        contains: "\"missing\""
+        status: 404
+      url: http://{address}/replica/{key}
+      value:
+        pointer: /value
+    write:
+      body:
+        value: "{value}"
+      fail:
+      - 501
+      - 503
+      method: PUT
+      url: http://{address}/registers/{key}
+  nodes:
+  - name: n1
+    ip: "10.77.0.1"
+    port: null
+    site:
+      sandbox:
+        start: |
+          exec {self} reference-node --node n1 --peers n1=10.77.0.1:8000,n2=10.77.0.2:8000,n3=10.77.0.3:8000 --data {data} --mode majority-local-reads --bug none --read-quorum 2 --write-quorum 2 --log quiet
+        environment: {}
+        files: {}
+        ready:
+          probe:
+            http: http://10.77.0.1:8000/status
+          contains: "\"ready\":true"
+          within: 30s
+  - name: n2
+    ip: "10.77.0.2"
+    port: null
+    site:
+      sandbox:
+        start: |
+          exec {self} reference-node --node n2 --peers n1=10.77.0.1:8000,n2=10.77.0.2:8000,n3=10.77.0.3:8000 --data {data} --mode majority-local-reads --bug none --read-quorum 2 --write-quorum 2 --log quiet
+        environment: {}
+        files: {}
+        ready:
+          probe:
+            http: http://10.77.0.2:8000/status
+          contains: "\"ready\":true"
+          within: 30s
+  - name: n3
+    ip: "10.77.0.3"
+    port: null
+    site:
+      sandbox:
+        start: |
+          exec {self} reference-node --node n3 --peers n1=10.77.0.1:8000,n2=10.77.0.2:8000,n3=10.77.0.3:8000 --data {data} --mode majority-local-reads --bug none --read-quorum 2 --write-quorum 2 --log quiet
+        environment: {}
+        files: {}
+        ready:
+          probe:
+            http: http://10.77.0.3:8000/status
+          contains: "\"ready\":true"
+          within: 30s
+  clients: beside
+  settings:
+    bug: none
+    log: quiet
+    mode: majority-local-reads
+    "n": "3"
+    r: "2"
+    w: "2"
+  operations:
+  - read
+  - write
+  - cas
+  - replica-read
+  version: null
+  prepare: null
+  failover_allowance: 3s
+  warm_up: 1s
+  sysctl: {}
+  needs: []

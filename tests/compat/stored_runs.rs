@@ -1,0 +1,187 @@
+//! Runs and an audit in the format of each release open, and get the outcome that their history implies.
+//!
+//! `runs/COMMIT/` has the small files of a run. `plan.yaml` and `partitions.jsonl` were recorded by those
+//! commits, except for 624a6d3; all other files are synthetic. The history is generated here.
+//! `campaign::hunt` has the test of stored hunts.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use splitbrain::plan::stored;
+use tempfile::TempDir;
+
+use crate::recording::{self, Case};
+use crate::support::{splitbrain, transcript};
+
+const SECOND: u64 = 1_000_000_000;
+const NODES: [&str; 3] = ["n1", "n2", "n3"];
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Variant {
+    /// A node rejects requests while it is paused, down or in the minority.
+    Correct,
+    /// It serves reads from an old state instead.
+    StaleReads,
+    /// The final reads find nothing.
+    LosesData,
+    /// Correct, but the history says that a fault was skipped.
+    SkipsAFault,
+}
+
+fn copy(name: &str) -> TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat/runs").join(name);
+    for file in fs::read_dir(source).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), directory.path().join(file.file_name())).unwrap();
+    }
+    directory
+}
+
+fn time(record: &Value, field: &str) -> u64 {
+    record[field].as_u64().unwrap()
+}
+
+/// The records of partitions and of other faults.
+fn faults(run: &Path) -> Vec<Value> {
+    let read = |name| fs::read_to_string(run.join(name)).unwrap_or_default();
+    let lines = read("partitions.jsonl") + &read("faults.jsonl");
+    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+fn nemesis(time: u64, f: &str, value: Value) -> Value {
+    json!({"time": time, "process": "nemesis", "type": "info", "f": f, "value": value})
+}
+
+/// One register, with 200 operations per second at each node until a second after the last heal.
+fn history(faults: &[Value], variant: Variant) -> Vec<Value> {
+    let settle = faults.iter().map(|fault| time(fault, "healed")).max().unwrap() + SECOND;
+    let mut events = vec![nemesis(SECOND, "healthy", Value::Null)];
+    for fault in faults {
+        let name = &fault["name"];
+        events.push(match fault["cut"].as_array() {
+            Some(links) => {
+                let links: Vec<_> = links.iter().map(|it| [&it["from"], &it["to"]]).collect();
+                nemesis(time(fault, "commanded"), "partition", json!([name, links]))
+            }
+            None => nemesis(time(fault, "commanded"), "fault", name.clone()),
+        });
+        events.push(nemesis(time(fault, "heal_commanded"), "heal", name.clone()));
+        events.push(nemesis(time(fault, "healed"), "healed", name.clone()));
+    }
+    if variant == Variant::SkipsAFault {
+        let why = "\"pause the leader\" was skipped in phase 2: the cluster had no leader";
+        events.push(nemesis(settle - SECOND, "skipped", json!(why)));
+    }
+    let mut add = |time: u64, node: usize, f: &str, end: &str, output: &Value| {
+        let input = if f == "write" { output } else { &Value::Null };
+        for (time, kind, value) in [(time, "invoke", input), (time + SECOND / 1000, end, output)] {
+            events.push(json!({
+                "time": time, "process": node, "node": NODES[node], "type": kind, "f": f,
+                "key": "k1", "value": value, "error": (kind == "fail").then_some("no quorum"),
+            }));
+        }
+    };
+    let (mut stored, mut replicas) = (Value::Null, [Value::Null, Value::Null, Value::Null]);
+    for (step, now) in (SECOND + 1..settle - SECOND / 100).step_by(1_666_667).enumerate() {
+        let node = step % 3;
+        let is_affected = faults.iter().any(|fault| {
+            let affected = fault.get("nodes").unwrap_or(&fault["components"][1]);
+            (time(fault, "began")..time(fault, "healed")).contains(&now)
+                && affected[0] == NODES[node]
+        });
+        match (step % 2 == 0, is_affected) {
+            (true, true) => add(now, node, "write", "fail", &json!(step)),
+            (true, false) => {
+                stored = json!(step);
+                add(now, node, "write", "ok", &stored);
+            }
+            (false, true) if variant == Variant::StaleReads => {
+                add(now, node, "read", "ok", &replicas[node]);
+            }
+            (false, true) => add(now, node, "read", "fail", &Value::Null),
+            (false, false) => {
+                replicas[node] = stored.clone();
+                add(now, node, "read", "ok", &stored);
+            }
+        }
+    }
+    let last = if variant == Variant::LosesData { Value::Null } else { stored };
+    for node in 0..NODES.len() {
+        add(settle + SECOND / 100, node, "read", "ok", &last);
+        for poll in 1..=4 {
+            add(settle + poll * SECOND / 5, node, "replica-read", "ok", &last);
+        }
+    }
+    events.push(nemesis(settle, "settle", Value::Null));
+    events.push(nemesis(settle + SECOND, "end", Value::Null));
+    events.sort_by_key(|event| time(event, "time"));
+    events
+}
+
+fn stored_run(commit: &str, variant: Variant) -> TempDir {
+    let run = copy(commit);
+    let mut lines = String::new();
+    for (index, mut event) in history(&faults(run.path()), variant).into_iter().enumerate() {
+        event["index"] = index.into();
+        lines += &format!("{event}\n");
+    }
+    let record = json!({
+        "splitbrain": "0.1.0", "target_version": null, "started": "2026-01-01T00:00:00+00:00",
+        "machine": {"cores": 2, "memory_mib": 1024, "kernel": "6"}, "ended": "complete",
+    });
+    fs::write(run.path().join("history.jsonl"), lines).unwrap();
+    fs::write(run.path().join("run.json"), record.to_string()).unwrap();
+    run
+}
+
+/// Asserts the exit code of `report`. Returns its output up to the paths at its end.
+fn report(directory: &TempDir, exit: i32) -> String {
+    let output = splitbrain(directory.path(), &["report", "."]);
+    let text = transcript(&output);
+    assert_eq!(output.status.code(), Some(exit), "{text}");
+    let is_path = |line: &str| line.starts_with("output  ") || line.starts_with("report  ");
+    text.lines().take_while(|line| !is_path(line)).map(|line| format!("{line}\n")).collect()
+}
+
+#[test]
+fn stored_runs_and_audits_keep_their_outcome() {
+    let mut reports: Vec<Case> = Vec::new();
+    for (commit, variant, exit, cap) in [
+        ("70d6cc6", Variant::Correct, 0, Some("CP")),
+        ("70d6cc6", Variant::StaleReads, 1, Some("mixed")),
+        ("339dcce", Variant::Correct, 0, None),
+        ("339dcce", Variant::LosesData, 1, None),
+        ("624a6d3", Variant::Correct, 0, None),
+        ("624a6d3", Variant::LosesData, 1, None),
+        ("624a6d3", Variant::SkipsAFault, 2, None),
+    ] {
+        let run = stored_run(commit, variant);
+        let mut text = report(&run, exit);
+        let read = |name| -> Value {
+            serde_json::from_slice(&fs::read(run.path().join(name)).unwrap()).unwrap()
+        };
+        assert_eq!(read("summary.json")["outcome"]["cap"].as_str(), cap, "{text}");
+        for finding in read("findings.json").as_array().unwrap() {
+            text += &format!("{}: {}\n", finding["check"], finding["result"]);
+        }
+        reports.push((format!("{commit} {variant:?}"), Some(text)));
+    }
+    reports.push(("624a6d3 audit".into(), Some(report(&copy("624a6d3-audit"), 1))));
+    for commit in ["70d6cc6", "339dcce", "624a6d3"] {
+        let output = splitbrain(copy(commit).path(), &["plan", "."]);
+        assert!(output.status.success(), "{}", transcript(&output));
+        reports.push((format!("{commit} plan"), Some(transcript(&output))));
+    }
+    recording::check("stored-runs.txt", &reports);
+}
+
+/// The released API cannot plan a command or `--fail-fast`, so no recording of `plan.yaml` has them.
+#[test]
+fn a_command_and_fail_fast_are_written_as_they_were_stored() {
+    let yaml = include_str!("runs/624a6d3/plan.yaml");
+    let written = stored::to_yaml(&stored::parse("plan.yaml", yaml).unwrap()).unwrap();
+    let section =
+        |yaml: &str| serde_yaml::from_str::<Value>(yaml).unwrap()["target"]["driver_config"].take();
+    assert_eq!(section(&written), section(yaml));
+}
