@@ -20,7 +20,6 @@ use crate::faults::FaultRecord;
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
 use crate::support::text::assignments;
-use crate::workload::sql::SQL;
 
 /// The file that holds a run's [`Purpose`]. Without it the run is a test.
 pub const PURPOSE: &str = "purpose.json";
@@ -136,7 +135,8 @@ impl RunData {
     pub fn subject(&self) -> String {
         let mut settings = self.plan.request.set.clone();
         // An anomaly means little without the isolation level that was configured.
-        let has_transactions = self.isolation.is_some() || *self.plan.workload.data_type == SQL;
+        let has_transactions =
+            self.isolation.is_some() || self.plan.workload.data_type.features().reports_isolation;
         if let Some(level) = self.scope.settings.get("isolation").filter(|_| has_transactions)
             && !settings.iter().any(|setting| setting.starts_with("isolation="))
         {

@@ -8,7 +8,7 @@ use std::fmt;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity};
-use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
 
 use super::checks::CheckDef;
 use super::error_counts::ErrorCounts;
@@ -17,6 +17,7 @@ use crate::faults::FaultRecord;
 use crate::spec::{WorkloadSpec, fail_fast};
 use crate::store::Ending;
 use crate::support::text;
+use crate::workload::final_reads::settle_start;
 use crate::workload::{first_reads, is_read_only_transaction};
 
 /// Fewer responses are no evidence.
@@ -209,8 +210,7 @@ fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option
 
 /// The operations before the `settle` phase. No fault can reach later ones.
 fn of_clients(history: &History) -> impl Iterator<Item = &Operation> {
-    let settle = history.nemesis.iter().rfind(|mark| mark.f.as_str() == "settle");
-    let settle = settle.map_or(Time::MAX, |mark| mark.time);
+    let settle = settle_start(history);
     history.operations.iter().filter(move |operation| operation.invoke < settle)
 }
 

@@ -52,7 +52,6 @@ use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
 use crate::store::{RunFolder, RunRecord};
 use crate::support::screen::say;
-use crate::workload::REGISTER;
 use check::Promises;
 pub use checks::CheckResult;
 pub use checks::command::CommandRun;
@@ -214,7 +213,7 @@ fn judge(context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
 /// The models below linearizability and the staleness of reads, for registers.
 fn promises(context: &Context<'_>, convergent: Option<&Finding>) -> Option<Promises> {
     let Recorded { plan, reading, .. } = context.recorded;
-    if plan.workload.data_type != &REGISTER {
+    if !plan.workload.data_type.features().consistency_ladder {
         return None;
     }
     let mut promises = check::promises(reading)?;

@@ -17,3 +17,31 @@ pub(crate) fn is_shadowed_condition(error: &str) -> bool {
 pub(crate) fn is_statement_error(error: &str) -> bool {
     error.starts_with(SQL_ERROR)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+    use std::time::Duration;
+
+    use splitbrain_checkers::history::{Function, Value};
+    use splitbrain_targets::driver::{Cluster, Node, Reply, Request};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_error_of_an_external_driver_is_split() {
+        let section = serde_json::json!({ "command": "read request" });
+        let driver =
+            splitbrain_targets::make_driver("external", &section, &BTreeMap::new()).unwrap();
+        let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+        let mut cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
+        cluster.surroundings.timeout = Duration::from_secs(60);
+        let read = Request { f: Function::Read, key: "k".into(), value: Value::Nil };
+        let reply = driver.connect(&cluster, &node).await.unwrap().request(&read).await;
+        let Reply::Broken(error) = reply else { panic!("{reply:?}") };
+        let (did, accepted) = split_accepted(&error);
+        assert!(did.starts_with("the driver exited"), "{error}");
+        assert_eq!(format!("{did}; accepted: {}", accepted.unwrap()), error);
+        assert_eq!(split_accepted("no advice"), ("no advice", None));
+    }
+}

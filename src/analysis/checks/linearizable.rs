@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Role, models};
 use crate::analysis::{Recorded, check, telling};
 use crate::spec::Check;
-use crate::workload::REGISTER;
 
 pub(crate) static LINEARIZABLE: CheckDef = CheckDef {
     name: "linearizable",
@@ -24,7 +23,7 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let mut finding = check::run(data_type.checker(), reading, &context.options, Duration::MAX);
     // Some checkers have a name of their own for it.
     finding.check = def.name.into();
-    if data_type == &REGISTER {
+    if data_type.features().consistency_ladder {
         telling::tell_most(&mut finding, reading, partitions);
     }
     Some(CheckResult::new(def, finding))

@@ -56,8 +56,7 @@ pub(super) fn rank(_: &CheckResult, plan: &RunSpec) -> Rank {
 /// The options of a model's checker, with the initial state of the workload's objects.
 pub(super) fn options(context: &Context<'_>) -> Options<'static> {
     let plan = &context.recorded.plan;
-    let beginning = plan.workload.data_type.beginning;
-    let initial = plan.target.extras().sql.map_or_else(beginning, |it| it.declared());
+    let initial = plan.workload.data_type.initial_state(plan.target.extras().sql.as_ref());
     Options { initial, ..context.options.clone() }
 }
 
@@ -70,7 +69,7 @@ pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<Check
     };
     let options = Options { isolation, ..options(context) };
     let mut finding = check::run(checker, reading, &options, Duration::MAX);
-    if data_type.name == "causal" && !reading.has_gaps() {
+    if data_type.features().rejects_invented_values && !reading.has_gaps() {
         finding = invented::reject(finding, &reading.history);
     }
     Some(CheckResult::new(def, finding))

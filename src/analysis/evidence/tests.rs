@@ -10,7 +10,10 @@ use crate::analysis::{checks, synthetic};
 fn too_few(responses: usize, before_the_fault: Option<u64>) -> Option<String> {
     let line = |at| format!("0 write {at} {}..{}", 10 * at, 10 * at + 5);
     let lines: Vec<String> = (0..responses).map(line).collect();
-    let fault = before_the_fault.map(|count| FaultRecord { began: Time(10 * count), ..slow(0, 5) });
+    let fault = before_the_fault.map(|count| FaultRecord {
+        began: splitbrain_checkers::history::Time(10 * count),
+        ..slow(0, 5)
+    });
     too_few_responses(&notation::history(&lines.join("\n")).operations, fault.as_slice())
 }
 

@@ -8,7 +8,6 @@ use std::path::Path;
 use splitbrain_checkers::history::Function;
 use splitbrain_injectors::{clock, disk};
 use splitbrain_targets::driver::Driver;
-use splitbrain_targets::sql::Dialect;
 use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, command, refuse};
@@ -24,7 +23,7 @@ use crate::spec::{Need, RunRequest, RunSpec, TargetSpec, quoted};
 use crate::support::engine;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
-use crate::workload::sql::SQL;
+use crate::workload::{self, REGISTRY};
 
 /// What is to be run.
 pub struct Planned {
@@ -146,7 +145,8 @@ fn section_mistakes(
     match splitbrain_targets::make_driver(driver, section, settings) {
         Ok(made) => {
             let mut types = native_types(&*made);
-            types.extend(Dialect::of_driver(driver).map(|_| SQL.name.to_string()));
+            let implied = REGISTRY.iter().filter(|data_type| data_type.is_implied_by(driver));
+            types.extend(implied.map(|data_type| data_type.info().name.to_string()));
             Ok(Able { operations: made.operations(), types, primary: made.knows_primary() })
         }
         // Has been said of the field `driver`.
@@ -162,7 +162,9 @@ fn native_types(driver: &dyn Driver) -> Vec<String> {
     let mut types = Vec::new();
     for name in driver.types() {
         types.push(name.to_string());
-        if name == "set" && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
+        let has_remove =
+            workload::find(name).is_some_and(|it| it.info().functions().any(|f| f == remove));
+        if has_remove && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
             types.push(format!("grow-only-{name}"));
         }
         if !driver.has_keys(name) {

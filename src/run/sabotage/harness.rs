@@ -1,4 +1,4 @@
-//! Runs one cell of the matrix: the real planner, generator, clients, final reads, recovery probes and judge,
+//! Runs one cell of the matrix: the real planner, setup, generator, clients, final reads, recovery probes and judge,
 //! against a store in this process.
 //!
 //! One client works in a closed loop at the first of two nodes, and phases end after a number of requests,
@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::json;
 use splitbrain_checkers::history::{Function, Time, Value};
 use splitbrain_checkers::partition::Pulse;
-use splitbrain_targets::driver::Driver;
+use tempfile::TempDir;
 use tokio::sync::mpsc;
 
 use super::store::{Store, StoreDriver};
@@ -27,8 +27,10 @@ use crate::store::RunFolder;
 use crate::store::exits::{Exit, Exits};
 use crate::store::recovery::Recovery;
 use crate::support::clock::Clock;
+use crate::support::progress::Progress;
 use crate::support::pulse::Heart;
-use crate::workload::{Create, DataType, Keys, Objects, TYPES};
+use crate::workload::setup::{Prepared, Setup};
+use crate::workload::{DataType, TYPES};
 
 /// The deadline for what is known to happen, and for what is known not to.
 const LONG: Duration = Duration::from_secs(600);
@@ -92,6 +94,20 @@ pub async fn run_and(
     sabotage: Sabotage,
     tamper: impl FnOnce(&RunFolder),
 ) -> RunData {
+    let recording = record(plan, native, sabotage).await;
+    tamper(&recording.folder);
+    judge_run(&recording.folder, recording.plan).unwrap().0
+}
+
+/// A finished run that has not been judged.
+pub struct Recording {
+    pub plan: RunSpec,
+    pub folder: RunFolder,
+    _results: TempDir,
+}
+
+/// Runs the plan against a store that implements `native`.
+pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotage) -> Recording {
     let mut plan = plan.clone();
     let limit = settle_limit(plan.workload.data_type, sabotage);
     let settles = matches!(plan.workload.phases.last(), Some(PhaseSpec::Settle { .. }));
@@ -152,8 +168,7 @@ pub async fn run_and(
         "machine": {"cores": 1, "memory_mib": 1, "kernel": "6"},
     });
     folder.write_json("run.json", &record).unwrap();
-    tamper(&folder);
-    judge_run(&folder, plan).unwrap().0
+    Recording { plan, folder, _results: results }
 }
 
 /// Replicas need time to agree, and watchers to catch up. Other final reads would only be retried until the
@@ -192,18 +207,27 @@ async fn shared(
 ) -> Arc<ClientContext> {
     let workload = plan.workload.clone();
     let data_type = workload.data_type;
-    let registers: Arc<dyn Driver> = Arc::new(StoreDriver(store.clone()));
     let mut cluster = drivers::cluster(&plan.target);
     cluster.surroundings.timeout = workload.timeout;
-    let keys = match data_type.on_cas.filter(|_| native != data_type) {
-        Some(specification) => {
-            let create = Create { specification, prefix: "k", keys: workload.keys, heard: None };
-            create.at(&*registers, &cluster, workload.timeout).await.unwrap()
-        }
-        None => Keys::new("k", workload.keys, workload.writes_per_key, None),
+    let setup = Setup {
+        data_type: data_type.implementation(),
+        keys: workload.keys,
+        writes_per_key: workload.writes_per_key,
+        transaction: &workload.transaction,
+        hold: workload.hold,
+        script: None,
+        database: Arc::new(StoreDriver(store.clone())),
+        driver: &plan.target.driver,
+        cluster: &cluster,
+        is_native: native.name == data_type.name,
+        is_attached: false,
+        run: "sabotage",
+        prefix: "",
+        announce: None,
+        progress: &Progress::Quiet,
     };
-    let objects =
-        |keys| Objects::new(data_type, keys, &workload.transaction).held_for(workload.hold);
+    let Prepared { database: registers, objects, warm_up_objects } =
+        data_type.set_up(&setup).await.unwrap();
     let clock = Clock::start();
     Arc::new(ClientContext {
         driver: data_type.driver(registers.clone(), &plan.target.operations),
@@ -211,8 +235,8 @@ async fn shared(
         cluster,
         seed: plan.seed,
         clock,
-        objects: objects(keys).into(),
-        warm_up_objects: objects(Keys::new("warm-up-", 1, None, None)).for_warm_up().into(),
+        objects: objects.into(),
+        warm_up_objects: warm_up_objects.into(),
         workload: workload.clone(),
         recorder: Recorder::create(&folder.history(), clock).unwrap().into(),
         tally: Default::default(),
