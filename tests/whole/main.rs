@@ -51,6 +51,7 @@ mod shared;
 #[cfg(feature = "postgres")]
 mod sql;
 mod support;
+mod target_flags;
 mod triggers;
 mod tutorial;
 mod types;

@@ -51,9 +51,11 @@ fn a_failing_run_without_a_reader_is_reported_and_leaves_nothing() {
 
 #[test]
 fn output_to_a_full_disk_is_an_error() {
-    let full = File::create("/dev/full").unwrap();
-    let output = splitbrain().args(["schema", "target"]).stdout(full).output().unwrap();
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(255), "{error}");
-    assert!(error.contains("cannot write to standard output"), "{error}");
+    for arguments in ["schema target", "--help"] {
+        let full = File::create("/dev/full").unwrap();
+        let output = splitbrain().args(arguments.split(' ')).stdout(full).output().unwrap();
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(255), "{arguments}: {error}");
+        assert!(error.contains("cannot write to standard output"), "{error}");
+    }
 }
