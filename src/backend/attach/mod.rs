@@ -304,7 +304,19 @@ async fn supervisors(
     machines: &[Arc<dyn Machine>],
 ) -> Result<Vec<Option<Supervisor>>, KeeperError> {
     let found = supervisor::find_all(&plan.target, machines, |node| signals(plan, node));
-    found.await.map_err(KeeperError::Unattended)
+    found.await.map_err(|reasons| KeeperError::Unattended(reasons.join("\n")))
+}
+
+/// One reason for each node that the plan may signal but that would not be restarted. Empty if a machine
+/// cannot be reached. Changes nothing.
+pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
+    if plan.target.nodes.iter().all(|node| signals(plan, node).is_empty()) {
+        return Vec::new();
+    }
+    let machines: Result<Vec<_>, _> = machines(&plan.target).await.into_iter().collect();
+    let Ok(machines) = machines else { return Vec::new() };
+    let found = supervisor::find_all(&plan.target, &machines, |node| signals(plan, node));
+    found.await.err().unwrap_or_default()
 }
 
 /// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Changes

@@ -51,12 +51,12 @@ struct Listener {
 /// one entry per node, or one for all.
 ///
 /// # Errors
-/// One line for each node that cannot safely receive its signals.
+/// One reason for each node that cannot safely receive its signals.
 pub async fn find_all(
     target: &TargetSpec,
     machines: &[Arc<dyn Machine>],
     signals: impl Fn(&NodeSpec) -> Vec<Signal>,
-) -> Result<Vec<Option<Supervisor>>, String> {
+) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
     let nodes = &target.nodes;
     if nodes.iter().all(|node| signals(node).is_empty()) {
         return Ok(vec![None; nodes.len()]);
@@ -71,7 +71,7 @@ pub async fn find_all(
     }
     if !errors.is_empty() {
         errors.dedup();
-        return Err(errors.join("\n"));
+        return Err(errors);
     }
     let mut supervisors = Vec::new();
     for (node, placement) in nodes.iter().zip(&placements) {
@@ -94,7 +94,7 @@ pub async fn find_all(
             Err(error) => errors.push(format!("{}: {error}", node.name)),
         }
     }
-    if errors.is_empty() { Ok(supervisors) } else { Err(errors.join("\n")) }
+    if errors.is_empty() { Ok(supervisors) } else { Err(errors) }
 }
 
 impl Placement {

@@ -7,13 +7,13 @@ use splitbrain_checkers::verdict::Kind;
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
 use super::{consent, fault, now, refuse, runtime};
 use crate::backend::attach;
-use crate::backend::attach::keeper::KeeperError;
 use crate::campaign::audit::{
     Audit, BATTERY, Planned, Schedule, Scorecard, Subject, Unsupported, report,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::audit;
+use crate::compat::cli::messages::rejection_reason;
 use crate::plan::maelstrom::{names_workload, workload_setting};
 use crate::plan::{EVERY_NODE, Mistakes, TargetRef, command, load};
 use crate::spec::expect::{self, Expectation};
@@ -135,10 +135,9 @@ fn without_leader(schedules: &[Planned]) -> Result<Vec<Planned>, Exit> {
 
 /// The planner's reasons, without its advice to use another workload.
 fn rejection(schedule: &Schedule, errors: &Mistakes) -> Unsupported {
-    let prefix = format!("cannot run `{}`: ", schedule.name);
     let mut reasons: Vec<&str> = Vec::new();
     for error in errors.iter() {
-        let reason = error.message.strip_prefix(&prefix).unwrap_or(&error.message);
+        let reason = rejection_reason(error, schedule.name);
         if !reasons.contains(&reason) {
             reasons.push(reason);
         }
@@ -162,12 +161,8 @@ fn missing_here(plan: &RunSpec, base: &RunRequest) -> Option<Unsupported> {
 /// Why the servers of an existing cluster would not come back from the plan's kills. One node is named.
 fn unsupervised(plan: &RunSpec) -> Option<String> {
     let runtime = plan.target.is_attached().then(runtime)?.ok()?;
-    match runtime.block_on(attach::signalled(plan)) {
-        Err(KeeperError::Unattended(nodes)) => {
-            nodes.lines().next().map(|node| format!("requires a supervisor. {node}"))
-        }
-        _ => None,
-    }
+    let reasons = runtime.block_on(attach::unsupervised(plan));
+    reasons.first().map(|reason| format!("requires a supervisor. {reason}"))
 }
 
 /// Adds each limit to the requests of the schedules that measure it, and returns the verdicts.

@@ -9,6 +9,7 @@ use serde_json::json;
 use super::shell::run_directories;
 use super::{fault, refuse};
 use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
+use crate::compat::cli::messages::rendered_errors;
 use crate::run::console::protocol::{
     self, CONTROL, NodeCondition, NodeStatus, Request, Response, Status,
 };
@@ -40,16 +41,13 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
             if arguments.json {
                 println!("{}", json!({ "error": error }));
             }
-            return match response {
-                // The planner's errors are laid out already. Their last line applies only to `run`.
-                Response::Rejected(_) if error.trim().contains('\n') => {
-                    eprintln!(
-                        "{}",
-                        error.trim_end().rsplit_once("\n\n").map_or(&**error, |it| it.0)
-                    );
+            return match (&response, rendered_errors(error)) {
+                // The count that closes the planner's errors applies only to `run`.
+                (Response::Rejected(_), Some(errors)) => {
+                    eprintln!("{errors}");
                     Exit::BadArguments
                 }
-                Response::Rejected(_) => refuse(error),
+                (Response::Rejected(_), None) => refuse(error),
                 _ => fault(error),
             };
         }

@@ -17,7 +17,7 @@ pub mod heal;
 pub mod hunt;
 pub(super) mod link_agent;
 pub mod list;
-mod loading;
+pub(crate) mod loading;
 pub mod matrix;
 pub mod memory;
 mod outlook;

@@ -3,4 +3,5 @@
 pub mod arguments;
 pub mod commands;
 mod convert;
+pub mod messages;
 pub mod parser;

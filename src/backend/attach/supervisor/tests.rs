@@ -60,7 +60,7 @@ async fn of_n2(
     let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
     let target = TargetSpec { nodes, clients, ..synthetic::stale_reads().plan.target };
     let signals = |node: &NodeSpec| if &*node.name == "n2" { vec![signal] } else { Vec::new() };
-    let found = find_all(&target, machines, signals).await?;
+    let found = find_all(&target, machines, signals).await.map_err(|errors| errors.join("\n"))?;
     assert!(found[0].is_none() && found[2].is_none());
     Ok(found[1].as_ref().expect("n2 has signals").to_string())
 }

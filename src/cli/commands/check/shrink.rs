@@ -26,6 +26,7 @@ use splitbrain_checkers::watch::WATCH;
 
 use super::{Examined, examine, plume};
 use crate::cli::CheckArguments;
+use crate::compat::cli::messages::explanation_without_details;
 use crate::support::text::{count, thousands};
 
 /// What was written.
@@ -126,19 +127,10 @@ fn smallest(examined: &Examined, checker: &Checker, arguments: &CheckArguments) 
         .or_else(|| shrink_from(&history, &named, is_refuted, &limits))
 }
 
-/// What is said of whom, but for what stands in brackets: lists may be shorter in a part.
+/// Identifies a violation. Details are left out, because lists may be shorter in a shrunk history.
 fn reason(witness: &Witness) -> (Vec<(u64, Time)>, String) {
-    let mut depth = 0_usize;
-    let is_outside = |letter: &char| {
-        match letter {
-            '(' | '[' => depth += 1,
-            ')' | ']' => depth = depth.saturating_sub(1),
-            _ => return depth == 0,
-        }
-        false
-    };
     let who = witness.operations.iter().map(|operation| (operation.process, operation.invoke));
-    (who.collect(), witness.sentence.chars().filter(is_outside).collect())
+    (who.collect(), explanation_without_details(witness))
 }
 
 /// Why nothing was written.

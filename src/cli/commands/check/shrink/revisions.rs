@@ -4,11 +4,12 @@
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{History, Operation, Outcome, Value};
 
+use crate::compat::cli::messages::describes_revision;
+
 /// The counterexample with only the revisions that its sentence describes, and the subscriptions and writes
 /// that may belong to them.
 pub(super) fn only_of(history: &History, witness: &Witness) -> History {
-    let is_described =
-        |revision: &Value| witness.sentence.contains(&format!("revision {revision} ("));
+    let is_described = |revision: &Value| describes_revision(witness, revision);
     let keep = |operation: &Operation| {
         let mut related = witness.operations.iter().filter(|it| it.key == operation.key);
         let is_named = related.clone().any(|it| it.index == operation.index);
