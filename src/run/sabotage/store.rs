@@ -22,11 +22,16 @@ use crate::workload::{Caller, DataType, Effect, REGISTER, written_keys};
 const PHASE: usize = 200;
 /// Updates that `LosesTail` undoes.
 const TAIL: usize = 12;
+const LEASE: Duration = Duration::from_secs(10);
 const INVENTED: Value = Value::Int(777_777);
 
 /// The correct store.
 #[derive(Debug, Clone, Default)]
-struct Rows(BTreeMap<Name, Value>);
+struct Rows {
+    values: BTreeMap<Name, Value>,
+    /// In milliseconds. It stands still until the clients have stopped.
+    now: i64,
+}
 
 impl Rows {
     fn apply(&mut self, data_type: &DataType, request: &Request) -> Reply {
@@ -36,10 +41,10 @@ impl Rows {
             };
             return reply;
         }
-        let held = self.0.get(&request.key).cloned();
+        let held = self.values.get(&request.key).cloned();
         let effect = match (data_type.on_cas, &request.f, request.value.as_pair()) {
             (Some(object), ..) => {
-                let caller = Caller { number: 1, now: 0, lease: Duration::from_secs(10) };
+                let caller = Caller { number: 1, now: self.now, lease: LEASE };
                 (object.apply)(&held.unwrap_or_else(object.empty), request, &caller)
             }
             (None, Function::Write, _) => Effect::Become(request.value.clone(), Value::Nil),
@@ -53,7 +58,7 @@ impl Rows {
             Effect::Answer(value) => Reply::Ok(value),
             Effect::Refuse => Reply::Mismatch,
             Effect::Become(state, value) => {
-                self.0.insert(request.key.clone(), state);
+                self.values.insert(request.key.clone(), state);
                 Reply::Ok(value)
             }
         }
@@ -62,8 +67,8 @@ impl Rows {
     fn undo(&mut self, update: &Update) {
         for (key, before) in &update.before {
             match before {
-                Some(value) => self.0.insert(key.clone(), value.clone()),
-                None => self.0.remove(key),
+                Some(value) => self.values.insert(key.clone(), value.clone()),
+                None => self.values.remove(key),
             };
         }
     }
@@ -74,11 +79,11 @@ impl Statements for Rows {
     type Error = Infallible;
 
     async fn read(&mut self, key: &str) -> Result<Option<String>, Infallible> {
-        Ok(self.0.get(key).map(Value::to_string))
+        Ok(self.values.get(key).map(Value::to_string))
     }
 
     async fn write(&mut self, key: &str, text: &str) -> Result<(), Infallible> {
-        self.0.insert(key.into(), text.into());
+        self.values.insert(key.into(), text.into());
         Ok(())
     }
 
@@ -135,7 +140,7 @@ impl Store {
         let State { rows, updates, frozen, has_healed, .. } = &mut *self.state.lock().unwrap();
         (*frozen, *has_healed) = (rows.clone(), true);
         match self.sabotage {
-            Sabotage::LosesEverything => rows.0.clear(),
+            Sabotage::LosesEverything => rows.values.clear(),
             Sabotage::LosesTail => updates.iter().rev().take(TAIL).for_each(|it| rows.undo(it)),
             Sabotage::LosesOneWrite => rows.undo(last_write(updates)),
             _ => {}
@@ -176,9 +181,10 @@ impl Store {
         }
         let before = state.rows.clone();
         let reply = state.rows.apply(self.data_type, request);
-        let changed = state.rows.0.iter().filter(|(key, value)| before.0.get(*key) != Some(value));
+        let changed =
+            state.rows.values.iter().filter(|(key, value)| before.values.get(*key) != Some(value));
         let before: BTreeMap<_, _> =
-            changed.map(|(key, _)| (key.clone(), before.0.get(key).cloned())).collect();
+            changed.map(|(key, _)| (key.clone(), before.values.get(key).cloned())).collect();
         if !before.is_empty() {
             state.updates.push(Update { f: request.f.clone(), before });
         }
@@ -309,6 +315,10 @@ impl Client for Connection {
         let (reply, requests) = {
             let mut state = store.state.lock().unwrap();
             state.requests += 1;
+            if state.requests > 2 * PHASE {
+                // A lock whose release was lost is free again for the recovery probes.
+                state.rows.now = LEASE.as_millis() as i64;
+            }
             (store.serve(&mut state, request, self.is_replica), state.requests)
         };
         if requests == PHASE || requests == 2 * PHASE {
