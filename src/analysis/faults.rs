@@ -9,6 +9,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
 use super::faults_of;
+use crate::compat::fault_names;
 use crate::faults::{self, FaultRecord};
 use crate::support::text;
 
@@ -46,7 +47,7 @@ pub fn told(
 fn happened(fault: &FaultRecord) -> String {
     let known = faults::fault(&fault.fault);
     let done = known.map_or("hit", |known| known.done);
-    let who = fault.name.split_once(' ').map_or(&*fault.name, |(_, nodes)| nodes);
+    let who = fault_names::affected(fault);
     let were = if fault.nodes.len() == 1 { "was" } else { "were" };
     let (from, to) = match known.is_some_and(|known| known.is_brief(&fault.options)) {
         true => (fault.commanded, fault.healed),

@@ -132,11 +132,11 @@ impl Outcome {
         reasons.extend(of_limits(data));
         reasons.extend(of_verdict(data, cap));
         reasons.sort_by_key(|reason| Reverse(reason.status));
-        let (status, (label, headline)) = match reasons.first() {
+        let (status, headline) = match reasons.first() {
             Some(reason) => (reason.status, headline::of_reason(data, reason)),
             None => (Status::Pass, headline::of_pass(data, cap, &excused)),
         };
-        let headline = headline::with_verdict(data, headline, cap);
+        let (label, headline) = headline.with_verdict(data, cap);
         Outcome { status, label, headline, cap, reasons, excused }
     }
 

@@ -14,6 +14,7 @@ use super::course::{Course, course};
 use super::{
     Isolation, LimitView, Messages, Outcome, Role, RunData, Scope, SevereLines, Source, Status,
 };
+use crate::compat::messages::verdict_reason;
 use crate::spec::Behaviour;
 
 /// What a run came to.
@@ -108,7 +109,7 @@ impl Summary {
 
     /// The verdict's sentence without who behaved how.
     pub fn reason(&self) -> &str {
-        self.sentence.split_once(": ").map_or(&self.sentence, |(_, reason)| reason)
+        verdict_reason(&self.sentence)
     }
 
     /// What kept a run without a verdict from one.

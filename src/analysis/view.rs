@@ -10,6 +10,7 @@ use super::{
     faults, limits, longest_use, stale, triggers, wall_clock, window,
 };
 use crate::analysis::check::Promises;
+use crate::compat::messages::verdict_reason;
 use crate::faults::partition::PARTITION;
 use crate::spec::{Clients, PhaseSpec, RunSpec, expect};
 use crate::store::RunFolder;
@@ -169,9 +170,7 @@ fn verdict(
     let workload = &recorded.plan.workload;
     let is_classified = !window::classified(&judged.windows, &recorded.faults).is_empty();
     let reason = match recorded.partitions.is_empty() {
-        _ if is_classified || recorded.faults.is_empty() => {
-            verdict.sentence.split_once(": ").map_or(&*verdict.sentence, |(_, why)| why)
-        }
+        _ if is_classified || recorded.faults.is_empty() => verdict_reason(&verdict.sentence),
         true => match recorded.faults.iter().any(|fault| fault.fault == PARTITION.name) {
             true => "partitions of one port or of clients give no verdict",
             false => "the run had no partition",

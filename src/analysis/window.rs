@@ -3,6 +3,7 @@
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
+use crate::compat::fault_names;
 use crate::faults::FaultRecord;
 
 /// The windows of a run in time order, in the form that the availability checker takes. Faults that
@@ -11,16 +12,31 @@ pub fn windows(partitions: &[Partition], faults: &[FaultRecord], nodes: &[Name])
     let others = faults.iter().map(|fault| fault.stretch(nodes));
     let mut all: Vec<Partition> = partitions.iter().cloned().chain(others).collect();
     all.sort_by_key(|window| window.began);
+    let mut all = all.into_iter().peekable();
     let mut windows: Vec<Partition> = Vec::new();
-    for next in all {
-        match windows.last_mut() {
-            Some(last) if !faults.is_empty() && next.began < last.heal_commanded => {
-                join(last, next)
+    while let Some(mut window) = all.next() {
+        let mut names = names_of(&window);
+        while let Some(next) =
+            all.next_if(|it| !faults.is_empty() && it.began < window.heal_commanded)
+        {
+            for name in names_of(&next) {
+                if !names.contains(&name) {
+                    names.push(name);
+                }
             }
-            _ => windows.push(next),
+            join(&mut window, next);
         }
+        windows.push(Partition { name: names.join(" and "), ..window });
     }
     windows
+}
+
+/// The record of overlapping partitions names all that were in effect.
+fn names_of(record: &Partition) -> Vec<String> {
+    match record.cut.is_empty() {
+        true => vec![record.name.clone()],
+        false => fault_names::partitions(record).map(str::to_string).collect(),
+    }
 }
 
 /// The records of `faults.jsonl` that belong to a window.
@@ -45,16 +61,6 @@ pub fn classified<'a>(windows: &'a [Partition], faults: &[FaultRecord]) -> &'a [
 }
 
 fn join(window: &mut Partition, other: Partition) {
-    // The record of overlapping partitions names all that were in effect.
-    let parts = match other.cut.is_empty() {
-        true => vec![other.name.as_str()],
-        false => other.name.split(" and ").collect(),
-    };
-    for part in parts {
-        if !window.name.split(" and ").any(|named| named == part) {
-            window.name = format!("{} and {part}", window.name);
-        }
-    }
     window.commanded = window.commanded.min(other.commanded);
     window.heal_commanded = window.heal_commanded.max(other.heal_commanded);
     // The window has healed only if both parts were seen to.
@@ -72,15 +78,26 @@ fn join(window: &mut Partition, other: Partition) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::synthetic;
+    use crate::analysis::{cost, synthetic};
+
+    #[test]
+    fn a_window_is_opened_by_the_fault_that_began_first() {
+        let partition = synthetic::consistent().partitions.remove(0);
+        let start = partition.began.0;
+        for (began, is_first) in [(start - 1, true), (start, false), (start + 1, false)] {
+            let (began, heal_commanded) = (Time(began), partition.heal_commanded);
+            let faults = [FaultRecord { began, heal_commanded, ..cost::tests::slow(0, 5) }];
+            let window = windows(std::slice::from_ref(&partition), &faults, &[]).remove(0);
+            assert_eq!(fault_names::opens(&window, &faults[0], &[]), is_first, "{}", window.name);
+        }
+    }
 
     #[test]
     fn a_window_names_each_overlapping_partition_once() {
         let partition = synthetic::consistent().partitions.remove(0);
         let named = |name: &str| Partition { name: name.into(), ..partition.clone() };
-        let mut window = named("isolate n1");
-        join(&mut window, named("isolate n1 and isolate n2"));
-        join(&mut window, named("isolate n2"));
-        assert_eq!(window.name, "isolate n1 and isolate n2");
+        let records = ["isolate n1", "isolate n1 and isolate n2", "isolate n2"].map(named);
+        let later = FaultRecord { began: Time::MAX, ..cost::tests::slow(0, 5) };
+        assert_eq!(windows(&records, &[later], &[])[0].name, "isolate n1 and isolate n2");
     }
 }

@@ -195,8 +195,7 @@ pub fn availability(data: &RunData) -> Vec<NodeRow<AvailabilityCell>> {
 fn availability_cell(data: &RunData, rows: &[&Row]) -> AvailabilityCell {
     let side = match rows[0].period {
         Period::Cut { partition } => {
-            let side = data.partitions.get(partition).and_then(|p| labels::side(p, &rows[0].node));
-            side.map(|side| side.trim_end_matches(" side").to_string())
+            data.partitions.get(partition).and_then(|it| labels::short_side(it, &rows[0].node))
         }
         Period::Healthy | Period::After { .. } => None,
     };

@@ -80,9 +80,39 @@ pub fn period(data: &RunData, period: Period) -> String {
     }
 }
 
-/// The node's side of the cut: `majority side`, `minority side`, or with a letter where several
-/// would have the same name. `None` if the cut left one component or does not know the node.
+/// A side of a partition. It has a letter where several would have the same name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Majority,
+    Minority(Option<char>),
+    /// No side has a majority.
+    Other(char),
+}
+
+/// The node's side of the partition: `majority side`, `minority side`, `minority side A` or `side A`.
+/// `None` if the partition left one component or does not know the node.
 pub fn side(partition: &Partition, node: &str) -> Option<String> {
+    side_of(partition, node).map(|side| side.name(" side"))
+}
+
+/// As [`side`] for a narrow cell: `majority`, `minority`.
+pub fn short_side(partition: &Partition, node: &str) -> Option<String> {
+    side_of(partition, node).map(|side| side.name(""))
+}
+
+impl Side {
+    /// `suffix` follows a name without a letter.
+    fn name(self, suffix: &str) -> String {
+        match self {
+            Side::Majority => format!("majority{suffix}"),
+            Side::Minority(None) => format!("minority{suffix}"),
+            Side::Minority(Some(letter)) => format!("minority side {letter}"),
+            Side::Other(letter) => format!("side {letter}"),
+        }
+    }
+}
+
+fn side_of(partition: &Partition, node: &str) -> Option<Side> {
     let own = partition.side(node)?;
     if partition.components.len() < 2 {
         return None;
@@ -91,10 +121,10 @@ pub fn side(partition: &Partition, node: &str) -> Option<String> {
     let is_majority = |component: usize| partition.components[component].len() * 2 > total;
     let majority = (0..partition.components.len()).find(|&component| is_majority(component));
     Some(match majority {
-        Some(majority) if majority == own => "majority side".to_string(),
-        Some(_) if partition.components.len() == 2 => "minority side".to_string(),
-        Some(majority) => format!("minority side {}", letter(own - usize::from(own > majority))),
-        None => format!("side {}", letter(own)),
+        Some(majority) if majority == own => Side::Majority,
+        Some(_) if partition.components.len() == 2 => Side::Minority(None),
+        Some(majority) => Side::Minority(Some(letter(own - usize::from(own > majority)))),
+        None => Side::Other(letter(own)),
     })
 }
 
@@ -185,6 +215,7 @@ mod tests {
         let two = cut(&[&["n2", "n3"], &["n1"]]);
         assert_eq!(side(&two, "n2").unwrap(), "majority side");
         assert_eq!(side(&two, "n1").unwrap(), "minority side");
+        assert_eq!(short_side(&two, "n1").unwrap(), "minority");
         assert_eq!(side(&two, "n9"), None);
         let three = cut(&[&["n1", "n2", "n3"], &["n4"], &["n5"]]);
         assert_eq!(side(&three, "n4").unwrap(), "minority side A");

@@ -13,8 +13,9 @@ use super::promises::{at_least, weaker_model};
 use crate::analysis::{
     CheckResult, Level, Role, RunData, Source, Status, TriggerNote, faults_of, warnings,
 };
+use crate::compat::fault_names;
+use crate::compat::messages::transaction_steps;
 use crate::faults::FaultRecord;
-use crate::faults::partition::REJECT_SUFFIX;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -195,14 +196,13 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
 fn fault_name(data: &RunData, window: &Partition) -> String {
     let others = || faults_of(&data.faults, window);
     let is_alone = others().next().is_none();
-    let is_named_first =
-        |fault: &FaultRecord| window.name.starts_with(&fault.label(&data.availability.nodes));
+    let is_named_first = |fault| fault_names::opens(window, fault, &data.availability.nodes);
     match window.components.len() {
         _ if window.cut.is_empty() || others().any(is_named_first) => window.name.clone(),
         _ if !is_alone => format!("partition: {}", window.name),
         ..=1 => format!("partition {}", window.name),
         // The sides do not show the mode.
-        _ if window.name.contains(REJECT_SUFFIX) => format!("partition {}", window.name),
+        _ if fault_names::rejects(window) => format!("partition {}", window.name),
         _ if window.cut.iter().any(|link| !is_blocked(window, &link.to, &link.from)) => {
             format!("partition {}", window.name)
         }
@@ -224,7 +224,7 @@ fn led(data: &RunData, window: &Partition, node: &str) -> bool {
     let spans = data.diagnosis.leaders.iter();
     let mut current = spans.filter(|it| it.from <= window.commanded && window.commanded <= it.to);
     // A deposed leader may still claim to lead, so the latest claim counts.
-    window.name.contains(&format!(" {node} (primary)"))
+    fault_names::isolates_primary(window, node)
         || current.next_back().is_some_and(|span| *span.node == *node)
 }
 
@@ -260,10 +260,10 @@ fn operation_row(operation: &Operation, number: usize, with_key: bool) -> Operat
     let key = operation.key.as_ref().filter(|_| with_key);
     let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
     let is_transaction = f.as_str() == "txn";
-    let request = match (f, input.as_pair()) {
-        _ if is_transaction => operation.to_string().replacen('T', &format!("T{number}"), 1),
-        (Function::ReplicaRead, _) => format!("final read{key}"),
-        (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
+    let request = match (transaction_steps(operation), f, input.as_pair()) {
+        (Some(steps), ..) => format!("T{number}({})", steps.join(", ")),
+        (_, Function::ReplicaRead, _) => format!("final read{key}"),
+        (_, Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
         _ if *input == Default::default() => format!("{f}{key}"),
         _ => format!("{f}{key} {input:#}"),
     };

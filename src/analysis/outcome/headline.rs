@@ -8,11 +8,32 @@ use super::{Excused, Reason, Source, Status};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::support::text;
 
-/// Label and headline of a run that did not pass.
-pub fn of_reason(data: &RunData, reason: &Reason) -> (String, String) {
+pub struct Headline {
+    label: String,
+    text: String,
+    /// Whether the text states the observed CAP verdict.
+    names_verdict: bool,
+}
+
+impl Headline {
+    /// The label, and the text with a CP or AP verdict added unless it names it.
+    pub fn with_verdict(self, data: &RunData, cap: Option<Kind>) -> (String, String) {
+        let Headline { label, text, names_verdict } = self;
+        match cap {
+            Some(cap @ (Kind::CP | Kind::AP)) if !names_verdict => {
+                let scope = if data.faults.is_empty() { "" } else { " under partitions alone" };
+                (label, format!("{text} (behaved {cap}{scope})"))
+            }
+            _ => (label, text),
+        }
+    }
+}
+
+/// The headline of a run that did not pass.
+pub fn of_reason(data: &RunData, reason: &Reason) -> Headline {
     let Reason { source, name, status, message } = reason;
     let result = data.result_named(name);
-    let (label, headline) = match (source, status) {
+    let (label, text) = match (source, status) {
         (Source::Incomplete, _) => ("incomplete".into(), message.clone()),
         (Source::Fault, _) => ("fault not verified".into(), message.clone()),
         (Source::Responses, _) => ("no evidence".into(), message.clone()),
@@ -30,16 +51,17 @@ pub fn of_reason(data: &RunData, reason: &Reason) -> (String, String) {
         (Source::Verdict, Status::Fail) => ("not as expected".into(), message.clone()),
         (Source::Verdict, _) => (String::new(), message.clone()),
     };
-    (label, headline)
+    Headline { label, text, names_verdict: (*source, *status) == (Source::Verdict, Status::Fail) }
 }
 
-/// Label and headline of a run that passed.
-pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (String, String) {
+/// The headline of a run that passed.
+pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headline {
     if data.purpose == Purpose::Measure {
-        return match data.cost.as_ref().and_then(|cost| cost.choice) {
+        let (label, text) = match data.cost.as_ref().and_then(|cost| cost.choice) {
             Some(choice) => (choice.as_str().into(), choice.as_str().into()),
             None => (String::new(), "latency measured in every region".into()),
         };
+        return Headline { label, text, names_verdict: false };
     }
     let label = cap.map(|cap| cap.to_string()).unwrap_or_default();
     let operations = data.history.operations.iter().filter(|it| it.f != Function::ReplicaRead);
@@ -50,29 +72,20 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> (Strin
             && !durable::is_advisory(&data.plan, result)
     };
     let is_excused = data.findings.iter().any(is_expected);
-    let headline = match (cap, &data.plan.workload.promise) {
-        _ if is_excused => format!("{}, as expected", data.verdict.kind),
-        (_, Some(invariant)) => format!("invariant holds: {invariant}"),
-        (Some(cap), None) => format!("{cap}, no violations in {operations}"),
-        (None, None) => format!("no violations in {operations}"),
+    let (text, names_verdict) = match (cap, &data.plan.workload.promise) {
+        _ if is_excused => (format!("{}, as expected", data.verdict.kind), true),
+        (_, Some(invariant)) => (format!("invariant holds: {invariant}"), false),
+        (Some(cap), None) => (format!("{cap}, no violations in {operations}"), true),
+        (None, None) => (format!("no violations in {operations}"), false),
     };
-    match data.result(Role::Command).map(|result| format!("the command {}", result.summary)) {
-        Some(command) if data.plan.workload.checks.is_empty() => (label, command),
-        Some(command) => (label, format!("{headline}, and {command}")),
-        None => (label, headline),
-    }
-}
-
-/// Adds a CP or AP verdict to a headline that does not name it.
-pub fn with_verdict(data: &RunData, headline: String, cap: Option<Kind>) -> String {
-    let is_named = |cap: Kind| headline.split([' ', ',']).any(|word| word == cap.as_str());
-    match cap {
-        Some(cap @ (Kind::CP | Kind::AP)) if !is_named(cap) => {
-            let scope = if data.faults.is_empty() { "" } else { " under partitions alone" };
-            format!("{headline} (behaved {cap}{scope})")
-        }
-        _ => headline,
-    }
+    let command =
+        data.result(Role::Command).map(|result| format!("the command {}", result.summary));
+    let (text, names_verdict) = match command {
+        Some(command) if data.plan.workload.checks.is_empty() => (command, false),
+        Some(command) => (format!("{text}, and {command}"), names_verdict),
+        None => (text, names_verdict),
+    };
+    Headline { label, text, names_verdict }
 }
 
 /// A violated check as a headline.

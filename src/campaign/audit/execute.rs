@@ -15,6 +15,7 @@ use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
 use crate::campaign::child_runs::{self, ChildRun, Outcome};
 use crate::campaign::interrupt::Interrupt;
+use crate::compat::messages::run_errors;
 use crate::plan::maelstrom;
 use crate::report::conclude::conclude;
 use crate::spec::{RunRequest, RunSpec};
@@ -261,7 +262,9 @@ impl<'a> Execution<'a> {
         let error = |why: &str| ScheduleResult::not_tested(job.schedule, Cause::Error, why);
         match outcome {
             Ok(_) => self.judge(job).unwrap_or_else(|why| error(&format!("{why:#}"))),
-            Err(stderr) => self.violation(job).unwrap_or_else(|| error(&errors(stderr))),
+            Err(stderr) => self.violation(job).unwrap_or_else(|| {
+                error(run_errors(stderr).as_deref().unwrap_or("the run ended without a result"))
+            }),
         }
     }
 
@@ -295,14 +298,4 @@ impl<'a> Execution<'a> {
         let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
         Ok(result.requiring_failover(&self.state().schedules()))
     }
-}
-
-/// The standard error of a failed run, without the notes that it printed before it started.
-fn errors(stderr: &str) -> String {
-    let lines = stderr.lines().map(|line| line.strip_prefix("splitbrain: ").unwrap_or(line));
-    let is_preamble = |line: &&str| {
-        ["note: ", "warning: ", "this run affects ", "  "].iter().any(|it| line.starts_with(it))
-    };
-    let lines: Vec<&str> = lines.skip_while(is_preamble).collect();
-    if lines.is_empty() { "the run ended without a result".into() } else { lines.join("\n") }
 }

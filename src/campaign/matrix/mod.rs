@@ -40,7 +40,7 @@ pub use isolation::Isolated;
 pub use pacelc::Pacelc;
 pub use rows::systems;
 pub use standing::{Standing, Tally};
-use standing::{is_consistent, settle};
+pub(crate) use standing::{is_consistent, settle};
 pub use uncut::{Uncut, UncutRun};
 
 use crate::analysis::{Scope, Summary};

@@ -22,7 +22,6 @@ use crate::analysis::Choice;
 
 const UNKNOWN: &str = "?";
 const MEANINGLESS: &str = "-";
-const BETWEEN: char = '/';
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pacelc {
@@ -50,12 +49,11 @@ impl Pacelc {
             Some(Choice::Neither) => "neither",
             None => UNKNOWN,
         };
-        Pacelc { in_cuts: in_cuts.into(), otherwise: otherwise.into() }
+        Pacelc::of_halves(in_cuts, otherwise)
     }
 
-    /// From what [`Display`](fmt::Display) has written.
-    pub fn read(written: &str) -> Pacelc {
-        let (in_cuts, otherwise) = written.split_once(BETWEEN).unwrap_or((written, written));
+    /// From its two words, such as `PC` and `EC`.
+    pub fn of_halves(in_cuts: &str, otherwise: &str) -> Pacelc {
         Pacelc { in_cuts: in_cuts.into(), otherwise: otherwise.into() }
     }
 
@@ -73,7 +71,7 @@ impl fmt::Display for Pacelc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.in_cuts == self.otherwise && self.in_cuts.len() == 1 {
             true => f.write_str(&self.in_cuts),
-            false => write!(f, "{}{BETWEEN}{}", self.in_cuts, self.otherwise),
+            false => write!(f, "{}/{}", self.in_cuts, self.otherwise),
         }
     }
 }
@@ -87,6 +85,7 @@ impl Serialize for Pacelc {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::compat::matrix_tables::read_pacelc;
 
     #[test]
     fn each_half_has_its_word_and_is_read_again() {
@@ -102,13 +101,13 @@ mod tests {
         ] {
             let both = Pacelc::new(verdict, choice, has_copies);
             assert_eq!(both.to_string(), expected);
-            assert_eq!(Pacelc::read(expected), both);
+            assert_eq!(read_pacelc(expected), both);
         }
     }
 
     #[test]
     fn what_is_not_measured_now_is_what_was_measured_before() {
-        let or = |now: &str, earlier: &str| Pacelc::read(now).or(Pacelc::read(earlier)).to_string();
+        let or = |now: &str, earlier: &str| read_pacelc(now).or(read_pacelc(earlier)).to_string();
         assert_eq!(or("?/EC", "PC/?"), "PC/EC");
         assert_eq!(or("PA/?", "PC/EL"), "PA/EL");
         assert_eq!(or("?", "-"), "-");

@@ -30,22 +30,11 @@ pub fn label(set: &Settings, shown: &Settings, is_vendor_default: bool) -> Strin
     format!("{}{mark}", in_words(&all, shown))
 }
 
-/// Whether a table cell names the row that has `set` among `all` its settings. A cell may omit the
-/// recipe's defaults, as in the tables of earlier releases.
-pub fn is_named(cell: &str, set: &Settings, all: &Settings) -> bool {
-    let cell = cell.split_once(" (").map_or(cell, |(settings, _)| settings);
-    let named: BTreeMap<&str, &str> =
-        cell.split(", ").filter_map(|it| it.split_once('=')).collect();
-    let has =
-        |name: &str, value: &str| set.get(name).or(all.get(name)).is_some_and(|it| it == value);
-    set.keys().all(|name| named.contains_key(name.as_str()))
-        && named.iter().all(|(name, value)| has(name, value))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::campaign::matrix::sample::settings;
+    use crate::compat::matrix_tables::names_settings;
 
     #[test]
     fn a_cell_names_exactly_one_row_with_or_without_defaults() {
@@ -56,10 +45,11 @@ mod tests {
             ("hints=true, read=quorum", [true, false]),
             ("read=one", [false, true]),
             ("hints=true, read=one (vendor default)", [false, true]),
+            (&label(&one.0, &one.1, true), [false, true]),
             ("hints=false, read=one", [false, false]),
         ] {
             assert_eq!(
-                [&default, &one].map(|(set, all)| is_named(cell, set, all)),
+                [&default, &one].map(|(set, all)| names_settings(cell, set, all)),
                 expected,
                 "{cell}"
             );

@@ -202,6 +202,30 @@ fn an_audit_is_collected_and_not_repeated_unless_it_is_incomplete() {
 }
 
 #[test]
+fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
+    use super::report::markdown::partitions::{AuditCell, RunsCell, rows};
+    use crate::compat::matrix_tables::PartitionRow;
+    for (violated, count, findings) in [
+        ("", usize::MAX, "audit: no violations in "),
+        ("", 6, "audit: no violations in 6 schedules; incomplete"),
+        ("late-packets", usize::MAX, "audit: stale reads "),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let mut systems = measured(TARGET, &[]);
+        audit(folder.path(), &systems[0].rows[0].plan, violated, count);
+        collect(&mut systems, &[folder.path().into()], 1).unwrap();
+        systems[0].rows[0].runs = [Kind::CHalts, Kind::Neither, Kind::Neither].map(run).into();
+        systems[0].rows[0].judge(1, true);
+        let (row, written) = (&systems[0].rows[0], rows(&systems[0], &Vec::new()));
+        let read = PartitionRow::read(&written[0]).unwrap();
+        assert_eq!(Some(read.runs), RunsCell::of(row));
+        assert_eq!(read.audit, row.audit().map(AuditCell::of));
+        assert!(read.audit_summary.unwrap().starts_with(findings), "{written:?}");
+        assert!(PartitionRow::read(&written[1]).is_none(), "{written:?}");
+    }
+}
+
+#[test]
 fn a_later_clean_audit_does_not_hide_a_counterexample() {
     let folder = tempfile::tempdir().unwrap();
     let known = TARGET.replace("{ expect: CP }", "{ expect: CP, counterexample: stale reads }");

@@ -4,6 +4,7 @@ use splitbrain_checkers::history::{Operation, Outcome};
 use splitbrain_checkers::{abbreviate, invariants};
 
 use super::end;
+use crate::compat::messages::transaction_steps;
 use crate::support::screen::wrap;
 use crate::support::text;
 
@@ -17,17 +18,16 @@ pub fn labels(operations: &[Operation]) -> Vec<Vec<String>> {
     let has_keys = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
     let label = |(position, operation): (usize, &Operation)| {
         let shown = text::plain(&operation.to_string());
-        let steps = shown.strip_prefix("T(").and_then(|steps| steps.strip_suffix(')'));
-        let parts = match (steps.filter(|_| operation.f.as_str() == "txn"), &operation.key) {
+        let parts = match (transaction_steps(operation), &operation.key) {
             (Some(steps), _) => {
-                let steps = steps.split(", ").map(str::to_string);
+                let steps = steps.iter().map(|step| text::plain(step));
                 [format!("T{}", position + 1)].into_iter().chain(steps).collect()
             }
             // Those of a SQL workload name themselves.
             (None, Some(key)) if has_keys && invariants::describe(operation).is_none() => {
                 vec![format!("{}: {shown}", text::plain(&abbreviate::name(key)))]
             }
-            (None, _) => vec![shown.clone()],
+            (None, _) => vec![shown],
         };
         let mut lines: Vec<String> = parts.iter().flat_map(|part| wrap(part, WIDTH)).collect();
         if lines.len() > LINES {

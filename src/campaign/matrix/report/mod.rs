@@ -1,10 +1,10 @@
 //! What was measured of all systems: a table for the terminal, a page with two maps, each map as a
 //! picture, tables in Markdown, and everything as JSON.
 
-mod audit;
+pub(crate) mod audit;
 mod isolation;
 mod map;
-mod markdown;
+pub(crate) mod markdown;
 mod page;
 mod picture;
 mod sparkline;

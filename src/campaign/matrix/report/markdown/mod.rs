@@ -1,7 +1,7 @@
 //! The tables for a README, each of which stands there between two marks. What was not measured this time
 //! stays as it stands there, if it is of the same version.
 
-mod partitions;
+pub(crate) mod partitions;
 
 use splitbrain_checkers::history::Function;
 
@@ -9,7 +9,8 @@ use super::isolation::{Words, words};
 use super::stale_in_words;
 use crate::analysis::Scope;
 use crate::analysis::cost::waits_in_short;
-use crate::campaign::matrix::{Isolated, Row, System, settings};
+use crate::campaign::matrix::{Isolated, Row, System};
+use crate::compat::matrix_tables::{self, names_settings};
 use crate::support::text;
 
 struct Table {
@@ -23,7 +24,7 @@ struct Table {
 }
 
 /// The rows of a system, each as its cells; the first begins with the system's name.
-type Block = Vec<Vec<String>>;
+pub type Block = Vec<Vec<String>>;
 
 const CUTS: Table = Table {
     begin: "<!-- matrix: written by `splitbrain matrix --readme FILE` -->",
@@ -66,12 +67,10 @@ const OVERVIEW: Table = Table {
     rows: partitions::overview,
     scope: |_| None,
 };
-/// How the first row of a system begins, and any row.
-const FIRST: &str = "| **";
-const ANY: &str = "| ";
-/// Between two cells. In a cell a bar follows a backslash.
-const BETWEEN: &str = " | ";
-const END: &str = " |";
+pub const ROW_START: &str = "| ";
+/// In a cell a bar follows a backslash.
+pub const CELL_SEPARATOR: &str = " | ";
+pub const ROW_END: &str = " |";
 
 /// There is no place for a table.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -99,9 +98,9 @@ impl Table {
     fn split<'a>(&self, text: &'a str) -> Option<(&'a str, Vec<Block>, &'a str)> {
         let (before, rest) = text.split_once(self.begin)?;
         let (table, after) = rest.split_once(self.end)?;
-        let mut blocks = blocks_of(table);
+        let mut blocks = matrix_tables::blocks(table);
         if self.begin == CUTS.begin {
-            blocks.iter_mut().flatten().for_each(partitions::upgrade);
+            blocks.iter_mut().flatten().for_each(matrix_tables::upgrade);
         }
         Some((before, blocks, after))
     }
@@ -115,14 +114,15 @@ impl Table {
         };
         let source = if self.begin == OVERVIEW.begin { CUTS.split(text)?.1 } else { standing };
         for system in systems {
-            let is_its = |block: &Block| name(block) == Some(&*system.name);
+            let is_its = |block: &Block| matrix_tables::target(block) == Some(&*system.name);
             let block = self.block(system, source.iter().find(|block| is_its(block)));
             match blocks.iter().position(is_its) {
                 Some(at) => blocks[at] = block,
                 None => blocks.push(block),
             }
         }
-        let line = |cells: &Vec<String>| format!("{ANY}{}{END}\n", cells.join(BETWEEN));
+        let line =
+            |cells: &Vec<String>| format!("{ROW_START}{}{ROW_END}\n", cells.join(CELL_SEPARATOR));
         let lines: String = blocks.iter().flatten().map(line).collect();
         Some(format!("{before}{}\n{}{lines}\n{}{after}", self.begin, self.head, self.end))
     }
@@ -151,33 +151,6 @@ fn heading(system: &System, version: Option<&str>) -> String {
     }
 }
 
-/// The rows of a table that has been written before, put together by system.
-fn blocks_of(table: &str) -> Vec<Block> {
-    let mut blocks: Vec<Block> = Vec::new();
-    for line in table.lines() {
-        let Some(cells) = line.strip_prefix(ANY).and_then(|line| line.strip_suffix(END)) else {
-            continue;
-        };
-        let cells = cells.split(BETWEEN).map(str::to_string).collect();
-        match blocks.last_mut() {
-            _ if line.starts_with(FIRST) => blocks.push(vec![cells]),
-            Some(block) => block.push(cells),
-            // The head.
-            None => {}
-        }
-    }
-    blocks
-}
-
-/// The target's name in a [`heading`].
-fn name(block: &Block) -> Option<&str> {
-    let heading = block.first()?.first()?;
-    match heading.strip_suffix("`)").and_then(|heading| heading.rsplit_once('`')) {
-        Some((_, target)) => Some(target),
-        None => heading.strip_prefix("**")?.split([' ', '*']).next(),
-    }
-}
-
 /// The row that was written before for the settings that `is_named` accepts, with a new label.
 fn earlier(old: &Block, label: String, is_named: impl Fn(&str) -> bool) -> Option<Vec<String>> {
     const SETTINGS: usize = 1;
@@ -195,7 +168,7 @@ fn uncut(system: &System, old: &Block) -> Block {
         let Some((run, cost)) = row.uncut.shown().and_then(|run| Some((run, run.cost.as_ref()?)))
         else {
             let all = &row.plan.target.settings;
-            return earlier(old, settings, |cell| settings::is_named(cell, &row.settings, all));
+            return earlier(old, settings, |cell| names_settings(cell, &row.settings, all));
         };
         let [read, write] =
             [Function::Read, Function::Write].map(|kind| waits_in_short(cost, &kind));
@@ -216,7 +189,7 @@ fn isolated(system: &System, old: &Block) -> Block {
         let settings = escaped(&settings);
         if transactions.is_empty() {
             let all = &row.plan.target.settings;
-            return earlier(old, settings, |cell| settings::is_named(cell, &row.settings, all));
+            return earlier(old, settings, |cell| names_settings(cell, &row.settings, all));
         }
         let held = format!("{} **{held}**", state.mark());
         let cells = [promised, held, refuted, transactions].map(|cell| escaped(&cell));
