@@ -365,3 +365,6 @@ fn opens(fault: &FaultSpec) -> bool {
     let is_command = fault.kind().is_some_and(Fault::is_command);
     fault.timing.from.is_zero() && fault.timing.when.is_none() && !is_command
 }
+
+#[cfg(test)]
+mod tests;

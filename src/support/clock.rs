@@ -14,12 +14,12 @@ pub struct Clock {
 impl Clock {
     /// Starts the run's clock.
     pub fn start() -> Clock {
-        Clock { origin: Instant::now() }
+        Clock { origin: now() }
     }
 
     /// Nanoseconds since the run began.
     pub fn now(&self) -> Time {
-        Time(self.origin.elapsed().as_nanos() as u64)
+        Time(now().duration_since(self.origin).as_nanos() as u64)
     }
 
     /// The instant of a time of the run, for timers.
@@ -38,6 +38,11 @@ impl Clock {
         let (instant, monotonic) = reading();
         Clock { origin: instant - monotonic.saturating_sub(origin) }
     }
+}
+
+/// [`Instant::now`], unless a test has paused Tokio's clock.
+fn now() -> Instant {
+    tokio::time::Instant::now().into_std()
 }
 
 /// The present in both forms. The thread may be preempted between them, so the fastest try counts.

@@ -1,0 +1,161 @@
+//! The sequence of phases, their extension, and interrupts.
+
+use std::ops::Range;
+
+use splitbrain_checkers::history::Kind;
+
+use super::Scene;
+use super::backend::{NODES, seconds};
+use crate::run::recovery::Response;
+use crate::run::session::is_missing_leader;
+use crate::store::Ending;
+use crate::store::recovery::Service;
+
+/// Reports 100 reads and writes per second at every node, during these seconds.
+async fn operations(scene: &Scene, during: Range<u32>, end: Kind) {
+    for tick in during.start * 100..during.end * 100 {
+        scene.at(f64::from(tick) / 100.0).await;
+        for node in NODES {
+            scene.operation(node, "read", end);
+            scene.operation(node, "write", end);
+        }
+    }
+}
+
+/// The second of the first call that contains this text.
+fn second_of(calls: &[String], call: &str) -> f64 {
+    let call = calls.iter().find(|it| it.contains(call)).expect(call);
+    call.split(' ').next().unwrap().parse().unwrap()
+}
+
+#[tokio::test(start_paused = true)]
+async fn phases_follow_each_other_and_are_marked_in_the_history() {
+    let scene = Scene::new(
+        "{ healthy: 2s }, { partition: { isolate: n3 }, for: 3s }, { healthy: 1s }, \
+         { kill: n1, for: 2s }",
+    );
+    let calls = ["2 block n1-n3 n2-n3", "5 block nothing", "6 kill n1", "8 start n1"];
+    assert_eq!(scene.play().await, calls);
+    assert_eq!(
+        scene.marks().join(", "),
+        "0 healthy, 2 partition, 5 heal, 5 healed, 5 healthy, 6 fault, 8 heal, 8 healed, \
+         8 healthy, 9 end"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_fault_waits_up_to_ten_seconds_for_a_healthy_cluster() {
+    for (failing, expected) in [(0, 2.0..2.1), (4, 5.0..6.5), (60, 12.0..12.1)] {
+        let scene = Scene::new("{ healthy: 2s }, { kill: n1, for: 1s }");
+        let script = async {
+            operations(&scene, 0..failing, Kind::Fail).await;
+            operations(&scene, failing..60, Kind::Ok).await;
+        };
+        let second = second_of(&scene.play_with(script).await, "kill");
+        assert!(expected.contains(&second), "failures for {failing} s: kill at {second}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_partition_lasts_until_availability_can_be_judged_or_its_limit() {
+    let workload = "check: [linearizable, available]\nphases: [{ healthy: 1s }, \
+                    { partition: { isolate: n3 }, for: 6s }, { healthy: 1s }]";
+    // The clients are silent from the start of the partition until this second.
+    for (silent, expected) in [(1, 7.0..7.1), (10, 14.0..16.0), (60, 19.0..19.1)] {
+        let scene = Scene::of_workload(workload);
+        let script = async {
+            operations(&scene, 0..1, Kind::Ok).await;
+            operations(&scene, silent..60, Kind::Ok).await;
+        };
+        let second = second_of(&scene.play_with(script).await, "block nothing");
+        assert!(expected.contains(&second), "silent until {silent} s: heal at {second}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn await_recovery_extends_a_healthy_phase_until_the_node_serves_again() {
+    for (awaits, expected) in [(false, 3.0), (true, 6.0)] {
+        let scene = Scene::of_workload(&format!(
+            "await-recovery: {awaits}\nphases: [{{ healthy: 1s }}, {{ kill: n1, for: 1s }}, \
+             {{ healthy: 1s }}, {{ pause: n2, for: 1s }}, {{ healthy: 5s }}]"
+        ));
+        let script = async {
+            for second in [0.5].into_iter().chain((6..60).map(f64::from)) {
+                let now = scene.at(second).await.now();
+                let services = &scene.session.shared.tally.seen.services;
+                services.observe(&"n1".into(), Service::Reads, now..now, Response::Served);
+            }
+        };
+        assert_eq!(second_of(&scene.play_with(script).await, "pause"), expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_missing_leader_is_an_error_unless_an_earlier_fault_left_an_outage() {
+    let first = "{ healthy: 1s }, { pause: primary, for: 1s }";
+    let second = "{ kill: n1, for: 1s }, { pause: primary, for: 1s }";
+    for (phases, has_outage) in [(first, false), (second, false), (second, true)] {
+        let scene = Scene::new(phases);
+        scene.backend.set_leader(None);
+        if has_outage {
+            let (services, now) = (&scene.session.shared.tally.seen.services, scene.now());
+            services.observe(&"n1".into(), Service::Reads, now..now, Response::Served);
+        }
+        let script = async {
+            for second in (2..100).filter(|_| has_outage) {
+                let now = scene.at(second.into()).await.now();
+                let services = &scene.session.shared.tally.seen.services;
+                let failed = Response::Failed("no leader".into());
+                services.observe(&"n1".into(), Service::Reads, now..now, failed);
+            }
+        };
+        match scene.try_play(script).await {
+            Ok(ending) => assert!(has_outage && matches!(ending, Ending::Fault { .. })),
+            Err(error) => {
+                assert!(!has_outage && is_missing_leader(&error), "{error}");
+                assert_eq!(seconds(scene.now()), 11.0);
+            }
+        }
+        assert!(!scene.backend.calls().concat().contains("pause"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interrupt_heals_at_once_and_starts_nothing_more() {
+    let scene = Scene::new(
+        "{ faults: [{ partition: { isolate: n3 } }, { kill: n1, for: 30s }, \
+         { pause: n2, from: 10s }, { stop: n2, when: { log: x } }], for: 60s }, \
+         { pause: n3, for: 1s }",
+    );
+    let mut calls = scene.interrupt_at(2.0).await;
+    calls.sort();
+    assert_eq!(calls, ["0 block n1-n3 n2-n3", "0 kill n1", "2 block nothing", "2 start n1"]);
+    assert_eq!(scene.marks().last().unwrap(), "2 end");
+    assert_eq!(scene.skipped().len(), 0, "the interrupt explains what is missing");
+    let folder = &scene.session.folder;
+    assert_eq!((folder.faults().unwrap().len(), folder.partitions().unwrap().len()), (1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interrupt_waits_for_an_injection_in_progress_and_heals_it() {
+    let scene = Scene::new("{ stop: n1, for: 60s }");
+    scene.backend.delay("stop n1", 3.0);
+    assert_eq!(scene.interrupt_at(1.0).await, ["0 stop n1", "3 start n1"]);
+    assert_eq!(scene.marks(), ["0 fault", "3 heal", "3 healed", "3 end"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interrupt_ends_a_healthy_phase_a_lookup_and_a_rolling_fault() {
+    let healthy = Scene::new("{ healthy: 60s }, { kill: n1, for: 1s }");
+    assert_eq!(healthy.interrupt_at(1.0).await, [""; 0]);
+    assert_eq!(healthy.marks(), ["0 healthy", "1 end"]);
+
+    let lookup = Scene::new("{ kill: primary, for: 60s }");
+    lookup.backend.set_leader(None);
+    assert_eq!(lookup.interrupt_at(1.0).await, [""; 0]);
+    assert_eq!(lookup.marks(), ["1 end"]);
+
+    let rolling = Scene::new("{ restart: [n1, n2], rolling: 5s, for: 60s }");
+    assert_eq!(rolling.interrupt_at(1.0).await, ["0 stop n1", "0 start n1"]);
+    assert_eq!(rolling.marks().last().unwrap(), "1 end");
+}
