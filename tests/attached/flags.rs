@@ -112,6 +112,7 @@ fn partition_is_real(access: Access) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_partition_on_loopback_blocks_the_peer_ports() {
     partition_is_real(Access::Loopback);
 }

@@ -34,6 +34,7 @@ fn check_overlap(access: Access) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn overlapping_partitions_of_local_processes_are_verified() {
     check_overlap(Access::Loopback);
 }

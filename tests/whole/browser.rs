@@ -162,6 +162,7 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_page_of_the_demo_works_in_a_browser_and_loads_nothing() {
     let results = tempfile::tempdir().unwrap();
     let demo = splitbrain()

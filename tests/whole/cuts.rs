@@ -13,6 +13,7 @@ const PHASES: [&str; 7] = [
 ];
 
 #[test]
+#[ignore = "long: make test-all"]
 fn minorities_groups_and_majorities_are_cut_off_as_they_were_planned() {
     let scene = Scene::new();
     let workload = scene.workload(&PHASES);

@@ -26,6 +26,7 @@ fn after_a_power_cut(target: &[&str]) -> (i32, String, String) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn etcd_loses_nothing_that_it_acknowledged() {
     let (exit, seen, said) = after_a_power_cut(&["etcd"]);
     assert_eq!(exit, 0, "{said}");
@@ -125,6 +126,7 @@ fn unsynced_by_default(scene: &Scene, data_type: &str, afterwards: &str) -> Run 
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn lost_registers_are_found_although_clients_write_again() {
     let scene = Scene::new();
     let run = unsynced_by_default(&scene, "register", "{ healthy: 5s }, { settle: 20s }");

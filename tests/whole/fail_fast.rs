@@ -58,6 +58,7 @@ fn it_is_rejected_before_the_start_without_registers() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_command_of_the_manual_fails_early() {
     let mut commands = commands(include_str!("../../docs/ci.md")).into_iter();
     let (command, _) = commands.find(|(command, _)| command.contains("--fail-fast")).unwrap();

@@ -18,6 +18,7 @@ const PHASES: [&str; 5] = [
 ];
 
 #[test]
+#[ignore = "long: make test-all"]
 fn clients_wait_for_slow_links_as_long_as_they_last() {
     let scene = Scene::new();
     let workload = scene.workload(&PHASES);

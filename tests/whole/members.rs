@@ -57,6 +57,7 @@ fn nobody_asks_a_node_that_is_no_member_and_it_has_all_data_again() {
 
 /// The removed process still runs when its replacement is due. It must not catch up in its place.
 #[test]
+#[ignore = "long: make test-all"]
 fn a_member_that_rejoins_after_a_compaction_gets_the_snapshot_and_restarts() {
     let scene = Scene::new();
     let workload = scene.workload(&[

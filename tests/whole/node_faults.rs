@@ -86,6 +86,7 @@ fn a_wipe_leaves_only_the_recipes_files() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn wiping_all_nodes_loses_acknowledged_writes() {
     let phase = "{ kill: { node: all, wipe: true }, for: 500ms }";
     let scene = Scene::new();
@@ -127,6 +128,7 @@ fn a_rolling_upgrade_changes_commands_and_files_for_good() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_command_that_another_fault_makes_fail_is_no_harness_error() {
     let command = |command: &str, from: &str, kill_from: &str| {
         format!(

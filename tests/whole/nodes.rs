@@ -18,6 +18,7 @@ const PHASES: [&str; 8] = [
 ];
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_killed_node_and_a_paused_one_answer_again_afterwards_and_not_before() {
     let scene = Scene::new();
     let workload = scene.workload(&PHASES);

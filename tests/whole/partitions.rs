@@ -96,6 +96,7 @@ fn partitions_are_verified_during_link_faults_and_on_stopped_nodes() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn clients_lose_only_the_node_that_they_are_separated_from() {
     for (mode, is_prompt) in [("drop", false), ("reject", true)] {
         let scene = Scene::new();

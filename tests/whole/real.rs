@@ -43,6 +43,7 @@ fn standing_of(run: &Run, model: &str) -> Option<serde_json::Value> {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn redis_cluster_loses_acknowledged_writes_and_is_not_ap() {
     let results = tempfile::tempdir().unwrap();
     let run = decided(results.path(), "redis", &[]);

@@ -7,30 +7,37 @@ use crate::support::{self, Run};
 
 fn run(scene: &Scene, fault_phase: &str) -> Run {
     let workload = scene.workload(&["healthy: 1s", fault_phase, "healthy: 1s", "settle: 10s"]);
-    support::run(&scene.results(), &workload, "reference", &["--set", "mode=majority"])
+    let settings = ["--set", "mode=majority", "--set", "log=requests"];
+    support::run(&scene.results(), &workload, "reference", &settings)
 }
 
 fn seconds(record: &Value, from: &str, to: &str) -> f64 {
     (record[to].as_f64().unwrap() - record[from].as_f64().unwrap()) / 1e9
 }
 
+/// Has every kind of trigger except `file`, which `crash_points` tests.
 #[test]
 fn a_failover_ends_one_fault_and_starts_another() {
     let scene = Scene::new();
     let run = run(
         &scene,
         "{ faults: [{ partition: { isolate: primary }, until: write-elsewhere }, \
-         { pause: primary, when: { event: new-leader, plus: 500ms }, for: 200ms }], for: 60s }",
+         { pause: primary, when: { event: new-leader, plus: 500ms }, for: 200ms }, \
+         { run: 'true', undo: 'true', when: { log: received }, until: others-end }], for: 60s }",
     );
     assert_eq!(run.exit, 0, "{}", run.story());
     let (partition, pause) = (&cuts(&run.folder)[0], &faults(&run.folder)[0]);
     assert!(seconds(partition, "began", "heal_commanded") < 30.0, "{partition}");
     assert_ne!(pause["nodes"], partition["components"][1], "the new leader is paused");
+    let command = &faults(&run.folder)[1];
+    assert!(command["heal_commanded"].as_u64() >= pause["healed"].as_u64(), "{command}");
+    assert!(seconds(command, "began", "heal_commanded") < 30.0, "{command}");
     let triggers = text(&run.folder.join("triggers.jsonl"));
-    assert!(triggers.lines().count() == 2 && !triggers.contains("null"), "{triggers}");
+    assert!(triggers.lines().count() == 3 && !triggers.contains("null"), "{triggers}");
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_fault_that_was_not_injected_prevents_a_pass() {
     for (faults, reason) in [
         ("{ kill: n1, when: { log: no such line } }", "never fired"),

@@ -22,6 +22,7 @@ fn judged(kind: &str, check: &str, cut: &str, mode: &str) -> (String, String) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_set_forgets_what_a_deposed_primary_acknowledged() {
     let (result, said) = judged("set", "linearizable", PRIMARY, "failover-async");
     assert_eq!(result, "invalid", "{said}");

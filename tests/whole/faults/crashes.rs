@@ -81,6 +81,7 @@ fn a_crash_beside_the_server_during_the_warm_up_is_a_finding() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_panic_on_a_disk_error_is_excused_but_a_later_one_is_not() {
     let phases = [
         "healthy: 1s",
@@ -147,6 +148,7 @@ fn a_hunt_counts_a_crash_and_removes_the_faults_that_do_not_matter() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_leader_lane_follows_a_failover() {
     let scene = Scene::new();
     let phases = ["healthy: 2s", "{ partition: { isolate: primary }, for: 6s }", "settle: 10s"];
