@@ -5,7 +5,8 @@
 //! reports what the checkers found. The modules follow the flow of a run:
 //!
 //! 1. [`cli`] parses the command line.
-//! 2. [`plan`] validates the workload and the target and produces a [`plan::Plan`].
+//! 2. [`plan`] validates the workload and the target and produces the run's specification, `spec`.
+//!    [`plan::Plan`] is its public and stored form.
 //! 3. [`backend`] starts the cluster in a [`sandbox`], or attaches to an existing one.
 //! 4. [`run`] drives the operations of the [`workload`] and injects the [`faults`], and [`store`]
 //!    records what happened.
@@ -26,6 +27,7 @@ mod campaign;
 pub mod cli;
 mod compat;
 mod document;
+mod drivers;
 pub mod faults;
 pub mod install;
 pub mod plan;

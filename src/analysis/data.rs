@@ -38,7 +38,7 @@ pub enum Purpose {
 #[derive(Debug, Clone, PartialEq)]
 pub struct RunData {
     pub scope: Scope,
-    pub plan: RunSpec,
+    pub(crate) plan: RunSpec,
     pub history: History,
     /// When each phase of the plan ran.
     pub phases: Vec<PhaseSpan>,

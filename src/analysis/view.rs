@@ -197,7 +197,10 @@ fn verdict(
         false => details.into_iter().chain(stale).collect(),
     };
     let target = &recorded.plan.target;
-    let means = workload.data_type.means(&target.types, &target.operations);
+    let means = workload.data_type.implementation().describe_support(
+        target.types.has(workload.data_type),
+        target.operations.contains(&splitbrain_checkers::history::Function::Cas),
+    );
     details.extend(means);
     VerdictView {
         kind: verdict.kind,

@@ -158,8 +158,7 @@ fn sandbox_checks(own_user_namespace: bool) -> Vec<Check> {
 /// The sandbox could not be made, so nothing inside could be tried.
 fn refused(refusal: &Refusal) -> Vec<Check> {
     let name = if refusal.step.contains("/proc") { "private /proc" } else { "user namespaces" };
-    let found = refusal.to_string().replace(&refusal.mend(), "");
-    let mut checks = vec![Check::not(Status::Fail, name, found.trim(), refusal.mend())];
+    let mut checks = vec![Check::not(Status::Fail, name, refusal.cause(), refusal.mend())];
     for (program, package) in [("ip", IPROUTE2), ("iptables", IPTABLES), ("ip6tables", IPTABLES)] {
         let rest = " (not tested without a sandbox)";
         checks.push(match version(program) {

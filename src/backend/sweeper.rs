@@ -21,7 +21,7 @@ use tokio::time::timeout;
 
 use crate::backend::access::namespace;
 use crate::backend::attach::CUT_AT_MOST;
-use crate::spec::drivers::{self, NewTables};
+use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec, Site};
 use crate::store::RunFolder;
 use crate::workload::REGISTER;
@@ -127,7 +127,7 @@ fn variables(section: &Json) -> Vec<&str> {
 pub fn serve(folder: &Path) -> Result<String, String> {
     // Detaches from the terminal's signals. An error means that it is a session leader already.
     let _ = setsid();
-    let plan = RunFolder::open(folder).and_then(|folder| folder.plan());
+    let plan = RunFolder::open(folder).and_then(|folder| folder.spec());
     let plan = plan.map_err(|error| error.to_string())?;
     let driver = &drivers::driver(&plan.target)?;
     let mut cluster = drivers::cluster(&plan.target);
@@ -181,7 +181,7 @@ type Place<'a> = (&'a Node, Option<&'a Site>);
 
 /// Enters the node's network namespace and runs `work` there. Call it on a thread of its own.
 fn at<T>(site: Option<&Site>, work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    site.map_or(Ok(()), namespace::enter)?;
+    site.map_or(Ok(()), namespace::enter_site)?;
     let runtime = Builder::new_current_thread().enable_all().build();
     runtime.map_err(|error| error.to_string())?.block_on(work)
 }

@@ -6,7 +6,7 @@ use clap::builder::Resettable;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use splitbrain_targets::maelstrom;
 
-use crate::plan::{SourceFlag, TargetRef};
+use crate::spec::{TargetRef, TargetSource as Source};
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -139,15 +139,15 @@ impl TargetUse {
 /// A target with its settings, from flags that the command supports.
 #[derive(Debug)]
 pub(crate) struct Selection {
-    /// With its source, as a request has it. `None` if the command line names no target.
-    pub target: Option<String>,
+    /// `None` if the command line names no target.
+    pub target: Option<TargetRef>,
     /// `NAME=VALUE` of each `--set`.
     pub set: Vec<String>,
 }
 
 impl TargetArgs {
     pub(crate) fn is_empty(&self) -> bool {
-        self.target.is_none() && self.set.is_empty() && self.source.given().is_none()
+        self.target.is_none() && self.set.is_empty() && self.source.given() == Source::Recipe
     }
 
     /// The target of a command that takes at most one. The error is a message for the user.
@@ -161,51 +161,50 @@ impl TargetArgs {
         &self,
         positional: &[String],
         usage: TargetUse,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<TargetRef>, String> {
         let given = self.source.given();
-        let given = given.as_ref().map(|(flag, value)| (*flag, value.as_str()));
         // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
         let names = positional.iter().chain(&self.target);
-        let mut targets: Vec<TargetRef> = names.map(|name| TargetRef::parse(name)).collect();
-        let sources = targets.iter().filter_map(|target| target.flag).chain(given);
-        let flags = sources.map(|(source, _)| match source {
-            SourceFlag::Attach => Flag::Attach,
-            SourceFlag::Compose => Flag::Compose,
-            SourceFlag::Node => Flag::Node,
+        let mut targets: Vec<TargetRef> = names.map(|name| name.as_str().into()).collect();
+        let sources = targets.iter().map(|target| &target.source).chain([&given]);
+        let flags = sources.filter_map(|source| match source {
+            Source::Recipe => None,
+            Source::Attach(_) => Some(Flag::Attach),
+            Source::Compose(_) => Some(Flag::Compose),
+            Source::Node(_) => Some(Flag::Node),
         });
         for flag in flags.chain((!self.set.is_empty()).then_some(Flag::Set)) {
             if let Some(reason) = usage.rejection(flag) {
                 return Err(format!("cannot use `--{}`: {reason}", flag.name()));
             }
         }
-        if let Some((source, _)) = given {
-            let flag = source.as_str();
-            match &mut targets[..] {
-                [] if source == SourceFlag::Node => {
-                    targets.push(TargetRef { base: maelstrom::NAME, flag: given });
-                }
-                [] => return Err(format!("`{flag}` needs a target, which selects the driver")),
-                [TargetRef { flag: Some((other, _)), .. }] => {
-                    let other = other.as_str();
+        let Some((flag, _)) = given.flag() else { return Ok(targets) };
+        match &mut targets[..] {
+            [] if matches!(given, Source::Node(_)) => {
+                targets.push(TargetRef { base: maelstrom::NAME.into(), source: given });
+            }
+            [] => return Err(format!("`{flag}` needs a target, which selects the driver")),
+            [target] => {
+                if let Some((other, _)) = target.source.flag() {
                     return Err(format!(
                         "cannot use `{flag}`: the target already has `{other}`. Remove one of them"
                     ));
                 }
-                [target] => target.flag = given,
-                _ => return Err(format!("`{flag}` applies to one target. Remove the others")),
+                target.source = given;
             }
+            _ => return Err(format!("`{flag}` applies to one target. Remove the others")),
         }
-        Ok(targets.iter().map(TargetRef::to_string).collect())
+        Ok(targets)
     }
 }
 
 impl TargetSource {
-    /// The source flag with its value. clap accepts at most one.
-    fn given(&self) -> Option<(SourceFlag, String)> {
+    /// The source that the flags select. clap accepts at most one.
+    fn given(&self) -> Source {
         let ExistingCluster { attach, compose } = &self.existing;
-        let node = self.node.as_deref().map(|program| (SourceFlag::Node, absolute(program)));
-        let attach = (!attach.is_empty()).then(|| (SourceFlag::Attach, attach.join(",")));
-        node.or(attach).or_else(|| Some((SourceFlag::Compose, compose.clone()?)))
+        let node = self.node.as_deref().map(|program| Source::Node(absolute(program)));
+        let attach = (!attach.is_empty()).then(|| Source::Attach(attach.join(",")));
+        node.or(attach).or_else(|| compose.clone().map(Source::Compose)).unwrap_or_default()
     }
 }
 

@@ -53,10 +53,6 @@ fn borrow<T: 'static>(shared: &Arc<Shared>, field: fn(&Shared) -> &T) -> MaybeOw
     MaybeOwned::Borrowed(Box::new(Field(Arc::clone(shared), field)))
 }
 
-fn spec_of(workload: &Workload) -> WorkloadSpec {
-    workload.clone()
-}
-
 impl NodeClients {
     /// Starts the thread; `enter` is called on it first (to enter the node's namespace).
     pub fn start(
@@ -68,7 +64,7 @@ impl NodeClients {
             driver: shared.driver.clone(),
             registers: shared.registers.clone(),
             cluster: shared.cluster.clone(),
-            workload: spec_of(&shared.workload),
+            workload: WorkloadSpec::from(&shared.workload),
             seed: shared.seed,
             clock: shared.clock,
             objects: borrow(&shared, |it| &it.objects),
@@ -91,6 +87,6 @@ impl NodeClients {
 impl Generator {
     /// The stream of client number `client` (over all nodes, from 0).
     pub fn new(workload: &Workload, seed: u64, client: u64) -> Generator {
-        Generator::for_client(&spec_of(workload), seed, client)
+        Generator::for_client(&workload.into(), seed, client)
     }
 }

@@ -1,5 +1,7 @@
 //! What the released records of partitions and faults hold only in their names.
 
+use std::collections::BTreeSet;
+
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
@@ -31,6 +33,27 @@ pub fn affected(record: &FaultRecord) -> &str {
     record.name.split_once(' ').map_or(&record.name, |(_, nodes)| nodes)
 }
 
+/// The nodes that the name of each of its [`partitions`] lists. The drawn nodes come first, in the order of
+/// the draw: `halves n3 n1 | n2`.
+pub fn listed_nodes(record: &Partition, cluster: &[Name]) -> Vec<Vec<Name>> {
+    let nodes = |name: &str| {
+        let words = name.split([' ', '|']).skip(1);
+        words.filter_map(|word| cluster.iter().find(|node| **node == *word)).cloned().collect()
+    };
+    partitions(record).map(nodes).collect()
+}
+
+/// The names in the `nodes` of a [`label`](crate::faults::label), such as [`affected`] returns.
+pub fn names_in_label(nodes: &str) -> BTreeSet<&str> {
+    nodes.split(' ').collect()
+}
+
+/// Whether it is a disk fault that affected no call. Records from before `effect` existed have the counts
+/// only in `seen`.
+pub fn counts_no_disk_call(record: &FaultRecord) -> bool {
+    record.fault == "disk" && record.seen.split("; ").any(|part| part.starts_with("0 calls "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -57,6 +80,8 @@ mod tests {
         ];
         let both = record(&union(&cuts).name);
         assert!(partitions(&both).eq(cuts.iter().map(|cut| &*cut.name)));
+        let cluster = ["n1", "n2", "n3"].map(Name::from);
+        assert_eq!(listed_nodes(&both, &cluster), [&cluster[1..2], &cluster[2..]]);
         assert_eq!(cuts.each_ref().map(|cut| rejects(&record(&cut.name))), [false, true]);
         assert_eq!(["n2", "n3"].map(|node| isolates_primary(&both, node)), [true, false]);
     }
@@ -65,5 +90,13 @@ mod tests {
     fn the_affected_nodes_are_read_as_they_are_named() {
         let name = resolved(FaultSpec::on_nodes("kill", Choice::Primary), None).name;
         assert_eq!(affected(&FaultRecord { name, ..cost::tests::slow(0, 5) }), "n2 (primary)");
+    }
+
+    #[test]
+    fn the_nodes_of_a_label_are_read_back() {
+        let nodes = Choice::Nodes(vec!["n1".into(), "n3".into()]);
+        let name = resolved(FaultSpec::on_nodes("link", nodes), None).name;
+        let record = FaultRecord { name, ..cost::tests::slow(0, 1) };
+        assert_eq!(names_in_label(affected(&record)), ["n1", "n3"].into());
     }
 }

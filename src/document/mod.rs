@@ -138,7 +138,7 @@ impl Entry {
 pub fn parse(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
     let text = without_empty_end(&source.text);
     let mut root = tree(text).map_err(|error| {
-        let mistake = does_not_parse(source, &error);
+        let mistake = does_not_parse(source, &error, "YAML");
         let hidden = || unseen_cause(source, text, &error);
         let unquoted = || unquoted_start(&mistake.place);
         Box::new(hidden().or_else(unquoted).unwrap_or(mistake))
@@ -208,8 +208,8 @@ fn extend_collections(node: &mut Node, text: &str) {
     }
 }
 
-/// The mistake of a YAML text that the parser or a deserialiser refused.
-pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error) -> Mistake {
+/// The error for a text that the parser or a deserialiser rejected. `what` is what it should have been.
+pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error, what: &str) -> Mistake {
     let plain = serde_yaml::render_options! {
         formatter: &serde_yaml::UserMessageFormatter,
         snippets: serde_yaml::SnippetMode::Off,
@@ -234,7 +234,7 @@ pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error) -> Mistak
          indentation"
             .to_string()
     };
-    Mistake { place, message: format!("invalid YAML: {message}"), accepted }
+    Mistake { place, message: format!("invalid {what}: {message}"), accepted }
 }
 
 /// The byte at a line and a column, both from 1, as far as the text reaches.

@@ -25,6 +25,7 @@ pub mod partition;
 mod pause;
 mod power_cut;
 pub(crate) mod process;
+pub(crate) mod recipe;
 mod record;
 mod resolve;
 pub(crate) mod restart;

@@ -3,25 +3,21 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Effect;
-
-/// The key of what the planner rendered from the recipe for this fault. It is stored in the plan among the
-/// options, but is not one of them.
-const RENDERED: &str = "rendered";
+use super::recipe::Rendered;
 
 /// Each option with its value as written: `undo` to `"tc qdisc del dev eth0 root"`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
     values: BTreeMap<String, Value>,
     /// What the options did, in a [`FaultRecord`](super::FaultRecord). It is kept here because all
     /// fields of that struct are public, so a new one would break code that constructs it.
-    #[serde(skip)]
     pub(super) effect: Option<Box<Effect>>,
+    rendered: Option<Box<Rendered>>,
 }
 
 /// An invalid or missing option.
@@ -35,7 +31,7 @@ pub struct InvalidOption {
 
 impl Options {
     pub fn is_empty(&self) -> bool {
-        self.iter().next().is_none()
+        self.values.is_empty()
     }
 
     pub fn set(&mut self, name: &str, value: Value) {
@@ -55,22 +51,21 @@ impl Options {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&String, &Value)> {
-        self.values.iter().filter(|(name, _)| *name != RENDERED)
+        self.values.iter()
     }
 
-    pub(crate) fn set_rendered(&mut self, value: &impl Serialize) {
-        self.put(RENDERED, value);
+    pub(crate) fn set_rendered(&mut self, rendered: Rendered) {
+        self.rendered = Some(Box::new(rendered));
     }
 
-    pub(crate) fn rendered<T: DeserializeOwned>(&self) -> Option<T> {
-        T::deserialize(self.values.get(RENDERED)?).ok()
+    /// What the planner rendered from the recipe for these options.
+    pub(crate) fn rendered(&self) -> Option<&Rendered> {
+        self.rendered.as_deref()
     }
 
     /// The options as the workload has them.
     pub(crate) fn without_rendered(&self) -> Options {
-        let mut options = self.clone();
-        options.values.remove(RENDERED);
-        options
+        Options { rendered: None, ..self.clone() }
     }
 
     pub fn value(&self, name: &str) -> Option<&Value> {

@@ -10,6 +10,7 @@ use super::choice::ALL_NODES;
 use super::effect::Dropped;
 use super::partition::PARTITION;
 use super::{Effect, NodeState, Options};
+use crate::compat::fault_names;
 
 /// One fault of a run, as it was measured. A fault that could not be injected or healed ends the run
 /// and has no record. One that was injected but had no effect is [`unverified`](Self::unverified).
@@ -72,16 +73,14 @@ impl FaultRecord {
 
     /// The name to show, with the fault's parameters: `disk errors fsync on n2`.
     pub fn label(&self, cluster: &[Name]) -> String {
-        match self.name.split_once(' ') {
-            Some((_, nodes)) if !self.options.is_empty() => {
-                // A partition is named by its shape.
-                let is_all = cluster.len() > 1
-                    && self.nodes.len() == cluster.len()
-                    && self.fault != PARTITION.name;
-                super::label(&self.fault, if is_all { ALL_NODES } else { nodes }, &self.options)
-            }
-            _ => self.name.clone(),
+        if self.options.is_empty() {
+            return self.name.clone();
         }
+        // A partition is named by its shape.
+        let is_all =
+            cluster.len() > 1 && self.nodes.len() == cluster.len() && self.fault != PARTITION.name;
+        let nodes = if is_all { ALL_NODES } else { fault_names::affected(self) };
+        super::label(&self.fault, nodes, &self.options)
     }
 
     /// Why the fault had no observable effect, if it had none. Such a run must not pass.
@@ -92,10 +91,7 @@ impl FaultRecord {
         if let Some(reason) = &self.effect().unverified {
             return Some(reason.to_string());
         }
-        // Records without `effect` have the counts only in `seen`.
-        let missed =
-            self.fault == "disk" && self.seen.split("; ").any(|s| s.starts_with("0 calls "));
-        missed.then(|| "the fault affected no disk call".into())
+        fault_names::counts_no_disk_call(self).then(|| "the fault affected no disk call".into())
     }
 
     /// Up to eight lines of plain text to print with the fault. For a power cut that discarded data,

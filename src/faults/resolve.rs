@@ -155,7 +155,12 @@ impl FaultSpec {
                     Partition::IsolateOne | Partition::IsolateReplica => self.order(roles),
                     _ => self.drawn.clone(),
                 };
-                let cut = cut_links(shape, &drawn, cluster, roles.primary.as_ref())?;
+                let mut cut = cut_links(shape, &drawn, cluster, roles.primary.as_ref())?;
+                if let Partition::OneWay { from, to } = shape
+                    && self.both_ways
+                {
+                    cut = cut.both_ways(from, to);
+                }
                 Ok(Resolved::partition(cut, options, cluster))
             }
             FaultTarget::Nodes(choice) => {

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 
 use super::options::written;
 use super::process::{self, PROCESS};
+use super::recipe::{Configuration, Rendered};
 use super::stop::{Stop, shut_down};
 use super::wipe::{self, WIPE};
 use super::{
@@ -38,9 +39,8 @@ pub type Settings = BTreeMap<String, String>;
 pub struct Reconfiguration {
     /// The settings to change. The others keep the values that the node has.
     pub set: Settings,
-    /// The fault's options, in which the planner has rendered every configuration that the change can
-    /// lead to. Earlier faults determine which one it does.
-    pub(crate) options: Options,
+    /// Every configuration that the change can lead to.
+    pub(crate) outcomes: Vec<Configuration>,
 }
 
 /// The settings in `set`. `None` unless it is a map of scalars with at least one entry.
@@ -89,7 +89,11 @@ impl Injector for Restart {
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let mut down = shut_down(context).await?;
         if let Some(set) = settings(&down.context.options) {
-            let change = Reconfiguration { set, options: down.context.options.clone() };
+            let outcomes = match down.context.options.rendered() {
+                Some(Rendered::Configurations(all)) => all.clone(),
+                _ => Vec::new(),
+            };
+            let change = Reconfiguration { set, outcomes };
             let changed = down.context.each(|server| server.reconfigure(&change)).await?;
             let set = assignments(&change.set);
             down.words += &match changed.contains(&true) {

@@ -8,6 +8,7 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 
 use super::effect::Unverified;
+use super::recipe::Rendered;
 use super::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options,
     Server,
@@ -84,9 +85,12 @@ enum Outcome {
 /// Runs the command in an option on all affected nodes, and returns the worst outcome.
 async fn run(context: &FaultContext, option: &str) -> io::Result<Outcome> {
     let written = context.options.text(option).unwrap_or_default();
-    let rendered: Commands = context.options.rendered().unwrap_or_default();
+    let rendered = match context.options.rendered() {
+        Some(Rendered::Commands(commands)) => commands.get(option),
+        _ => None,
+    };
     let outcomes = context.affected().map(|(name, server)| {
-        let command = rendered.get(option).and_then(|commands| commands.get(name));
+        let command = rendered.and_then(|commands| commands.get(name));
         run_on(&**server, command.unwrap_or(&written))
     });
     Ok(try_join_all(outcomes).await?.into_iter().max().unwrap_or(Outcome::Succeeded))

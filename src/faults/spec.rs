@@ -22,6 +22,8 @@ pub struct FaultSpec {
     /// [draws](Partition::draws). Empty until the plan is complete.
     pub drawn: Vec<Name>,
     pub timing: Timing,
+    /// `between`: a [one-way](Partition::OneWay) partition also blocks the opposite direction.
+    pub(crate) both_ways: bool,
 }
 
 /// What a fault applies to.
@@ -72,7 +74,7 @@ impl FaultSpec {
 
     fn new(fault: &str, target: FaultTarget) -> FaultSpec {
         let (options, drawn, timing) = Default::default();
-        FaultSpec { fault: fault.into(), target, options, drawn, timing }
+        FaultSpec { fault: fault.into(), target, options, drawn, timing, both_ways: false }
     }
 
     /// `None` only in a plan that was edited or written by a later release.
@@ -127,6 +129,7 @@ impl fmt::Display for FaultSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let target = match &self.target {
             FaultTarget::Nodes(nodes) => nodes.to_string(),
+            FaultTarget::Links(shape) if self.both_ways => format!("{shape} and back"),
             FaultTarget::Links(shape) => shape.to_string(),
         };
         f.write_str(&super::label(&self.fault, &target, &self.options))?;

@@ -27,6 +27,7 @@ use indicatif::MultiProgress;
 use sha2::{Digest, Sha256};
 use splitbrain_targets::tools;
 
+pub use crate::compat::install::{Installation, is_found, is_installed};
 use crate::spec::{Need, Origin};
 use host::Host;
 use work::Work;
@@ -71,7 +72,7 @@ fn sha256(bytes: &[u8]) -> String {
 
 /// The steps of an installation.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Installation {
+pub(crate) struct Steps {
     /// Debian packages, which require root.
     pub packages: BTreeSet<String>,
     /// Programs for the tools directory.
@@ -80,14 +81,14 @@ pub struct Installation {
     pub by_hand: Vec<Need>,
 }
 
-impl Installation {
+impl Steps {
     /// The missing needs, and the programs required to fetch or build them.
-    pub fn of(needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Installation {
-        Installation::on(Host::this(), needs, is_there)
+    pub fn of(needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Steps {
+        Steps::on(Host::this(), needs, is_there)
     }
 
-    fn on(host: Host, needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Installation {
-        let mut installation = Installation::default();
+    fn on(host: Host, needs: &[Need], is_there: &dyn Fn(&Need) -> bool) -> Steps {
+        let mut installation = Steps::default();
         for need in needs {
             installation.add(host, need, is_there);
         }
@@ -107,8 +108,8 @@ impl Installation {
                 self.packages.insert(package.clone());
                 return;
             }
-            manual if manual.is_manual() => return self.by_hand.push(need.clone()),
-            Origin::Install(_) => (pypi::CLIENT, Origin::Debian("python3-pip".into())),
+            Origin::Install(_) => return self.by_hand.push(need.clone()),
+            Origin::Pypi(_) => (pypi::CLIENT, Origin::Debian("python3-pip".into())),
             Origin::Go(_) => ("go", Origin::Install("Go 1.21 or later: https://go.dev/dl".into())),
             Origin::Maven(_) => ("mvn", Origin::Debian("maven".into())),
             Origin::Npm(_) => ("npm", Origin::Debian("npm".into())),
@@ -123,7 +124,7 @@ impl Installation {
     }
 
     pub fn is_empty(&self) -> bool {
-        *self == Installation::default()
+        *self == Steps::default()
     }
 
     /// Installs everything. `failed` is called for each failure. Other tools are still installed.
@@ -149,7 +150,7 @@ impl Installation {
                 let (ended, folder, bars) = (ended.clone(), &folder, &bars);
                 scope.spawn(move || {
                     // Somebody else may have installed one while we waited.
-                    for need in needs.into_iter().filter(|need| !is_installed(need)) {
+                    for need in needs.into_iter().filter(|need| !is_satisfied(need)) {
                         let result = install(folder, need, bars);
                         ended.send((need, result)).expect("the receiver outlives the threads");
                     }
@@ -177,7 +178,7 @@ impl Installation {
 }
 
 /// What will be done, for the user to read.
-impl fmt::Display for Installation {
+impl fmt::Display for Steps {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.packages.is_empty() {
             let packages: Vec<&str> = self.packages.iter().map(String::as_str).collect();
@@ -240,10 +241,8 @@ fn install(folder: &Path, need: &Need, bars: &MultiProgress) -> Result<(), Error
             conda::install(&work, &need.program, package, &place)?;
             place.clone()
         }
-        Origin::Debian(_) | Origin::Install(_) => match need.from.pypi() {
-            Some(package) => pypi::install(&work, &need.program, &package)?,
-            None => return Ok(()),
-        },
+        Origin::Pypi(package) => pypi::install(&work, &need.program, package)?,
+        Origin::Debian(_) | Origin::Install(_) => return Ok(()),
     };
     if made != place {
         work.place(&made, &place)?;
@@ -262,7 +261,7 @@ fn version_folder(need: &Need) -> Option<PathBuf> {
         // Packages find each other in folders of this name only.
         Origin::Npm(npm) => Some(folder(&npm.version).join("node_modules")),
         Origin::Conda(conda) => Some(folder(&conda.version)),
-        Origin::Debian(_) | Origin::Maven(_) | Origin::Install(_) => None,
+        Origin::Debian(_) | Origin::Maven(_) | Origin::Pypi(_) | Origin::Install(_) => None,
     }
 }
 
@@ -282,7 +281,7 @@ pub(crate) fn for_this_host(need: &Need) -> Need {
 }
 
 /// Whether the program or its `or` alternative is present.
-pub fn is_found(need: &Need) -> bool {
+pub(crate) fn is_present(need: &Need) -> bool {
     tools::find(&need.program).is_some() || has_another(need)
 }
 
@@ -292,7 +291,7 @@ fn has_another(need: &Need) -> bool {
 
 /// Whether there is nothing to install. Another version counts if the user has installed it, not if
 /// we have.
-pub fn is_installed(need: &Need) -> bool {
+pub(crate) fn is_satisfied(need: &Need) -> bool {
     if has_another(need) {
         return true;
     }
@@ -354,7 +353,7 @@ mod tests {
     fn what_is_missing_brings_what_makes_it_and_nothing_comes_twice() {
         let debian = |program: &str| need(program, Origin::Debian("columns-server".into()));
         let needs = [debian("columns"), debian("columnsctl"), maven(), go("v1.2.3"), maven()];
-        let installation = Installation::on(DEBIAN, &needs, &|need| need.program == "columns");
+        let installation = Steps::on(DEBIAN, &needs, &|need| need.program == "columns");
         assert_eq!(installation.packages, ["columns-server", "maven"].map(String::from).into());
         assert_eq!(installation.tools, [maven(), go("v1.2.3")]);
         assert_eq!(installation.by_hand.len(), 1);
@@ -368,13 +367,13 @@ mod tests {
         ] {
             assert!(text.contains(line), "{text}");
         }
-        assert!(Installation::of(&needs, &|_| true).is_empty());
+        assert!(Steps::of(&needs, &|_| true).is_empty());
     }
 
     #[test]
     fn without_apt_missing_programs_are_named_and_no_package_is_installed() {
         let needs = [need("columns", Origin::Debian("columns-server".into())), maven()];
-        let installation = Installation::on(Host { has_apt: false }, &needs, &|_| false);
+        let installation = Steps::on(Host { has_apt: false }, &needs, &|_| false);
         assert!(installation.packages.is_empty());
         let programs: Vec<&str> = installation.by_hand.iter().map(|need| &*need.program).collect();
         assert_eq!(programs, ["columns", "mvn"]);
@@ -385,7 +384,7 @@ mod tests {
     /// Which of the clients that is depends on the machine.
     #[test]
     fn a_client_of_conda_is_up_to_the_user() {
-        let installation = Installation::of(&[conda()], &|_| false);
+        let installation = Steps::of(&[conda()], &|_| false);
         assert_eq!(installation.tools, [conda()]);
         let text = installation.to_string();
         assert!(
@@ -397,8 +396,7 @@ mod tests {
 
     #[test]
     fn each_maker_makes_one_tool_at_a_time() {
-        let installation =
-            Installation { tools: vec![go("v1"), maven(), go("v2")], ..Installation::default() };
+        let installation = Steps { tools: vec![go("v1"), maven(), go("v2")], ..Steps::default() };
         let (first, second, other) = (go("v1"), go("v2"), maven());
         let mut makers = installation.by_maker();
         makers.sort_by_key(Vec::len);
@@ -408,11 +406,11 @@ mod tests {
     #[test]
     fn what_does_in_its_place_is_enough() {
         let mut missing = need("no-such-program", Origin::Debian("none".into()));
-        assert!(!is_found(&missing) && !is_installed(&missing));
+        assert!(!is_present(&missing) && !is_satisfied(&missing));
         missing.or = Some("no-other-program".into());
-        assert!(!is_found(&missing) && !is_installed(&missing));
+        assert!(!is_present(&missing) && !is_satisfied(&missing));
         missing.or = Some("sh".into());
-        assert!(is_found(&missing) && is_installed(&missing));
+        assert!(is_present(&missing) && is_satisfied(&missing));
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::Error;
 use super::work::Work;
-use crate::plan::pypi::PypiPackage;
+use crate::spec::PypiPackage;
 
 pub const CLIENT: &str = "pip3";
 

@@ -33,8 +33,8 @@ impl Arguments {
             start..text.len()
         };
         let workload = push("", &request.workload);
-        let target = (!request.target.is_empty())
-            .then(|| (request.target.clone(), push("--target ", &request.target)));
+        let target = (!request.target.is_empty()).then(|| request.target.to_string());
+        let target = target.map(|text| (text.clone(), push("--target ", &text)));
         let set = request.set.iter().map(|value| (value.clone(), push("--set ", value))).collect();
         let control = request.control.then(|| push("", "--control"));
         let time = request.time.as_ref().map(|time| (time.clone(), push("--time ", time)));
@@ -78,7 +78,7 @@ mod tests {
     fn arguments_have_places() {
         let arguments = Arguments::new(&RunRequest {
             workload: "register".to_string(),
-            target: "etcd".to_string(),
+            target: "etcd".into(),
             set: vec!["read=serializable".to_string()],
             control: true,
             time: Some("30s".to_string()),

@@ -23,48 +23,47 @@ mod load;
 mod output;
 mod registry;
 mod rules;
-pub(crate) mod target;
+mod target;
 #[cfg(test)]
 mod tests;
-pub(crate) mod workload;
+mod workload;
 mod yaml;
 
+pub use crate::compat::plan::{
+    Configuration, Need, NodeFault, NodePlan, Origin, Phase, Plan, Request, Server, Site, Target,
+    Workload, as_drawn, as_recorded, enough, expect, load, load_needs, load_target, login, printed,
+    stored, written,
+};
 #[doc(hidden)]
 pub use crate::compat::plan::{Moment, Turn, schedule};
-pub use crate::compat::plan::{
-    NodeFault, NodePlan, Phase, Plan, Request, Target, Workload, command, enough, expect, login,
-    printed, stored,
-};
-pub(crate) use crate::compat::plan::{SourceFlag, TargetRef, extras};
 pub use crate::document::mistakes::{Mistake, Mistakes};
 pub use crate::document::source::{Place, Source};
 pub use crate::faults::partition::shape::dealt;
 pub(crate) use crate::spec::built_in::{AUDIT_PREFIX, EVERY_NODE, is_listed};
 pub use crate::spec::built_in::{OWN_TARGETS, WORKLOADS, for_any_target};
+pub use crate::spec::request::command;
 pub use crate::spec::{
-    Behaviour, CHECKS, Check, Clients, CondaPackage, Configuration, GoModule, MavenArtifacts, Need,
-    NpmPackage, Origin, Partition, Process, Ready, ReadyProbe, Server, Site, SshHost, word,
+    Behaviour, CHECKS, Check, Clients, CondaPackage, GoModule, MavenArtifacts, NpmPackage,
+    Partition, Process, Ready, ReadyProbe, SshHost, word,
 };
-pub(crate) use crate::spec::{fail_fast, pypi};
 pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
-pub use load::{Measured, load, load_matrix, load_needs, load_target};
+pub use load::{Measured, load_matrix};
 pub(crate) use load::{
-    load_admin_operations, load_labelled_matrix, load_with_command, search_space,
+    load_admin_operations, load_labelled_matrix, load_recipe_needs, load_spec, load_target_spec,
+    load_with_command, search_space,
 };
 pub use output::schema::schema;
-pub use output::workload_file::{as_drawn, in_yaml, written};
+pub use output::workload_file::in_yaml;
+pub(crate) use output::workload_file::{name_drawn_nodes, workload_yaml};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
 pub(crate) use target::attached::ignored_containers;
 pub(crate) use target::matrix::RowLabels;
 pub use target::matrix::{Claim, Promise, Row};
-pub(crate) use workload::adapt::partition_length;
-pub(crate) use workload::expectations;
+pub(crate) use target::{login as login_fields, program};
+pub(crate) use workload::adapt::{adds_durable, partition_length};
+pub(crate) use workload::expectations::add_expectations;
 pub(crate) use workload::maelstrom;
 pub use workload::partition::CUTS;
-pub use workload::replay::as_recorded;
-
-pub(crate) mod command {
-    pub(crate) use super::target::program;
-}
+pub(crate) use workload::replay::repeat_recorded;

@@ -20,9 +20,9 @@ pub struct Registry<'a> {
 
 impl Registry<'_> {
     /// Whether a target needs no file. An existing cluster needs only the name of a driver.
-    pub(crate) fn knows(&self, target: TargetRef) -> bool {
+    pub(crate) fn knows(&self, target: &TargetRef) -> bool {
         self.targets.iter().any(|(name, _)| *name == target.base)
-            || target.attaches() && self.drivers.contains(&target.base)
+            || target.attaches() && self.drivers.contains(&&*target.base)
     }
 }
 

@@ -8,6 +8,7 @@ use std::path::Path;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::analysis::{CheckResult, LimitView, Reason, Role, RunData, Source, Status};
+pub use crate::compat::junit::without_verdict;
 use crate::spec::RunSpec;
 
 /// The file.
@@ -30,7 +31,7 @@ pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
 }
 
 /// The file of a run that came to no verdict.
-pub fn without_verdict(
+pub(crate) fn no_verdict(
     plan: &RunSpec,
     folder: &Path,
     reason: &str,

@@ -80,6 +80,9 @@ mod tests {
             phases: Vec::new(),
             checks: Vec::new(),
             expect: Vec::new(),
+            data: Default::default(),
+            await_recovery: false,
+            sql: None,
         }
     }
 

@@ -15,9 +15,9 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::feed::Feed;
+use crate::drivers;
 use crate::faults::TriggerEvent;
 use crate::spec::RunSpec;
-use crate::spec::drivers;
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 

@@ -41,9 +41,11 @@ use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
+pub use crate::compat::run::run;
+use crate::drivers;
 use crate::faults::TriggerEvent;
 use crate::sandbox::{Inside, NodeEntry};
-use crate::spec::{PhaseSpec, RunSpec, drivers};
+use crate::spec::{PhaseSpec, RunSpec};
 use crate::store::node_logs::LogFile;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
@@ -60,25 +62,7 @@ use record::{Entry, Recorder};
 use session::Session;
 use timeline::Timeline;
 
-/// Starts the cluster or attaches to it, plays the timeline, and stops or releases the cluster.
-/// `inside` is `None` for an attached cluster.
-///
-/// When `stop` turns true the faults are healed and the run ends as interrupted. A crash ends it
-/// in the same way, with `Ok(Ending::Fault)`.
-///
-/// # Errors
-/// If the harness failed, so that nothing can be judged.
-pub async fn run(
-    inside: Option<&Inside>,
-    plan: &RunSpec,
-    folder: &RunFolder,
-    progress: &Progress,
-    stop: watch::Receiver<bool>,
-) -> Result<Ending, HarnessFault> {
-    run_with(inside, plan, folder, progress, stop, None).await
-}
-
-/// As [`run`]. A `console` takes the place of the timeline.
+/// Executes a run, as [`run()`] describes. A `console` takes the place of the timeline.
 pub(crate) async fn run_with(
     inside: Option<&Inside>,
     plan: &RunSpec,

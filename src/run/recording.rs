@@ -12,17 +12,15 @@ use tokio::sync::watch;
 
 use super::console::Console;
 use crate::backend::cluster::command;
-use crate::plan::TargetRef;
-use crate::run;
 use crate::sandbox::{Inside, Running};
 use crate::spec::RunSpec;
-use crate::spec::drivers;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::support::error::HarnessFault;
 use crate::support::exit::Exit;
 use crate::support::logging;
 use crate::support::progress::Progress;
 use crate::support::screen::say;
+use crate::{drivers, run};
 
 /// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
 /// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
@@ -54,7 +52,7 @@ fn try_to_record(
     verbose: u8,
 ) -> io::Result<Result<(), String>> {
     logging::start(&folder.log(), verbose)?;
-    let plan = folder.plan()?;
+    let plan = folder.spec()?;
     if let Some(inside) = inside {
         Running::of(inside, plan.target.node_names())?.write(folder.path())?;
         inside.link_paths(plan.target.folder.as_deref())?;
@@ -90,8 +88,7 @@ async fn play(
     let progress = Progress::new(progress_json, &plan.target.name);
     let (stop, stopped) = watch::channel(false);
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
-    let attached =
-        plan.target.is_attached().then(|| TargetRef::parse(&plan.request.target).arguments());
+    let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
     let result = run::run_with(inside, plan, folder, &progress, stopped, console).await;

@@ -13,10 +13,9 @@ use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
 use crate::backend::sweeper::Sweeper;
-use crate::plan::TargetRef;
+use crate::drivers;
 use crate::spec::RunSpec;
 use crate::spec::data::{Data, Preload, has_registers};
-use crate::spec::drivers;
 use crate::store::SQL_ERRORS;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -63,7 +62,7 @@ impl Run<'_> {
             self.set_up(&cluster, &unique).await?;
         let driver = plan.workload.data_type.driver(database.clone(), &plan.target.operations);
         let shared = Arc::new(ClientContext {
-            driver: with_value_size(driver, plan.target.extras().data.value_size),
+            driver: with_value_size(driver, plan.workload.data.value_size),
             registers: database,
             cluster,
             workload: plan.workload.clone(),
@@ -102,7 +101,7 @@ impl Run<'_> {
     /// target accepts such values at all.
     async fn preload(&self, cluster: &Cluster, prefix: &str) -> Result<(), HarnessFault> {
         let target = &self.plan.target;
-        let Data { value_size, preload } = target.extras().data;
+        let Data { value_size, preload } = self.plan.workload.data;
         // A target without a warm-up may have a single register, which the trial would overwrite.
         let has_trial = value_size.is_some() && has_registers(target) && !target.warm_up.is_zero();
         let trial = has_trial.then_some(Preload { keys: 1, value_size });
@@ -138,7 +137,7 @@ impl Run<'_> {
     /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
     async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
         let RunSpec { workload, target, .. } = self.plan;
-        let is_keyless = workload.data_type.is_keyless(&target.types);
+        let is_keyless = target.types.is_keyless(workload.data_type);
         if target.warm_up.is_zero() || is_keyless || workload.clients == 0 {
             return Ok(());
         }
@@ -158,7 +157,6 @@ impl Run<'_> {
     async fn set_up(&self, cluster: &Cluster, prefix: &str) -> Result<Prepared, HarnessFault> {
         let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type.implementation();
-        let script = target.extras().sql;
         let announce =
             |sweeper: Arc<Sweeper>| -> Announce { Arc::new(move |name| sweeper.hear(name)) };
         let setup = Setup {
@@ -167,11 +165,11 @@ impl Run<'_> {
             writes_per_key: workload.writes_per_key,
             transaction: &workload.transaction,
             hold: workload.hold,
-            script: script.as_ref(),
+            script: workload.sql.as_ref(),
             database: self.driver.clone(),
             driver: &target.driver,
             cluster,
-            is_native: workload.data_type.is_native(&target.types),
+            is_native: target.types.has(workload.data_type),
             is_attached: target.is_attached(),
             run: &self.name(),
             prefix,
@@ -197,7 +195,7 @@ impl Run<'_> {
             node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
                 let look = match self.plan.target.is_attached() {
                     true => {
-                        let target = TargetRef::parse(&self.plan.request.target).arguments();
+                        let target = self.plan.request.target.arguments();
                         format!("Check the cluster: splitbrain doctor {target}")
                     }
                     false => format!("See the logs in {}", self.folder.nodes().display()),

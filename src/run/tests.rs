@@ -179,6 +179,9 @@ fn closed_loop() -> WorkloadSpec {
         phases: Vec::new(),
         checks: Vec::new(),
         expect: Vec::new(),
+        data: Default::default(),
+        await_recovery: false,
+        sql: None,
     }
 }
 

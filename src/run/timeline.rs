@@ -61,7 +61,7 @@ impl<'a> Timeline<'a> {
             target: &plan.target,
             session,
             began: Instant::now(),
-            recovery: match plan.target.extras().await_recovery {
+            recovery: match plan.workload.await_recovery {
                 true => recovery::allowance(&plan.target),
                 false => Duration::ZERO,
             },

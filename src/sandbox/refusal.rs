@@ -96,16 +96,17 @@ impl Refusal {
     }
 }
 
+impl Refusal {
+    /// What failed, without the advice.
+    pub(crate) fn cause(&self) -> String {
+        let errno = Errno::from_raw(self.errno);
+        format!("cannot create the sandbox: {} failed: {} ({errno:?}).", self.step, errno.desc())
+    }
+}
+
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let errno = Errno::from_raw(self.errno);
-        write!(
-            f,
-            "cannot create the sandbox: {} failed: {} ({errno:?}). {}",
-            self.step,
-            errno.desc(),
-            self.mend()
-        )
+        write!(f, "{} {}", self.cause(), self.mend())
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{RunSpec, quoted};
+use super::quoted;
 use crate::support::duration;
 
 /// How long a command without a time limit of its own may outlast the schedule.
@@ -70,16 +70,4 @@ fn on_one_line(word: &str) -> String {
         _ => c.to_string(),
     };
     format!("$'{}'", word.chars().map(escaped).collect::<String>())
-}
-
-impl RunSpec {
-    pub(crate) fn command(&self) -> Option<UserCommand> {
-        self.target.extras().command
-    }
-
-    pub(crate) fn set_command(&mut self, command: UserCommand) {
-        let mut extras = self.target.extras();
-        extras.command = Some(command);
-        self.target.set_extras(&extras);
-    }
 }

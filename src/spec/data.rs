@@ -25,10 +25,6 @@ pub(crate) struct Preload {
 }
 
 impl Data {
-    pub fn is_default(&self) -> bool {
-        *self == Data::default()
-    }
-
     /// The fields that are set, with their values as a workload file has them.
     pub fn fields(&self) -> Vec<(&'static str, String)> {
         let preload = |Preload { keys, value_size }| match value_size {
@@ -50,5 +46,5 @@ impl std::fmt::Display for Preload {
 
 /// Whether registers can be written under any key.
 pub(crate) fn has_registers(target: &TargetSpec) -> bool {
-    target.operations.contains(&Function::Write) && !REGISTER.is_keyless(&target.types)
+    target.operations.contains(&Function::Write) && !target.types.is_keyless(&REGISTER)
 }

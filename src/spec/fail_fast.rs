@@ -13,16 +13,14 @@ pub(crate) const MARK: &str = "fail-fast";
 /// # Errors
 /// If the plan has no command, and no check that can be made during the run.
 pub(crate) fn enable(plan: &mut RunSpec) -> Result<(), String> {
-    if let Some(lack) = lack(&plan.workload).filter(|_| plan.command().is_none()) {
+    if let Some(lack) = lack(&plan.workload).filter(|_| plan.command.is_none()) {
         return Err(format!(
             "`--fail-fast` requires a register workload that checks `linearizable`, but `{}` {lack}. \
              Remove `--fail-fast`",
             plan.workload.name
         ));
     }
-    let mut extras = plan.target.extras();
-    extras.fail_fast = true;
-    plan.target.set_extras(&extras);
+    plan.fail_fast = true;
     Ok(())
 }
 
@@ -38,13 +36,13 @@ fn lack(workload: &WorkloadSpec) -> Option<String> {
 
 /// Whether a violation of linearizability stops the run.
 pub(crate) fn is_armed(plan: &RunSpec) -> bool {
-    plan.target.extras().fail_fast && lack(&plan.workload).is_none() && excuse(plan).is_none()
+    plan.fail_fast && lack(&plan.workload).is_none() && excuse(plan).is_none()
 }
 
 /// What the option does in this plan, if it is set.
 pub(crate) fn note(plan: &RunSpec) -> Option<String> {
-    plan.target.extras().fail_fast.then(|| match excuse(plan) {
-        _ if plan.command().is_some() => {
+    plan.fail_fast.then(|| match excuse(plan) {
+        _ if plan.command.is_some() => {
             let or = if is_armed(plan) { " or `linearizable` is violated" } else { "" };
             format!("--fail-fast stops this run when the command fails{or}")
         }

@@ -1,26 +1,38 @@
 //! The internal model of a run: what planning produces, and what every later stage reads.
+//!
+//! These types are private to the crate, so they can gain fields and variants. `compat` converts them to
+//! and from the released types, which are also the format of `plan.yaml`. Types that are `pub` here are
+//! shared with the released API and cannot change.
 
 pub(crate) mod admin;
 mod behaviour;
 pub(crate) mod built_in;
 mod check;
 pub(crate) mod command;
-mod configuration;
 pub(crate) mod data;
-pub(crate) mod drivers;
 pub(crate) mod expect;
 pub(crate) mod fail_fast;
+mod native_types;
 mod needs;
-pub(crate) mod pypi;
-pub(crate) mod site;
+mod phase;
+pub(crate) mod request;
+mod run;
+mod site;
+mod target;
+mod workload;
 
-pub(crate) use crate::compat::plan::{
-    NodePlan as NodeSpec, Phase as PhaseSpec, Plan as RunSpec, Request as RunRequest, SourceFlag,
-    Target as TargetSpec, TargetRef, Workload as WorkloadSpec, cap_phases, quoted, spans_phase,
-};
 pub use crate::faults::partition::shape::Partition;
+pub(crate) use crate::faults::recipe::{Configuration, ServerSpec};
+pub use crate::faults::recipe::{Process, Ready, ReadyProbe};
 pub use behaviour::{Behaviour, word};
 pub use check::{CHECKS, Check};
-pub use configuration::Configuration;
-pub use needs::{CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin};
-pub use site::{Clients, Process, Ready, ReadyProbe, Server, Site, SshHost};
+pub(crate) use native_types::{NativeType, NativeTypes};
+pub use needs::{CondaPackage, GoModule, MavenArtifacts, NpmPackage};
+pub(crate) use needs::{Need, Origin, PypiPackage};
+pub(crate) use phase::{PhaseSpec, cap_phases, is_plain_partition, spans_phase};
+pub(crate) use request::{RunRequest, TargetRef, TargetSource, quoted};
+pub(crate) use run::RunSpec;
+pub(crate) use site::Site;
+pub use site::{Clients, SshHost};
+pub(crate) use target::{NodeSpec, TargetSpec};
+pub(crate) use workload::WorkloadSpec;

@@ -4,33 +4,28 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::site::is_false;
-
 /// A program, file or folder that a recipe uses.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Need {
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Need {
     /// A name on PATH, or a path; `{tools}` at its beginning is left for the run.
     pub program: String,
     /// Another one that the recipe uses in its place, where it is there.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub or: Option<String>,
     /// Whether only `member` and `admin` faults use it.
-    #[serde(default, skip_serializing_if = "is_false")]
     pub only_for_members: bool,
     pub from: Origin,
 }
 
 /// Where it comes from.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Origin {
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Origin {
     /// A package of Debian.
     Debian(String),
     Go(GoModule),
     Maven(MavenArtifacts),
     Npm(NpmPackage),
     Conda(CondaPackage),
+    Pypi(PypiPackage),
     /// Nothing that splitbrain can install: installation instructions for the user.
     Install(String),
 }
@@ -86,6 +81,35 @@ pub struct CondaPackage {
     pub checksum: String,
 }
 
+/// One package, without its dependencies, in a directory of its own.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PypiPackage {
+    pub package: String,
+    pub version: String,
+    /// Of the wheel or source archive: `sha256:` and 64 digits.
+    pub checksum: String,
+}
+
+impl PypiPackage {
+    /// Its line in a requirements file.
+    pub fn requirement(&self) -> String {
+        format!("{}=={} --hash={}", self.package, self.version, self.checksum)
+    }
+
+    /// Whether a name or a version is one word to pip, and neither an option nor a URL.
+    pub fn is_word(text: &str) -> bool {
+        text.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+    }
+}
+
+impl Origin {
+    /// Whether the user has to install it.
+    pub fn is_manual(&self) -> bool {
+        matches!(self, Origin::Install(_))
+    }
+}
+
 /// What has to be done, or from where splitbrain gets it.
 impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -97,10 +121,8 @@ impl fmt::Display for Origin {
             Origin::Conda(conda) => {
                 write!(f, "conda-forge package {} {}", conda.package, conda.version)
             }
-            Origin::Install(text) => match self.pypi() {
-                Some(pypi) => write!(f, "PyPI package {} {}", pypi.package, pypi.version),
-                None => f.write_str(text.trim_end_matches(' ')),
-            },
+            Origin::Pypi(pypi) => write!(f, "PyPI package {} {}", pypi.package, pypi.version),
+            Origin::Install(text) => f.write_str(text.trim_end_matches(' ')),
         }
     }
 }

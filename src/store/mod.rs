@@ -43,7 +43,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Bypass;
 
 use crate::faults::{FaultRecord, TriggerRecord};
-use crate::plan::stored;
+use crate::plan::plan_file;
 use crate::spec::RunSpec;
 use crate::store::exits::Exits;
 use crate::store::recovery::Recovery;
@@ -149,10 +149,10 @@ impl Machine {
 
 impl RunFolder {
     /// Creates the folder of a new run, with its plan.
-    pub fn create(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
+    pub(crate) fn for_run(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         let family = family(results, &plan.workload.name, &plan.target.name);
         let folder = RunFolder { path: create_unique(&family)? };
-        let yaml = stored::to_yaml(plan).map_err(io::Error::other)?;
+        let yaml = plan_file::to_yaml(plan).map_err(io::Error::other)?;
         folder.write(PLAN, yaml.as_bytes())?;
         Ok(folder)
     }
@@ -195,8 +195,9 @@ impl RunFolder {
         &self.path
     }
 
-    pub fn plan(&self) -> io::Result<RunSpec> {
-        stored::read(&self.path.join(PLAN))
+    /// The run as its `plan.yaml` specifies it.
+    pub(crate) fn spec(&self) -> io::Result<RunSpec> {
+        plan_file::read(&self.path.join(PLAN))
             .map_err(|mistakes| io::Error::new(io::ErrorKind::InvalidData, mistakes.to_string()))
     }
 

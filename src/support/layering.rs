@@ -1,4 +1,5 @@
-//! The top-level modules have no dependency cycle. Re-exports from `compat` do not count.
+//! Neither the top-level modules nor the stages of `plan` have a dependency cycle. Re-exports from
+//! `compat` do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,19 +16,19 @@ fn sources(folder: &Path) -> Vec<PathBuf> {
     all.filter(|path| path.extension().is_some_and(|end| end == "rs")).collect()
 }
 
-/// The modules that a file uses, tests and comments aside.
-fn used_by(file: &Path) -> Vec<String> {
+/// The names that follow `parent`, such as `crate::`, in a file, tests and comments aside.
+fn used_by(file: &Path, parent: &str) -> Vec<String> {
     let text = fs::read_to_string(file).unwrap();
     let code = text.lines().take_while(|line| *line != "mod tests {");
     let code = code.filter(|line| !line.trim_start().starts_with("//"));
     let is_end = |c: char| !c.is_alphanumeric() && c != '_';
     let names = |rest: &str| -> Vec<String> {
-        // `crate::plan::Plan`, `crate::{drivers, run}`
+        // `crate::spec::RunSpec`, `crate::{drivers, run}`
         let (names, count) = rest.strip_prefix('{').map_or((rest, 1), |group| (group, usize::MAX));
         let names = names.split(is_end).filter(|name| !name.is_empty());
         names.take(count).map(str::to_string).collect()
     };
-    code.flat_map(|line| line.split("crate::").skip(1).flat_map(names)).collect()
+    code.flat_map(|line| line.split(parent).skip(1).flat_map(names)).collect()
 }
 
 #[test]
@@ -37,8 +38,9 @@ fn no_module_uses_one_that_uses_it() {
     for file in sources(&root) {
         let within = file.strip_prefix(&root).unwrap().iter().next().unwrap();
         let module = Path::new(within).file_stem().unwrap().to_string_lossy().into_owned();
-        let others =
-            used_by(&file).into_iter().filter(|other| *other != module && other != "compat");
+        let others = used_by(&file, "crate::")
+            .into_iter()
+            .filter(|other| *other != module && other != "compat");
         uses.entry(module.clone()).or_default().extend(others);
     }
     assert!(uses["run"].contains("spec"), "{uses:?}");
@@ -53,4 +55,25 @@ fn no_module_uses_one_that_uses_it() {
         uses.retain(|_, others| !others.is_empty());
     }
     assert_eq!(uses, BTreeMap::new(), "these use each other");
+}
+
+/// The modules of `plan`. Each may use only those before it.
+const STAGES: [&str; 8] =
+    ["arguments", "registry", "yaml", "rules", "target", "workload", "load", "output"];
+
+#[test]
+fn each_stage_of_the_planner_uses_only_earlier_ones() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/plan");
+    for file in sources(&root).into_iter().filter(|file| *file != root.join("mod.rs")) {
+        let within = file.strip_prefix(&root).unwrap();
+        let stage = Path::new(within.iter().next().unwrap()).file_stem().unwrap();
+        let position = STAGES.iter().position(|it| stage == *it).expect("a stage in `STAGES`");
+        for used in used_by(&file, "crate::plan::") {
+            assert!(STAGES[..=position].contains(&&*used), "{within:?} uses `plan::{used}`");
+        }
+        // A relative path must not leave the stage, or the rule above would miss it.
+        let depth = within.iter().count() - usize::from(within.ends_with("mod.rs"));
+        let outside = used_by(&file, &"super::".repeat(depth));
+        assert!(outside.is_empty(), "{within:?} must use {outside:?} through `crate::plan`");
+    }
 }

@@ -74,10 +74,6 @@ pub(crate) use workload_type::{
     DriverTest, KeyField, Problem, Weights, WorkloadType, describe_support,
 };
 
-/// Prefixes of the entries in a target's `types` that restrict a native type, as in `grow-only-set`.
-const GROW_ONLY: &str = "grow-only-";
-const KEYLESS: &str = "keyless-";
-
 /// What most types have, so that each says only what is its own. An operation takes no value.
 const PLAIN: DataType = DataType {
     name: "",
@@ -220,25 +216,6 @@ impl DataType {
     /// Whether its operations are those of registers.
     pub fn is_of_registers(&self) -> bool {
         self.functions().all(|f| matches!(f, Function::Read | Function::Write | Function::Cas))
-    }
-
-    /// Whether a database has it by its own means, among those that its driver names.
-    pub fn is_native(&self, native: &[String]) -> bool {
-        self.is_of_registers() || native.iter().any(|name| name == self.name)
-    }
-
-    /// Whether the database's own sets, among the `native` types, do not support `remove`.
-    pub fn is_grow_only(&self, native: &[String]) -> bool {
-        self.has_restriction(GROW_ONLY, native)
-    }
-
-    /// Whether the database stores a single object of this type, so that all keys name the same one.
-    pub fn is_keyless(&self, native: &[String]) -> bool {
-        self.has_restriction(KEYLESS, native)
-    }
-
-    fn has_restriction(&self, restriction: &str, native: &[String]) -> bool {
-        native.iter().any(|name| name.strip_prefix(restriction) == Some(self.name))
     }
 
     /// Whether it can be built on what a database does with registers.

@@ -50,7 +50,7 @@ impl CommandRun {
         folder: &RunFolder,
         plan: &RunSpec,
     ) -> anyhow::Result<Option<CommandRun>> {
-        let Some(command) = plan.command() else { return Ok(None) };
+        let Some(command) = plan.command.clone() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
         let output = folder.command_output().context("command.log")?;
         Ok(Some(CommandRun { command, record, output, has_clients: plan.workload.clients > 0 }))
@@ -159,7 +159,7 @@ pub(crate) mod tests {
             has_clients: true,
         };
         data.findings.push(CheckResult::new(&COMMAND, command.check(&data.partitions)));
-        data.plan.set_command(command.command.clone());
+        data.plan.command = Some(command.command.clone());
         data.diagnosis.command = Some(command);
         synthetic::decided(data)
     }

@@ -56,7 +56,7 @@ pub(super) fn rank(_: &CheckResult, plan: &RunSpec) -> Rank {
 /// The options of a model's checker, with the initial state of the workload's objects.
 pub(super) fn options(context: &Context<'_>) -> Options<'static> {
     let plan = &context.recorded.plan;
-    let initial = plan.workload.data_type.initial_state(plan.target.extras().sql.as_ref());
+    let initial = plan.workload.data_type.initial_state(plan.workload.sql.as_ref());
     Options { initial, ..context.options.clone() }
 }
 

@@ -33,7 +33,7 @@ pub struct LimitView {
 
 /// Takes the figure from the run and compares.
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
-    let measured = measure_in(limit.figure, run, &limit.part, limit.window());
+    let measured = measure_in(limit.figure, run, &limit.part, limit.window);
     let (result, measured) = match measured {
         Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
         Ok(Measured { amount, place, open }) => {

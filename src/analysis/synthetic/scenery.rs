@@ -21,7 +21,7 @@ use super::MS;
 use crate::analysis::check::{self, Promises};
 use crate::analysis::*;
 use crate::sandbox::{LinkEvent, LinkState};
-use crate::spec::{Check, Clients, NodeSpec, PhaseSpec, RunSpec, Server, Site, TargetSpec};
+use crate::spec::{Check, Clients, NodeSpec, PhaseSpec, RunSpec, ServerSpec, Site, TargetSpec};
 use crate::workload::REGISTER;
 
 /// What a short history shows, in place of what the invented one would.
@@ -112,7 +112,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         name: name.clone(),
         ip: Ipv4Addr::new(10, 77, 0, i as u8 + 1),
         port: None,
-        site: Site::Sandbox(Server {
+        site: Site::Sandbox(ServerSpec {
             start: "etcd".to_string(),
             beside: Vec::new(),
             restart: false,
@@ -125,16 +125,15 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         }),
     };
     let seconds = Duration::from_secs;
-    let cut = |partition| PhaseSpec::Faults {
-        drawn: Vec::new(),
-        nodes: Vec::new(),
-        partitions: vec![partition],
-        length: seconds(8),
-        most: seconds(8),
+    let cut = |partition| {
+        PhaseSpec::of_faults([crate::faults::FaultSpec::partition(partition)], seconds(8))
     };
     RunSpec {
         request: crate::spec::RunRequest::default(),
         seed: 42,
+        command: None,
+        fail_fast: false,
+        durable_is_incidental: false,
         workload: crate::spec::WorkloadSpec {
             name: "register".to_string(),
             data_type: &REGISTER,
@@ -160,6 +159,9 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             ],
             checks: vec![Check::Linearizable, Check::Convergent, Check::Available],
             expect: Vec::new(),
+            data: Default::default(),
+            await_recovery: false,
+            sql: None,
         },
         target: TargetSpec {
             name: "etcd".to_string(),
@@ -170,7 +172,9 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             clients: Clients::Beside,
             settings: BTreeMap::new(),
             operations: vec![Function::Read, Function::Write, Function::Cas],
-            types: Vec::new(),
+            types: Default::default(),
+            admin: BTreeMap::new(),
+            no_primary: false,
             version: None,
             second_ip: false,
             in_turn: false,

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
+pub use crate::compat::backend::access::{command_line, open};
 use crate::spec::Site;
 pub(crate) use rights::as_root;
 
@@ -129,7 +130,7 @@ pub trait Machine: Send + Sync {
 ///
 /// # Panics
 /// For a node of the sandbox, which has no machine.
-pub async fn open(node: &str, site: &Site) -> Result<Arc<dyn Machine>, AccessError> {
+pub(crate) async fn open_site(node: &str, site: &Site) -> Result<Arc<dyn Machine>, AccessError> {
     Ok(match site {
         Site::Sandbox(_) => panic!("{node} is brought up by the run"),
         Site::Local { .. } => Arc::new(local::LocalMachine::new()),
@@ -146,7 +147,7 @@ pub async fn open(node: &str, site: &Site) -> Result<Arc<dyn Machine>, AccessErr
 }
 
 /// The words that run `command` on a node's machine, as `splitbrain plan` shows them.
-pub fn command_line(site: &Site, command: &[&str]) -> String {
+pub(crate) fn site_command(site: &Site, command: &[&str]) -> String {
     let words = match site {
         Site::Sandbox(_) => command.iter().map(ToString::to_string).collect(),
         Site::Local { .. } => rights::as_root(command),

@@ -13,6 +13,7 @@ use nix::sched::{CloneFlags, setns};
 
 use super::rights::run_as_root;
 use super::{AccessError, Machine, Output};
+pub use crate::compat::backend::access::enter;
 use crate::spec::Site;
 
 /// The network namespace of a process of this host.
@@ -78,7 +79,7 @@ pub fn open(process: u32) -> io::Result<OwnedFd> {
 ///
 /// # Errors
 /// What it takes.
-pub fn enter(site: &Site) -> Result<(), String> {
+pub(crate) fn enter_site(site: &Site) -> Result<(), String> {
     let process = site
         .namespace_process()
         .ok_or("`clients: beside` requires nodes with their own network namespace")?;

@@ -34,7 +34,7 @@ impl<'a> Attached<'a> {
         folder: &'a RunFolder,
         reporting: &Reporting,
     ) -> Result<Attached<'a>, HarnessFault> {
-        let cluster = AttachedCluster::attach(plan, &reporting.faults).await.map_err(failed)?;
+        let cluster = AttachedCluster::acquire(plan, &reporting.faults).await.map_err(failed)?;
         let before = cluster.sightings().await;
         Ok(Attached { plan, folder, monitor: Arc::clone(&reporting.monitor), cluster, before })
     }
@@ -47,7 +47,7 @@ impl Backend for Attached<'_> {
         let recorder = Recorder::new(&self.plan.target.nodes, self.folder);
         Ok(Handles {
             capabilities: Capabilities::attached(self.plan.target.is_remote()),
-            servers: self.cluster.servers(self.plan).await.map_err(failed)?,
+            servers: self.cluster.find_servers(self.plan).await.map_err(failed)?,
             nemesis: Arc::new(
                 self.cluster.partitioner(self.plan, clock, &self.folder.links(), recorder).await?,
             ),
@@ -58,7 +58,7 @@ impl Backend for Attached<'_> {
 
     fn client_entry(&self, node: &NodeSpec) -> Enter {
         let (beside, site) = (self.plan.target.clients == Clients::Beside, node.site.clone());
-        Box::new(move || if beside { namespace::enter(&site) } else { Ok(()) })
+        Box::new(move || if beside { namespace::enter_site(&site) } else { Ok(()) })
     }
 
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault> {

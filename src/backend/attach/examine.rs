@@ -11,11 +11,11 @@ use tokio::time::timeout;
 
 use super::keeper::{self, KeeperError};
 use super::leftovers::held_by;
-use super::machines;
+use super::open_machines;
 use crate::backend::access::{AccessError, Machine};
 use crate::backend::doctor::{Check, Status};
+use crate::drivers::{self, NewTables};
 use crate::spec::TargetSpec;
-use crate::spec::drivers::{self, NewTables};
 
 /// How long a node may take to answer.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
@@ -30,14 +30,14 @@ const CGROUP2: &str = "mount it: mkdir -p /sys/fs/cgroup/unified && \
 ///
 /// # Errors
 /// If there is no such driver.
-pub async fn examine(target: &TargetSpec) -> Result<Vec<Check>, String> {
+pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, String> {
     let driver = drivers::driver(target)?;
     let cluster = drivers::cluster(target);
     let local = target.is_local();
     let mut checks = Vec::new();
-    for (machine, node) in machines(target).await.into_iter().zip(&target.nodes) {
+    for (machine, node) in open_machines(target).await.into_iter().zip(&target.nodes) {
         match machine {
-            Ok(machine) => checks.extend(of_a_machine(&machine, local).await),
+            Ok(machine) => checks.extend(of_a_machine(&machine, &node.name, local).await),
             Err(error) => checks.push(unreached(&node.name, &error)),
         }
     }
@@ -61,10 +61,9 @@ fn unreached(node: &str, error: &AccessError) -> Check {
 }
 
 /// Rights, programs, who holds it, its clock.
-async fn of_a_machine(machine: &Arc<dyn Machine>, local: bool) -> Vec<Check> {
+async fn of_a_machine(machine: &Arc<dyn Machine>, node: &str, local: bool) -> Vec<Check> {
     let name = machine.name();
-    let short = name.split(' ').next().unwrap_or(name);
-    let short = if local { "host" } else { short };
+    let short = if local { "host" } else { node };
     let (held, missing) = match keeper::look(&**machine).await {
         Ok(found) => found,
         Err(KeeperError::Access(AccessError::NoRights { reason, mend, .. })) => {

@@ -12,6 +12,7 @@ use crate::backend::access::Machine;
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::backend::doctor::{Check, Status};
+use crate::compat::backend::owner;
 
 /// A run that lives is heard every five seconds; on a busy machine, so many may pass.
 const HEARD: u64 = 12;
@@ -144,10 +145,9 @@ fn lives(held: &Held) -> bool {
 
 /// Whether the process of a run is known to have ended: it was one of this host.
 fn is_gone(owner: &str) -> bool {
-    let Some((_, rest)) = owner.rsplit_once(" of process ") else { return false };
-    let Some((process, rest)) = rest.split_once(" at ") else { return false };
+    let Some((process, host)) = owner::process_and_host(owner) else { return false };
     let here = nix::unistd::gethostname().unwrap_or_default();
-    let is_here = rest.split(", since ").next() == Some(&*here.to_string_lossy());
+    let is_here = host == here.to_string_lossy();
     // One that nobody has waited for has no command line.
     let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
     is_here && line.is_empty()

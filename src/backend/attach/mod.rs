@@ -53,8 +53,9 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use crate::backend::access::{self, AccessError, Machine};
+pub use crate::compat::backend::attach::{commands, examine, example_rules, machines};
+use crate::compat::backend::owner;
 pub use crate::faults::Servers;
-use crate::faults::partition::Nemesis;
 use crate::faults::{Choice, Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
 use crate::sandbox::link_log::LinkLog;
 use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec};
@@ -65,7 +66,8 @@ use crate::support::screen::say;
 use addresses::AddressFilter;
 pub(crate) use backend::Attached;
 use bypasses::Recorder;
-pub use examine::{examine, leads};
+pub(crate) use examine::examine_cluster;
+pub use examine::leads;
 pub use filter::CUT_AT_MOST;
 use filter::Filter;
 use firewall::Firewall;
@@ -80,8 +82,7 @@ pub(crate) use preflight::preflight;
 use probers::Probes;
 use rounds::Rounds;
 use server::AttachedServer;
-pub use show::{commands, example_rules};
-pub(crate) use show::{link_commands, planned_rules};
+pub(crate) use show::{link_commands, planned_rules, root_commands};
 use supervisor::Supervisor;
 
 /// How often every machine hears of us. Its guard waits for some 25 s, its kernel for 29 s.
@@ -106,7 +107,9 @@ pub struct AttachedCluster {
 
 /// The machines of a target: one for all nodes that share this host, else one for each node, or
 /// why it cannot be reached.
-pub async fn machines(target: &TargetSpec) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
+pub(crate) async fn open_machines(
+    target: &TargetSpec,
+) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
     let nodes = &target.nodes[..if target.is_local() { 1 } else { target.nodes.len() }];
     join_all(nodes.iter().map(machine)).await
 }
@@ -125,7 +128,7 @@ async fn machine(node: &NodeSpec) -> Result<Arc<dyn Machine>, AccessError> {
             ),
         });
     }
-    access::open(&node.name, &node.site).await
+    access::open_site(&node.name, &node.site).await
 }
 
 impl AttachedCluster {
@@ -135,14 +138,14 @@ impl AttachedCluster {
     /// # Errors
     /// If a machine is held by another run, cannot be reached or lacks something; then none is
     /// held any more.
-    pub async fn attach(
+    pub(crate) async fn acquire(
         plan: &RunSpec,
         faults: &mpsc::UnboundedSender<HarnessFault>,
     ) -> Result<AttachedCluster, KeeperError> {
-        let machines = machines(&plan.target).await;
+        let machines = open_machines(&plan.target).await;
         let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
         let supervisors = supervisors(plan, &machines).await?;
-        let owner = owner(plan);
+        let owner = owner::line(&plan.workload.name);
         let claims = join_all(machines.into_iter().map(|machine| Keeper::claim(machine, &owner)));
         let (mut keepers, mut refusal) = (Vec::new(), None);
         for claim in claims.await {
@@ -180,20 +183,7 @@ impl AttachedCluster {
         }
     }
 
-    /// The nemesis of this cluster. Changes of links are written to `links`, a new file.
-    ///
-    /// # Errors
-    /// If the file cannot be made, or nodes cannot try to connect.
-    pub async fn nemesis(
-        &self,
-        plan: &RunSpec,
-        clock: Clock,
-        links: &Path,
-    ) -> Result<Arc<dyn Nemesis>, HarnessFault> {
-        Ok(Arc::new(self.partitioner(plan, clock, links, None).await?))
-    }
-
-    async fn partitioner(
+    pub(crate) async fn partitioner(
         &self,
         plan: &RunSpec,
         clock: Clock,
@@ -248,7 +238,7 @@ impl AttachedCluster {
     ///
     /// # Errors
     /// If the plan has a pause and a machine cannot pause processes.
-    pub async fn servers(&self, plan: &RunSpec) -> Result<Servers, KeeperError> {
+    pub(crate) async fn find_servers(&self, plan: &RunSpec) -> Result<Servers, KeeperError> {
         let pauses = |kind: &Fault| kind.leaves == NodeState::Frozen;
         if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
             // Tried on a process of our own.
@@ -313,7 +303,7 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
     if plan.target.nodes.iter().all(|node| signals(plan, node).is_empty()) {
         return Vec::new();
     }
-    let machines: Result<Vec<_>, _> = machines(&plan.target).await.into_iter().collect();
+    let machines: Result<Vec<_>, _> = open_machines(&plan.target).await.into_iter().collect();
     let Ok(machines) = machines else { return Vec::new() };
     let found = supervisor::find_all(&plan.target, &machines, |node| signals(plan, node));
     found.await.err().unwrap_or_default()
@@ -329,7 +319,7 @@ pub(crate) async fn signalled(plan: &RunSpec) -> Result<Vec<String>, KeeperError
     if nodes.iter().all(|node| signals(plan, node).is_empty()) {
         return Ok(Vec::new());
     }
-    let machines = machines(&plan.target).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let machines = open_machines(&plan.target).await.into_iter().collect::<Result<Vec<_>, _>>()?;
     let found = supervisors(plan, &machines).await?.into_iter().zip(nodes);
     Ok(found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect())
 }
@@ -343,7 +333,7 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
     if !is_wanted || target.nodes.iter().any(|node| matches!(node.site, Site::Docker { .. })) {
         return BTreeMap::new();
     }
-    let machines = machines(target).await;
+    let machines = open_machines(target).await;
     let program = async |node: &NodeSpec, machine: &Result<Arc<dyn Machine>, AccessError>| {
         let machine = machine.as_ref().ok()?;
         let (program, process) = match node.site {
@@ -381,19 +371,6 @@ fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
     let may_hit =
         fault.has_roles(cluster) || is_steered || nodes.pick(&fault.drawn, None).contains(node);
     may_hit.then_some(signal)
-}
-
-/// Who we are, in one line that no other run has.
-fn owner(plan: &RunSpec) -> String {
-    let here = nix::unistd::gethostname().unwrap_or_default();
-    format!(
-        "splitbrain run {} of process {} at {}, since {} ({:08x})",
-        plan.workload.name,
-        std::process::id(),
-        here.to_string_lossy(),
-        chrono::Local::now().format("%Y-%m-%d %H:%M:%S"),
-        rand::random::<u32>()
-    )
 }
 
 /// Finds out how links are told apart, and makes our chain on every machine.

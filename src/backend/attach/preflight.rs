@@ -11,7 +11,7 @@ use super::examine::{PATIENCE, answers, connects, leads, request};
 use super::{keeper, processes};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
-use crate::spec::drivers::{self, NewTables};
+use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -78,7 +78,7 @@ impl Preflight<'_> {
         let data_type = workload.data_type;
         workload.clients > 0
             && target.operations.contains(&Function::Read)
-            && (data_type.is_of_registers() || !data_type.is_native(&target.types))
+            && (data_type.is_of_registers() || !target.types.has(data_type))
     }
 
     async fn has_leader(&self) -> Result<(), String> {

@@ -3,8 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use splitbrain_checkers::partition::Link;
-
 use super::addresses::AddressFilter;
 use super::filter::Filter;
 use super::keeper::{HOLD, PROGRAM, Rules};
@@ -16,11 +14,6 @@ use crate::sandbox::PROBE_PORT;
 use crate::spec::TargetSpec;
 
 const WORDS: [&str; 6] = ["sh", "-c", "KEEPER", "keeper", "VERB", "..."];
-
-/// The rules that drop all traffic on `links`, for each machine.
-pub fn example_rules(target: &TargetSpec, links: &BTreeSet<Link>) -> String {
-    planned_rules(target, &Ruleset::dropping(links))
-}
 
 /// The rules for a ruleset, for each machine.
 pub(crate) fn planned_rules(target: &TargetSpec, blocked: &Ruleset) -> String {
@@ -62,7 +55,7 @@ fn sketch(target: &TargetSpec) -> (Box<dyn Filter>, bool) {
 }
 
 /// What is run on every machine, as root, word for word.
-pub fn commands(target: &TargetSpec) -> String {
+pub(crate) fn root_commands(target: &TargetSpec) -> String {
     let (filter, local) = sketch(target);
     let found = match local {
         true => {
@@ -89,7 +82,7 @@ pub fn commands(target: &TargetSpec) -> String {
          heal`\n\
          uses heal, places and forget, and `splitbrain doctor` uses look.\n";
     let lines: BTreeSet<String> =
-        target.nodes.iter().map(|node| access::command_line(&node.site, &WORDS)).collect();
+        target.nodes.iter().map(|node| access::site_command(&node.site, &WORDS)).collect();
     lines.iter().for_each(|line| text += &format!("  {line}\n"));
     for (what, program) in [("KEEPER, the node agent, is", PROGRAM), ("`pause` uses", HOLD)] {
         text += &format!("{what} this program:\n");

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::command;
 use super::files::{self, Files};
 use super::process::Program;
-use crate::spec::Server;
+use crate::spec::ServerSpec;
 
 pub struct Home {
     /// `{data}`, the working directory of the node's processes.
@@ -22,12 +22,15 @@ impl Home {
         Ok(command::fill(text)?.replace("{data}", &self.data.to_string_lossy()))
     }
 
-    pub fn files(&self, recipe: &Server) -> io::Result<Files> {
+    pub fn files(&self, recipe: &ServerSpec) -> io::Result<Files> {
         recipe.files.iter().map(|(path, content)| Ok((path.into(), self.fill(content)?))).collect()
     }
 
     /// The node's programs in start order, each with its name under `beside`. The server is last.
-    pub fn programs<'r>(&self, recipe: &'r Server) -> io::Result<Vec<(Option<&'r str>, Program)>> {
+    pub fn programs<'r>(
+        &self,
+        recipe: &'r ServerSpec,
+    ) -> io::Result<Vec<(Option<&'r str>, Program)>> {
         let beside = recipe.beside.iter().map(|process| (Some(&*process.name), &process.start));
         let mut programs = Vec::new();
         for (name, start) in beside.chain([(None, &recipe.start)]) {
@@ -41,7 +44,7 @@ impl Home {
     }
 
     /// Keeps a copy of the files and start commands in a directory of the results.
-    pub fn record(&self, recipe: &Server, directory: &Path) -> io::Result<()> {
+    pub fn record(&self, recipe: &ServerSpec, directory: &Path) -> io::Result<()> {
         fs::create_dir_all(directory)?;
         files::write(directory, &self.files(recipe)?)?;
         for (name, Program { command, .. }) in self.programs(recipe)? {

@@ -23,8 +23,7 @@ use splitbrain_checkers::history::Name;
 use crate::faults::{self, Needs};
 use crate::sandbox::data_paths::{DATA_ROOT, backing_of, data_of};
 use crate::sandbox::{Network, NodeDisk};
-use crate::spec::Configuration;
-use crate::spec::{NodeSpec, Server, Site, TargetSpec};
+use crate::spec::{Configuration, NodeSpec, ServerSpec, Site, TargetSpec};
 use crate::support::error::HarnessFault;
 
 pub use node::RunningNode;
@@ -152,7 +151,7 @@ async fn disk(name: &Name, number: u64, reporting: &Reporting) -> Result<NodeDis
 }
 
 /// The nodes that a run starts.
-fn servers(target: &TargetSpec) -> impl Iterator<Item = (&NodeSpec, &Server)> {
+fn servers(target: &TargetSpec) -> impl Iterator<Item = (&NodeSpec, &ServerSpec)> {
     target.nodes.iter().filter_map(|node| match &node.site {
         Site::Sandbox(server) => Some((node, server)),
         _ => None,

@@ -20,8 +20,7 @@ use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
 use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
-use crate::spec::Configuration;
-use crate::spec::{Ready, ReadyProbe, Server};
+use crate::spec::{Configuration, Ready, ReadyProbe, ServerSpec};
 use crate::store::node_logs::LogFile;
 use crate::support::error::{HarnessFault, LastWords};
 use crate::support::text::assignments;
@@ -45,7 +44,7 @@ pub struct RunningNode {
 struct State {
     settings: Settings,
     /// As rendered for these settings.
-    recipe: Server,
+    recipe: ServerSpec,
     reconfigurations: usize,
     /// What names resolve to: a node's address, or nothing.
     answers: BTreeMap<Name, Option<Name>>,
@@ -138,7 +137,7 @@ impl RunningNode {
     }
 
     /// The recipe for its current settings.
-    pub fn recipe(&self) -> Server {
+    pub fn recipe(&self) -> ServerSpec {
         self.state().recipe.clone()
     }
 
@@ -169,9 +168,9 @@ impl RunningNode {
         if settings == current {
             return Ok(false);
         }
-        let outcomes: Vec<Configuration> = change.options.rendered().unwrap_or_default();
         let is_wanted = |it: &&Configuration| it.node == self.name && it.settings == settings;
-        let Some(Configuration { server: recipe, .. }) = outcomes.iter().find(is_wanted) else {
+        let Some(Configuration { server: recipe, .. }) = change.outcomes.iter().find(is_wanted)
+        else {
             let (name, settings) = (&self.name, assignments(&settings));
             return Err(io::Error::other(format!(
                 "the plan has no configuration of {name} for {settings}"

@@ -7,7 +7,7 @@ use crate::spec::RunSpec;
 
 /// How many runs a schedule takes.
 pub fn runs(RunSpec { workload, target, .. }: &RunSpec) -> usize {
-    match target.is_maelstrom() && workload.data_type.is_keyless(&target.types) {
+    match target.is_maelstrom() && target.types.is_keyless(workload.data_type) {
         true => workload.phases.iter().filter(|phase| phase.is_fault()).count().max(1),
         false => 1,
     }

@@ -289,8 +289,8 @@ impl<'a> Execution<'a> {
         anyhow::ensure!(run.has_history(), "nothing was recorded");
         let report = run.report();
         let data = match report.is_file() {
-            true => judge_run(&run, run.plan()?)?.0,
-            false => conclude(&run, run.plan()?)?.data,
+            true => judge_run(&run, run.spec()?)?.0,
+            false => conclude(&run, run.spec()?)?.data,
         };
         if data.scope.version.is_some() {
             self.state().subject.version.clone_from(&data.scope.version);

@@ -104,7 +104,7 @@ impl Coverage {
         let clients = (workload.clients * target.nodes.len()) as f64;
         self.rates.extend(workload.rate.map(|rate| (rate * clients).round() as u64));
         self.keys.insert(workload.keys);
-        let data = target.extras().data;
+        let data = workload.data;
         self.value_sizes.extend(data.value_size);
         self.preloaded_keys.extend(data.preload.map(|preload| preload.keys));
     }

@@ -189,7 +189,7 @@ impl<'a> Explorer<'a> {
             let describe = |value: &usize| (format!("{name} {value}"), 1);
             self.novelty.choose(values, describe, random).copied().unwrap_or_default()
         };
-        if !data_type.is_keyless(&target.types) {
+        if !target.types.is_keyless(data_type) {
             if !fixed.keys && data_type.is_of_registers() {
                 // Few keys expose stale reads, and many keep a lost write from being overwritten.
                 let is_durability = workload.checks == [Check::Durable] || target.nodes.len() == 1;
@@ -217,7 +217,7 @@ impl<'a> Explorer<'a> {
             let each = total / (workload.clients * target.nodes.len()) as f64;
             workload.rate = Some(each.round().max(1.0));
         }
-        let mut data = target.extras().data;
+        let mut data = workload.data;
         let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
         let total = workload.rate.unwrap_or(0.0) * (workload.clients * target.nodes.len()) as f64;
         let size = if total * size as f64 > MOST_BYTES { size.min(KIB) } else { size };

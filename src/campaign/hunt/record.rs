@@ -15,7 +15,7 @@ use super::failure::Failure;
 use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
-use crate::spec::RunRequest;
+use crate::spec::{RunRequest, TargetRef};
 use crate::support::duration;
 use crate::support::text::count;
 
@@ -29,7 +29,7 @@ pub const MOST_PARTS: u64 = 10_000;
 #[serde(deny_unknown_fields)]
 pub struct Asked {
     pub workload: String,
-    pub target: String,
+    pub target: TargetRef,
     /// `NAME=VALUE` of each `--set`.
     pub set: Vec<String>,
     /// How long each part searches.
@@ -213,7 +213,7 @@ impl Asked {
     pub fn words(&self, part: Part, results: &str) -> Vec<String> {
         let mut words = vec!["hunt".to_string(), self.workload.clone()];
         let mut option = |name: &str, value: String| words.extend([name.into(), value]);
-        option("--target", self.target.clone());
+        option("--target", self.target.to_string());
         self.set.iter().for_each(|setting| option("--set", setting.clone()));
         option("--for", duration::format(self.length));
         option("--seed", self.seed.to_string());

@@ -50,7 +50,7 @@ impl Audited {
             let report = directory.join(&run.report);
             let folder = RunFolder::open(report.parent().unwrap_or(directory))?;
             if plan.is_none() {
-                plan = Some(folder.plan()?);
+                plan = Some(folder.spec()?);
             }
             if Schedule::named(&result.name).is_some_and(Schedule::measures_availability) {
                 partitions = Some(folder.read_json(SUMMARY)?);
@@ -144,7 +144,7 @@ impl System {
             for request in super::requests(plan, row.complete_audits(), runs, times, seed) {
                 let mut words = vec!["audit".to_string()];
                 let mut option = |name: &str, value: String| words.extend([name.into(), value]);
-                option("--target", request.target);
+                option("--target", request.target.to_string());
                 request.set.into_iter().for_each(|setting| option("--set", setting));
                 option("--seed", request.seed.unwrap_or(seed).to_string());
                 if let Some(count) = if row.alone { Some(1) } else { at_once } {

@@ -145,7 +145,7 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
         }
         target
     };
-    target(row) == target(run)
+    target(row) == target(run) && (&row.command, row.fail_fast) == (&run.command, run.fail_fast)
 }
 
 /// A configuration file without `#` comments, XML comments and blank lines.
@@ -168,19 +168,19 @@ fn read(path: &Path) -> io::Result<Finished> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         Err(error) => return Err(error),
     };
-    Ok(Finished { plan: folder.plan()?, summary, cost })
+    Ok(Finished { plan: folder.spec()?, summary, cost })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::stored;
+    use crate::plan::plan_file;
 
     #[test]
     fn error_patterns_and_comments_do_not_invalidate_a_stored_run() {
         let old = include_str!("../../plan/tests/stored/reference/plan.yaml");
         let plan = |errors: &[&str], file: &str| {
-            let mut plan = stored::parse("plan", old).unwrap();
+            let mut plan = plan_file::parse("plan", old).unwrap();
             let Site::Sandbox(server) = &mut plan.target.nodes[0].site else {
                 panic!("the reference store runs in the sandbox")
             };

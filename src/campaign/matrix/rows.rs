@@ -6,7 +6,7 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::is_left_out;
 
 use super::{Isolated, Pacelc, Row, Standing, System, Uncut, settings};
-use crate::plan::{Able, Mistakes, Registry, load, load_labelled_matrix};
+use crate::plan::{Able, Mistakes, Registry, load_labelled_matrix, load_spec};
 use crate::spec::{RunRequest, RunSpec};
 
 /// The systems of these targets (names or files), or, without any, of every built-in one that says
@@ -32,7 +32,7 @@ pub fn systems(
     };
     let mut systems = Vec::new();
     for target in names {
-        let (measured, labels) = load_labelled_matrix(&target, &registry)?;
+        let (measured, labels) = load_labelled_matrix(&target.as_str().into(), &registry)?;
         let varied = |of_isolation: bool| -> BTreeSet<String> {
             let rows = measured.rows.iter().filter(|row| row.promised.is_some() == of_isolation);
             rows.flat_map(|row| row.settings.keys().cloned()).collect()
@@ -45,11 +45,11 @@ pub fn systems(
         for (row, row_labels) in measured.rows.into_iter().zip(labels.rows) {
             let request = RunRequest {
                 workload: row.workload.clone(),
-                target: target.clone(),
+                target: target.as_str().into(),
                 set: row.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
                 ..RunRequest::default()
             };
-            let plan = load(&request, &registry)?;
+            let plan = load_spec(&request, &registry)?;
             // Of a cluster that runs already there is one, whatever the row.
             let alone = row.alone || plan.target.is_attached();
             match row.promised {

@@ -106,7 +106,7 @@ fn how_runs_stand_together() {
 
 /// Puts a finished run of this plan below a folder.
 fn finish(results: &std::path::Path, plan: &RunSpec, kind: Kind) -> PathBuf {
-    let folder = RunFolder::create(results, plan).unwrap();
+    let folder = RunFolder::for_run(results, plan).unwrap();
     folder.write_json::<Summary>(SUMMARY, &run(kind)).unwrap();
     folder.path().to_path_buf()
 }
@@ -130,7 +130,7 @@ fn runs_are_found_wherever_they_lie_and_put_to_their_rows() {
     let uncut = RunFolder::open(&finish(&here, &uncut, Kind::Inconclusive)).unwrap();
     uncut.write_json(COST, &sample::uncut_run().cost).unwrap();
     // A run that was killed has a plan and no summary.
-    RunFolder::create(&there, &first).unwrap();
+    RunFolder::for_run(&there, &first).unwrap();
 
     let folders = [here, there.clone(), there, folder.path().join("missing")];
     let left_out = collect(&mut systems, &folders, 1).unwrap();

@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use crate::analysis::{Choice, Cost, Scope, Summary, cost};
-use crate::plan::{Registry, load};
+use crate::plan::{Registry, load_spec};
 use crate::spec::{RunRequest, RunSpec};
 
 /// What is to be run for it, and what came of that.
@@ -48,7 +48,7 @@ impl Uncut {
             None if is_one_copy => {
                 Err("each key has a single copy, so there is no replication to measure".into())
             }
-            None => load(&request, registry).map_err(|mistakes| mistakes.to_string()),
+            None => load_spec(&request, registry).map_err(|mistakes| mistakes.to_string()),
         };
         let has_copies = !is_one_copy && (row.target.is_attached() || row.target.nodes.len() > 1);
         Uncut { plan, has_copies, runs: Vec::new(), failure: None }

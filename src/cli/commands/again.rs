@@ -7,8 +7,8 @@ use splitbrain_checkers::partition::Partition;
 
 use super::loading::{Planned, with_registry};
 use super::refuse;
-use crate::plan::{TargetRef, WORKLOADS, as_recorded, load_target, stored};
-use crate::spec::{RunRequest, RunSpec, expect};
+use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
+use crate::spec::{RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
@@ -54,16 +54,15 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
             "{shown} is not a splitbrain plan. Pass a run directory or a workload file"
         )));
     }
-    let mut plan = with_registry(|_| stored::parse(&shown.to_string(), &text))?;
+    let mut plan = with_registry(|_| plan_file::parse(&shown.to_string(), &text))?;
     refuse_changes(&plan, request)?;
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
-    as_recorded(&mut plan, &cuts);
-    with_registry(|_| expect::add_to_plan(&mut plan, &request.expect))?;
-    let TargetRef { base, flag } = TargetRef::parse(&plan.request.target);
+    repeat_recorded(&mut plan, &cuts);
+    with_registry(|_| add_expectations(&mut plan, &request.expect))?;
+    let base = &plan.request.target.base;
     if let (Some(folder), Some(name)) = (&plan.target.folder, Path::new(base).file_name()) {
         // What was written began in the folder where the run was started.
-        let path = folder.join(name);
-        plan.request.target = TargetRef { base: &path.to_string_lossy(), flag }.to_string();
+        plan.request.target = plan.request.target.at(&folder.join(name));
     }
     if plan.target.is_attached() {
         find_nodes_again(&mut plan)?;
@@ -82,7 +81,10 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ("--time", time.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
-    if !(target.is_empty() || *target == plan.request.target || *target == plan.target.name) {
+    if !(target.is_empty()
+        || *target == plan.request.target
+        || target.to_string() == plan.target.name)
+    {
         given.push("a different --target");
     }
     if given.is_empty() {
@@ -111,7 +113,7 @@ fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
 /// a new run.
 fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
     let RunRequest { target, set, .. } = &plan.request;
-    let now = with_registry(|registry| load_target(target, set, registry))?;
+    let now = with_registry(|registry| load_target_spec(target, set, registry))?;
     let (before, names) = (plan.target.node_names(), now.node_names());
     if before != names {
         return Err(refuse(format!(

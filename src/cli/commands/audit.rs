@@ -15,8 +15,8 @@ use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::audit;
 use crate::compat::cli::messages::rejection_reason;
 use crate::plan::maelstrom::{names_workload, workload_setting};
-use crate::plan::{EVERY_NODE, Mistakes, TargetRef, command, load};
-use crate::spec::expect::{self, Expectation};
+use crate::plan::{EVERY_NODE, Mistakes, add_expectations, command, load_spec};
+use crate::spec::expect::Expectation;
 use crate::spec::{RunRequest, RunSpec, TargetSpec, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
@@ -114,7 +114,7 @@ fn plans(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Result<Vec
         let plan = |schedule: &'static Schedule| {
             let request =
                 RunRequest { workload: schedule.workload(), seed: Some(seed), ..base.clone() };
-            (schedule, load(&request, registry).map_err(|errors| rejection(schedule, &errors)))
+            (schedule, load_spec(&request, registry).map_err(|errors| rejection(schedule, &errors)))
         };
         Ok(BATTERY.iter().filter(is_selected).map(plan).collect())
     })
@@ -127,7 +127,7 @@ fn without_leader(schedules: &[Planned]) -> Result<Vec<Planned>, Exit> {
             let request = &plan.as_ref().ok().filter(|plan| plan.needs_leader())?.request;
             let request =
                 RunRequest { workload: schedule.workload() + EVERY_NODE, ..request.clone() };
-            Some((*schedule, load(&request, registry).map_err(|it| rejection(schedule, &it))))
+            Some((*schedule, load_spec(&request, registry).map_err(|it| rejection(schedule, &it))))
         };
         Ok(schedules.iter().filter_map(replan).collect())
     })
@@ -149,7 +149,7 @@ fn rejection(schedule: &Schedule, errors: &Mistakes) -> Unsupported {
 /// an existing cluster lacks.
 fn missing_here(plan: &RunSpec, base: &RunRequest) -> Option<Unsupported> {
     let missing = missing_programs(&plan.target).first().map(|need| {
-        let target = quoted(TargetRef::parse(&base.target).base);
+        let target = quoted(&base.target.base);
         format!("{} is missing. Run `splitbrain targets install {target}`", need.program)
     });
     match missing.or_else(|| host_rejection(plan)) {
@@ -170,7 +170,7 @@ fn expectations(written: &[String], schedules: &mut [Planned]) -> Result<Vec<Kin
     let mut all = combined(schedules)?;
     let (verdicts, limits): (Vec<String>, Vec<String>) =
         written.iter().cloned().partition(|text| text.parse::<Kind>().is_ok());
-    with_registry(|_| expect::add_to_plan(&mut all, &limits))?;
+    with_registry(|_| add_expectations(&mut all, &limits))?;
     let verdicts: Vec<Kind> = verdicts.iter().filter_map(|text| text.parse().ok()).collect();
     if all.target.is_maelstrom() && !verdicts.is_empty() {
         return Err(refuse("the audit of a Maelstrom program gives no CAP verdict to expect"));
@@ -189,7 +189,7 @@ fn expectations(written: &[String], schedules: &mut [Planned]) -> Result<Vec<Kin
         for (schedule, plan) in schedules.iter_mut() {
             if let Ok(plan) = plan
                 && schedule.measures(limit)
-                && expect::add_to_plan(&mut plan.clone(), &text).is_ok()
+                && add_expectations(&mut plan.clone(), &text).is_ok()
             {
                 plan.request.expect.extend_from_slice(&text);
                 is_measured = true;
@@ -236,7 +236,7 @@ fn at_once(arguments: &AuditArguments, target: &TargetSpec) -> Result<usize, Exi
 /// The arguments that repeat the audit.
 fn words(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Vec<String> {
     let mut words = vec!["audit".to_string()];
-    words.extend(TargetRef::parse(&base.target).words());
+    words.extend(base.target.words());
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
     base.set.iter().for_each(|setting| option("--set", setting));
     arguments.only.iter().for_each(|class| option("--only", class.as_str()));
@@ -251,7 +251,7 @@ mod tests {
 
     use super::*;
     use crate::cli::{CommandArgs, Invocation, parse};
-    use crate::plan::{AUDIT_PREFIX, WORKLOADS, enough};
+    use crate::plan::{AUDIT_PREFIX, WORKLOADS, partition_length};
 
     fn planned(options: &str) -> Vec<Planned> {
         let line: Invocation = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
@@ -305,7 +305,7 @@ mod tests {
         let longest = |target: &str, name: &str| {
             let all = planned(&format!("-t {target} --only network"));
             let plan = all.into_iter().find(|it| it.0.name == name).unwrap().1.unwrap();
-            assert_eq!(enough::warning(&plan), None);
+            assert_eq!(partition_length::warning(&plan), None);
             let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
             faults.map(|phase| phase.length().as_secs()).max().unwrap()
         };

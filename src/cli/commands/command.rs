@@ -2,7 +2,7 @@
 
 use super::{fault, refuse};
 use crate::cli::{RunOptions, SuperviseArguments};
-use crate::plan::command::program;
+use crate::plan::program;
 use crate::run::command::supervisor;
 use crate::spec::command::UserCommand;
 use crate::spec::{RunSpec, quoted};
@@ -17,15 +17,16 @@ pub(super) fn given(options: &RunOptions) -> Option<UserCommand> {
 /// Gives a recorded run the command on the command line. The recorded time limit is the default.
 pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
     if let Some(mut command) = given(options) {
-        command.timeout = command.timeout.or(plan.command().and_then(|stored| stored.timeout));
-        plan.set_command(command);
+        command.timeout =
+            command.timeout.or(plan.command.as_ref().and_then(|stored| stored.timeout));
+        plan.command = Some(command);
     }
 }
 
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
 /// may come from anywhere.
 pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Result<(), Exit> {
-    let Some(command) = plan.command() else { return Ok(()) };
+    let Some(command) = &plan.command else { return Ok(()) };
     if options.command.is_empty() {
         let line = format!("splitbrain run {} {}", quoted(workload), command.as_options());
         return Err(refuse(format!(

@@ -70,7 +70,7 @@ fn name(folder: &str) -> &str {
 fn judged(path: &Path, json: bool) -> Result<(RunData, Summary), Exit> {
     let shown = path.display();
     let folder = RunFolder::open(path).map_err(|error| refuse(format!("{shown}: {error}")))?;
-    let plan = folder.plan().map_err(|error| refuse(format!("{shown}: {error}")))?;
+    let plan = folder.spec().map_err(|error| refuse(format!("{shown}: {error}")))?;
     if !folder.has_history() {
         let none = NoVerdict::of(&folder, "nothing was recorded");
         say(format!("splitbrain: {shown} has no verdict: {}", none.reason));

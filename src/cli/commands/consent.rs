@@ -10,9 +10,9 @@ use splitbrain_checkers::history::Name;
 
 use super::{outlook, refuse, runtime};
 use crate::backend::attach;
+use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
 use crate::plan::ignored_containers;
-use crate::spec::drivers;
 use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -116,7 +116,7 @@ fn announcement(
         format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
     });
     let keys = format!("new keys with the prefix `splitbrain-`, {keys}");
-    let (keys, tables) = match target.extras().sql {
+    let (keys, tables) = match plan.workload.sql {
         Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
         None => (Some(keys), tables),
     };
@@ -131,10 +131,10 @@ fn announcement(
         ("processes", processes.filter(|_| is_planned)),
         ("signals to", signalled),
         ("operations", Some(rate)),
-        ("command", plan.command().map(|command| command.to_string())),
+        ("command", plan.command.as_ref().map(|command| command.to_string())),
         ("connections", connections),
         ("keys", keys),
-        ("preload", target.extras().data.preload.map(|preload| preload.to_string())),
+        ("preload", plan.workload.data.preload.map(|preload| preload.to_string())),
         ("tables", tables),
     ];
     let rows =

@@ -13,11 +13,11 @@ use crate::backend::cluster::{Reporting, RunningCluster};
 use crate::backend::doctor::{Check, render};
 use crate::cli::{DriverTestArgs, TargetUse};
 pub use crate::compat::cli::commands::driver_test;
+use crate::drivers::{self, NewTables};
 use crate::faults::Needs;
 use crate::run::driver_test::{Subject, failed};
 use crate::sandbox::{self, Inside, Network, Side};
 use crate::spec::TargetSpec;
-use crate::spec::drivers::{self, NewTables};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 

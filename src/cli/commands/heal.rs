@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::loading::existing_cluster;
 use super::{fault, runtime};
-use crate::backend::attach::{clear_marks, keeper, machines, mend_host};
+use crate::backend::attach::{clear_marks, keeper, mend_host, open_machines};
 use crate::backend::sweeper;
 use crate::cli::{TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::heal;
@@ -51,7 +51,7 @@ async fn heal_cluster(
     target: &TargetSpec,
 ) -> Vec<Result<(String, Vec<String>), keeper::KeeperError>> {
     let mut healed = Vec::new();
-    for machine in machines(target).await {
+    for machine in open_machines(target).await {
         healed.push(match machine {
             Ok(machine) => {
                 let lines = keeper::heal(&*machine).await;

@@ -23,8 +23,9 @@ use crate::campaign::interrupt::Interrupt;
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::{hunt, hunt_with};
 use crate::faults::admin::ADMIN;
-use crate::plan::load_target;
+use crate::plan::load_target_spec;
 use crate::plan::search_space::{HuntInput, SearchSpace, load_for_hunt};
+use crate::spec::TargetRef;
 use crate::spec::{RunRequest, RunSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -143,13 +144,15 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
 }
 
 fn subject(RunSpec { request, target, .. }: &RunSpec) -> Subject {
-    let defaults = with_registry(|registry| Ok(load_target(&request.target, &[], registry).ok()));
+    let defaults =
+        with_registry(|registry| Ok(load_target_spec(&request.target, &[], registry).ok()));
     let defaults = defaults.ok().flatten().map(|target| target.settings).unwrap_or_default();
     let mut settings = target.settings.clone();
     settings.retain(|name, value| defaults.get(name) != Some(value));
-    let file = target.folder.as_ref().and_then(|_| Path::new(&request.target).canonicalize().ok());
-    let file = file.map(|file| file.to_string_lossy().into_owned());
-    Subject { target: file.unwrap_or_else(|| request.target.clone()), settings }
+    let file =
+        target.folder.as_ref().and_then(|_| Path::new(&request.target.base).canonicalize().ok());
+    let target = file.map_or(request.target.clone(), |file| request.target.at(&file));
+    Subject { target: target.to_string(), settings }
 }
 
 fn with_stress(mut request: RunRequest, stress: &[String]) -> Option<SearchSpace> {
@@ -161,11 +164,15 @@ fn with_stress(mut request: RunRequest, stress: &[String]) -> Option<SearchSpace
 }
 
 /// What this host lacks for the faults of a plan, in one line.
-fn missing_here(plan: &RunSpec, target: &str) -> Option<String> {
+fn missing_here(plan: &RunSpec, target: &TargetRef) -> Option<String> {
     let needs_tools =
         plan.workload.needs().members || plan.workload.faults().any(|it| it.fault == ADMIN.name);
     let missing = missing_programs(&plan.target).first().filter(|_| needs_tools).map(|need| {
-        format!("{} is missing. Run `splitbrain targets install {}`", need.program, quoted(target))
+        format!(
+            "{} is missing. Run `splitbrain targets install {}`",
+            need.program,
+            quoted(&target.base)
+        )
     });
     let rejection = || host_rejection(plan).or_else(|| memory_groups(plan).err());
     missing.or_else(rejection).map(|why| why.replace('\n', ". "))

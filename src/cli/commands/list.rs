@@ -8,7 +8,7 @@ use super::{fault, loading};
 use crate::cli::{ListArguments, Listing};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
-use crate::install::is_found;
+use crate::install::is_present;
 use crate::plan::{AUDIT_PREFIX, CUTS, WORKLOADS, for_any_target, is_listed};
 use crate::spec::CHECKS;
 use crate::spec::expect::{FIGURES, Figure, Takes};
@@ -212,8 +212,8 @@ fn targets() -> Vec<Entry> {
             LEFT_OUT
         } else if recipe.access.is_some() {
             RUNS_ALREADY
-        } else if loading::needs(target.name)
-            .is_ok_and(|needs| needs.iter().all(|need| need.only_for_members || is_found(need)))
+        } else if loading::needs(&target.name.into())
+            .is_ok_and(|needs| needs.iter().all(|need| need.only_for_members || is_present(need)))
         {
             READY
         } else {

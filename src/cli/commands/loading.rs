@@ -13,17 +13,20 @@ use splitbrain_targets::{DriverError, Mistake};
 use super::{again, command, refuse};
 use crate::backend::access::docker;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
-use crate::install::{for_this_host, is_found};
+use crate::compat::plan::encode_types;
+use crate::install::{for_this_host, is_present};
 use crate::plan::{
-    Able, Mistakes, OWN_TARGETS, Registry, SectionMistake, TargetRef, load_needs, load_target,
+    Able, Mistakes, OWN_TARGETS, Registry, SectionMistake, load_recipe_needs, load_target_spec,
     load_with_command,
 };
 use crate::sandbox::MemoryGroups;
-use crate::spec::{Need, RunRequest, RunSpec, TargetSpec, quoted};
+use crate::spec::{
+    NativeType, NativeTypes, Need, RunRequest, RunSpec, TargetRef, TargetSpec, quoted,
+};
 use crate::support::engine;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
-use crate::workload::{self, REGISTRY};
+use crate::workload::REGISTRY;
 
 /// What is to be run.
 pub struct Planned {
@@ -69,15 +72,15 @@ impl Planned {
     /// Applies `--fail-fast`. An error has been printed to standard error.
     pub(super) fn with_fail_fast(mut self, options: &RunOptions) -> Result<Planned, Exit> {
         if options.fail_fast {
-            crate::plan::fail_fast::enable(&mut self.plan).map_err(refuse)?;
+            crate::spec::fail_fast::enable(&mut self.plan).map_err(refuse)?;
         }
         Ok(self)
     }
 }
 
 /// A target with these settings; what does not fit has been said on standard error.
-pub fn target(target: &str, set: &[String]) -> Result<TargetSpec, Exit> {
-    with_registry(|registry| load_target(target, set, registry))
+pub fn target(target: &TargetRef, set: &[String]) -> Result<TargetSpec, Exit> {
+    with_registry(|registry| load_target_spec(target, set, registry))
 }
 
 /// The existing cluster that `doctor` or `heal` works on. `None` stands for this host. An error has
@@ -101,8 +104,8 @@ pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<T
 }
 
 /// What a target needs; what does not fit has been said on standard error.
-pub fn needs(target: &str) -> Result<Vec<Need>, Exit> {
-    with_registry(|registry| load_needs(target, registry))
+pub fn needs(target: &TargetRef) -> Result<Vec<Need>, Exit> {
+    with_registry(|registry| load_recipe_needs(target, registry))
 }
 
 /// Loads with every target and driver that there is, and says what does not fit.
@@ -144,7 +147,7 @@ fn section_mistakes(
     };
     match splitbrain_targets::make_driver(driver, section, settings) {
         Ok(made) => {
-            let mut types = native_types(&*made);
+            let mut types = encode_types(&native_types(&*made));
             let implied = REGISTRY.iter().filter(|data_type| data_type.is_implied_by(driver));
             types.extend(implied.map(|data_type| data_type.info().name.to_string()));
             Ok(Able { operations: made.operations(), types, primary: made.knows_primary() })
@@ -155,28 +158,21 @@ fn section_mistakes(
     }
 }
 
-/// The driver's data types, each followed by its restrictions as
-/// [`DataType::is_grow_only`](crate::workload::DataType::is_grow_only) and `is_keyless` read them.
-fn native_types(driver: &dyn Driver) -> Vec<String> {
+fn native_types(driver: &dyn Driver) -> NativeTypes {
     let remove = Function::from_name("remove");
-    let mut types = Vec::new();
-    for name in driver.types() {
-        types.push(name.to_string());
-        let has_remove =
-            workload::find(name).is_some_and(|it| it.info().functions().any(|f| f == remove));
-        if has_remove && driver.operations_of(name).is_some_and(|all| !all.contains(&remove)) {
-            types.push(format!("grow-only-{name}"));
-        }
-        if !driver.has_keys(name) {
-            types.push(format!("keyless-{name}"));
-        }
-    }
-    types
+    let lacks_remove =
+        |name: &str| driver.operations_of(name).is_some_and(|all| !all.contains(&remove));
+    let native = |name: &str| NativeType {
+        name: name.to_string(),
+        is_grow_only: name == "set" && lacks_remove(name),
+        is_keyless: !driver.has_keys(name),
+    };
+    NativeTypes(driver.types().into_iter().map(native).collect())
 }
 
 /// Refuses a target whose programs are not installed, and says how they are. `written` is how the
 /// user names it.
-pub fn programs_present(target: &TargetSpec, written: &str) -> Result<(), Exit> {
+pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), Exit> {
     let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
     if missing.is_empty() {
         return Ok(());
@@ -186,7 +182,7 @@ pub fn programs_present(target: &TargetSpec, written: &str) -> Result<(), Exit> 
         text += &format!("\n  {program} is missing: {from}");
     }
     if missing.iter().any(|need| !need.from.is_manual()) {
-        let target = quoted(TargetRef::parse(written).base);
+        let target = quoted(&written.base);
         text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
     }
     Err(refuse(text))
@@ -240,5 +236,5 @@ pub fn no_attached_links() -> Option<String> {
 
 /// What the target needs and this machine does not have.
 pub fn missing_programs(target: &TargetSpec) -> Vec<&Need> {
-    target.needs.iter().filter(|need| !is_found(need)).collect()
+    target.needs.iter().filter(|need| !is_present(need)).collect()
 }

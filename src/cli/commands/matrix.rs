@@ -27,7 +27,7 @@ const POSITIONS: &str = "maps.json";
 
 pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit {
     let targets = match target.select_all(&arguments.targets, TargetUse::Matrix) {
-        Ok(targets) => targets,
+        Ok(targets) => targets.iter().map(ToString::to_string).collect::<Vec<_>>(),
         Err(error) => return refuse(error),
     };
     let found = with_registry(|registry| systems(&targets, registry, missing));
@@ -87,7 +87,8 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
 /// Whether it is a built-in target that no machine can start: it lends its requests to clusters that
 /// run already.
 fn is_lent(plan: &RunSpec) -> bool {
-    plan.target.is_attached() && splitbrain_targets::target(&plan.request.target).is_some()
+    plan.target.is_attached()
+        && splitbrain_targets::target(&plan.request.target.to_string()).is_some()
 }
 
 /// What keeps a plan from being run on this machine.

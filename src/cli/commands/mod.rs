@@ -18,6 +18,8 @@ pub mod hunt;
 pub(super) mod link_agent;
 pub mod list;
 pub(crate) mod loading;
+#[cfg(test)]
+pub(crate) use loading::with_registry;
 pub mod matrix;
 pub mod memory;
 mod outlook;

@@ -1,9 +1,10 @@
 //! The notes and warnings that `plan` and `run` print before anything starts.
 
+use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, are_apart, union};
 use crate::faults::{FaultSpec, Roles};
-use crate::plan::{enough, fail_fast, login};
-use crate::spec::{Check, PhaseSpec, RunSpec, TargetSpec, cap_phases};
+use crate::plan::partition_length;
+use crate::spec::{Check, PhaseSpec, RunSpec, TargetSpec, cap_phases, fail_fast};
 use crate::support::duration;
 
 /// Why a partition that leaves a path between all nodes gives no CAP verdict.
@@ -24,15 +25,15 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
         lines.push(format!("note: this cluster will be partitioned for up to {longest} at a time"));
     }
     if plan.target.is_attached()
-        && let Some(file) = login::written_in(&plan.target.driver_config)
+        && let Some(file) = password::written_in(&plan.target.driver_config)
     {
         lines.push(format!(
             "warning: {file} contains a plain-text password. Use `password: {{ env: NAME }}` or \
              `password: {{ file: PATH }}`"
         ));
     }
-    lines.extend(enough::warning(plan).map(|warning| format!("warning: {warning}")));
-    if plan.command().is_some() && !phases.iter().any(PhaseSpec::is_fault) {
+    lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
+    if plan.command.is_some() && !phases.iter().any(PhaseSpec::is_fault) {
         lines.push("warning: `command` cannot pass: the workload has no fault".into());
     }
     let judged: Vec<&PhaseSpec> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
@@ -60,10 +61,11 @@ fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     if !checks.contains(&Check::Linearizable) {
         reasons.push(": the workload does not check `linearizable`".into());
     }
-    let needed = enough::shortest(&plan.workload, plan.target.failover_allowance);
+    let needed = partition_length::shortest(&plan.workload, plan.target.failover_allowance);
     // If `available` is checked, there is a warning already.
     if !checks.contains(&Check::Available)
-        && let Some(short) = partitions.iter().find(|phase| enough::is_too_short(phase, needed))
+        && let Some(short) =
+            partitions.iter().find(|phase| partition_length::is_too_short(phase, needed))
     {
         reasons.push(match needed {
             Some(needed) => format!(

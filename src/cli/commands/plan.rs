@@ -10,7 +10,7 @@ pub use crate::compat::cli::commands::{plan, plan_with};
 use crate::faults::FaultSpec;
 use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
-use crate::plan::printed::printed;
+use crate::plan::summary::printed;
 use crate::sandbox::Family;
 use crate::spec::{Partition, PhaseSpec, RunSpec};
 use crate::support::exit::Exit;
@@ -30,7 +30,7 @@ pub(crate) fn execute(
             let columns = Screen::stdout().columns;
             print!("{}", printed(&plan, columns, &|phase| exact_rules(&plan, phase)));
             if plan.target.is_attached() {
-                print!("\n{}", attach::commands(&plan.target));
+                print!("\n{}", attach::root_commands(&plan.target));
                 if plan.workload.needs().links {
                     print!("{}", attach::link_commands(&plan.target));
                 }

@@ -6,8 +6,8 @@ use super::run::print_summary;
 use super::{audit, fault, refuse};
 use crate::campaign::audit::Scorecard;
 use crate::cli::ReportArguments;
+use crate::plan::add_expectations;
 use crate::report::conclude::conclude;
-use crate::spec::expect;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 
@@ -35,9 +35,9 @@ fn report_run(arguments: &ReportArguments) -> Exit {
         return refuse(format!("{}: nothing was recorded", folder.path().display()));
     }
     let plan =
-        folder.plan().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
+        folder.spec().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
     let plan = plan.and_then(|mut plan| {
-        with_registry(|_| expect::add_to_plan(&mut plan, &arguments.expect))?;
+        with_registry(|_| add_expectations(&mut plan, &arguments.expect))?;
         Ok(plan)
     });
     let plan = match plan {

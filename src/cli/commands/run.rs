@@ -12,7 +12,6 @@ use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
 pub use crate::compat::cli::commands::{played, run, run_with};
-use crate::plan::TargetRef;
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
@@ -93,10 +92,10 @@ pub(super) fn play(
     let faults = if console.is_some() { Faults::Interactive } else { Faults::Planned };
     consent::ask(&plan, faults, settings.yes)?;
     // The parent of a child run has done this, and the cluster may still be recovering since.
-    if TargetRef::parse(&plan.request.target).attaches() && !settings.progress_json {
+    if plan.request.target.attaches() && !settings.progress_json {
         attach::preflight(&plan).map_err(refuse)?;
     }
-    let folder = RunFolder::create(settings.results, &plan)
+    let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(format!("{}: {error}", settings.results.display())))?;
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
@@ -141,7 +140,7 @@ pub(super) fn play(
     Running::remove(folder.path());
     drop(memory);
     // The console has rewritten the plan with the faults that were injected.
-    let plan = console.map_or(Ok(plan), |_| folder.plan().map_err(fault))?;
+    let plan = console.map_or(Ok(plan), |_| folder.spec().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
         screen::say(format!("splitbrain: {why}"));
         return Err(without_verdict(settings, &folder, exit, &why));

@@ -3,7 +3,7 @@
 use super::{fault, loading, refuse};
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::install;
-use crate::install::{Installation, is_installed};
+use crate::install::{Steps, is_satisfied};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
@@ -19,8 +19,9 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit
             Err(exit) => return exit,
         }
     }
-    let installation = Installation::of(&needs, &is_installed);
+    let installation = Steps::of(&needs, &is_satisfied);
     if installation.is_empty() {
+        let names: Vec<String> = names.iter().map(ToString::to_string).collect();
         println!("already installed: {}", names.join(", "));
         return Exit::Valid;
     }
@@ -38,7 +39,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit
         say(format!("splitbrain: cannot install {what}: {error}"));
         exit = Exit::HarnessFault;
     });
-    let missing = Installation::of(&needs, &is_installed);
+    let missing = Steps::of(&needs, &is_satisfied);
     if exit == Exit::Valid && !missing.is_empty() {
         return fault(format!(
             "the installation finished, but programs are still missing:\n{missing}"

@@ -10,7 +10,7 @@ use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
 pub use crate::compat::cli::commands::up;
-use crate::plan::{Mistakes, load, load_admin_operations};
+use crate::plan::{Mistakes, load_admin_operations, load_spec};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use crate::spec::{RunRequest, RunSpec, quoted};
@@ -64,7 +64,7 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
         true => vec![ANY_FAULT.into()],
         false => arguments.allow.clone(),
     };
-    let mut plan = with_registry(|registry| load(&request, registry))?;
+    let mut plan = with_registry(|registry| load_spec(&request, registry))?;
     let has_links = !plan.target.is_attached()
         || !arguments.native && super::loading::no_attached_links().is_none();
     let mut examples = Vec::from_iter(has_links.then(|| "link: { delay: 1ms }".to_string()));
@@ -97,7 +97,7 @@ fn missing(plan: &RunSpec) -> usize {
 }
 
 fn try_load(request: &RunRequest) -> Result<RunSpec, Mistakes> {
-    with_registry(|registry| Ok(load(request, registry))).expect("the closure does not fail")
+    with_registry(|registry| Ok(load_spec(request, registry))).expect("the closure does not fail")
 }
 
 fn announce(status: &Status, is_json: bool) {

@@ -7,7 +7,7 @@ use splitbrain_targets::{maelstrom, reference};
 use super::arguments::*;
 use super::convert::{cost_args, driver_test_args, target_args};
 use crate::cli::{HuntOptions, RunOptions, TargetArgs, TargetSource, commands};
-use crate::report::conclude::Conclusion;
+use crate::compat::conclusion::Conclusion;
 use crate::support::exit::Exit;
 
 pub fn run(arguments: &RunArguments, verbose: u8) -> Exit {
@@ -24,7 +24,7 @@ pub fn run_with(arguments: &RunArguments, options: &RunOptions, verbose: u8) -> 
 pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit> {
     let options = RunOptions::default();
     let target = target_args(&arguments.plan.target, &arguments.plan.set, &options.source);
-    commands::run::test(&target, arguments, &options, verbose)
+    commands::run::test(&target, arguments, &options, verbose).map(Conclusion::of)
 }
 
 pub fn plan(arguments: &PlanArguments) -> Exit {

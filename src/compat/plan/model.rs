@@ -1,4 +1,4 @@
-//! The types of a plan. They are what `plan.yaml` holds, so a plan can be written and read again.
+//! The released types of a plan.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -6,19 +6,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Name};
 
-use super::Phase;
-use super::Request;
-use crate::faults::partition::shape::Partition;
-use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
-use crate::spec::Check;
-use crate::spec::expect::Expectation;
-use crate::spec::site::is_false;
-use crate::spec::{Clients, Need, Site};
+use super::expectation::Expectation;
+use super::{Need, Phase, Request, Site};
+use crate::faults::{FaultSpec, Needs};
+use crate::spec::{Check, Clients, NodeSpec, TargetSpec, WorkloadSpec};
 use crate::support::duration;
-use crate::workload::{DataType, HOLD, REGISTER, Transaction};
+use crate::workload::{DataType, HOLD, Transaction};
 
 /// All that is needed to run it, and to run it again: the content of `plan.yaml`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -70,92 +65,12 @@ pub struct Workload {
     pub expect: Vec<Expectation>,
 }
 
-fn is_default(transaction: &Transaction) -> bool {
-    *transaction == Transaction::default()
-}
-
 fn usual_hold() -> Duration {
     HOLD
 }
 
 fn is_usual_hold(hold: &Duration) -> bool {
     *hold == HOLD
-}
-
-impl Workload {
-    /// Whether a run is told by what was promised of the data. Else CAP says what came of it, which speaks
-    /// of objects that behave as one copy.
-    pub fn is_of_promise(&self) -> bool {
-        self.promise.is_some() || !self.data_type.is_one_copy
-    }
-
-    /// Cuts off any node instead of the primary, where none leads. A workload of plain registers says by
-    /// itself which nodes those are.
-    pub fn isolate_any(&mut self) {
-        let is_told = self.promise.is_some() || self.data_type != &REGISTER;
-        for phase in self.phases.iter_mut().filter(|_| is_told) {
-            phase.change_faults(|fault| {
-                if fault.shape() == Some(&Partition::IsolatePrimary) {
-                    fault.target = FaultTarget::Links(Partition::IsolateOne);
-                }
-            });
-        }
-    }
-
-    /// The faults of all phases.
-    pub fn faults(&self) -> impl Iterator<Item = FaultSpec> {
-        self.phases.iter().flat_map(Phase::faults)
-    }
-
-    /// The `when` and `until` of all faults.
-    pub(crate) fn triggers(&self) -> impl Iterator<Item = Trigger> {
-        self.faults().flat_map(|fault| fault.timing.when.into_iter().chain(fault.timing.until))
-    }
-
-    /// The first operation of this class that it uses. Each type lists its plainest operations first, such
-    /// as `write` before `cas`.
-    pub(crate) fn plainest(&self, class: Class) -> Option<Function> {
-        let is_used = |f: &Function| self.operations.get(f).is_some_and(|&weight| weight > 0);
-        self.data_type.functions().find(|f| is_used(f) && Class::of(f) == Some(class))
-    }
-
-    /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
-    pub fn is_durable_by_default(&self) -> bool {
-        self.data_type.stores_data() && self.clients > 0 && self.phases.iter().any(Phase::is_settle)
-    }
-
-    /// Whether a fault kills or stops a node or cuts its power.
-    pub fn ends_nodes(&self) -> bool {
-        self.faults().filter_map(|fault| fault.kind()).any(|kind| kind.leaves == NodeState::Ended)
-    }
-
-    /// What its faults and triggers need before the nodes start.
-    pub fn needs(&self) -> Needs {
-        let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
-        let disk = self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
-        needs.fold(Needs { disk, ..Needs::default() }, |all, one| Needs {
-            clock: all.clock || one.clock,
-            disk: all.disk || one.disk,
-            links: all.links || one.links,
-            memory: all.memory || one.memory,
-            members: all.members || one.members,
-            names: all.names || one.names,
-        })
-    }
-
-    /// The workload without what planning adds (random choices, the maximum length of partitions)
-    /// and without `expect` and the wording of `promise`, which do not affect what is run.
-    pub fn as_written(&self) -> Workload {
-        let mut workload = Workload { expect: Vec::new(), promise: None, ..self.clone() };
-        for phase in &mut workload.phases {
-            phase.change_faults(|fault| {
-                fault.drawn.clear();
-                fault.options = fault.options.without_rendered();
-            });
-            phase.set_lengths(phase.length(), phase.length());
-        }
-        workload
-    }
 }
 
 /// A cluster of the target: every placeholder filled in that is known before the run.
@@ -173,7 +88,7 @@ pub struct Target {
     pub driver_config: serde_json::Value,
     pub nodes: Vec<NodePlan>,
     /// Whether each node of the sandbox has a second address.
-    #[serde(default, skip_serializing_if = "is_false")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub second_ip: bool,
     /// Where the clients of each node run.
     pub clients: Clients,
@@ -187,7 +102,7 @@ pub struct Target {
     /// Shell command that prints the version, run once.
     pub version: Option<String>,
     /// Whether each node is started only when the one before it is ready; else all at once.
-    #[serde(default, skip_serializing_if = "is_false")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub in_turn: bool,
     /// Shell command that is run once, outside the nodes, when all of them are up and before
     /// the ready check (`redis-cli --cluster create ...`).
@@ -207,39 +122,6 @@ pub struct Target {
     pub needs: Vec<Need>,
 }
 
-impl Target {
-    /// The names of the nodes, in their order.
-    pub fn node_names(&self) -> Vec<Name> {
-        self.nodes.iter().map(|node| node.name.clone()).collect()
-    }
-
-    /// Removes the membership commands, and the programs that only they and admin operations need.
-    pub fn forget_members(&mut self) {
-        let has_admin = !self.extras().admin.is_empty();
-        self.needs.retain(|need| has_admin || !need.only_for_members);
-        for node in &mut self.nodes {
-            if let Site::Sandbox(server) = &mut node.site {
-                server.members = None;
-            }
-        }
-    }
-
-    /// Whether the cluster runs already, so that nothing of it is started or stopped.
-    pub fn is_attached(&self) -> bool {
-        self.nodes.iter().any(|node| !matches!(node.site, Site::Sandbox(_)))
-    }
-
-    /// Whether the nodes are reached by ssh.
-    pub(crate) fn is_remote(&self) -> bool {
-        self.nodes.iter().any(|node| node.site.is_remote())
-    }
-
-    /// Whether the nodes are processes of this host that share its addresses.
-    pub fn is_local(&self) -> bool {
-        self.nodes.iter().any(|node| matches!(node.site, Site::Local { .. }))
-    }
-}
-
 /// One node with everything that belongs to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -251,28 +133,80 @@ pub struct NodePlan {
     pub site: Site,
 }
 
-impl NodePlan {
-    /// Where clients connect, as people write it.
-    pub fn address(&self) -> String {
-        match self.port {
-            Some(port) => format!("{}:{port}", self.ip),
-            None => self.ip.to_string(),
-        }
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+impl Workload {
+    /// Whether the run is judged by its invariant. Otherwise it gets a CAP verdict, which applies to
+    /// objects that behave as one copy.
+    pub fn is_of_promise(&self) -> bool {
+        WorkloadSpec::from(self).is_of_promise()
+    }
+
+    /// Isolates a random node instead of the leader, for a target that has none. A workload of plain
+    /// registers is left alone.
+    pub fn isolate_any(&mut self) {
+        let mut spec = WorkloadSpec::from(&*self);
+        spec.isolate_any();
+        *self = Workload::from(&spec);
+    }
+
+    /// The faults of all phases.
+    pub fn faults(&self) -> impl Iterator<Item = FaultSpec> {
+        self.phases.iter().flat_map(Phase::faults)
+    }
+
+    /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
+    pub fn is_durable_by_default(&self) -> bool {
+        WorkloadSpec::from(self).is_durable_by_default()
+    }
+
+    /// Whether a fault kills or stops a node or cuts its power.
+    pub fn ends_nodes(&self) -> bool {
+        WorkloadSpec::from(self).ends_nodes()
+    }
+
+    /// What its faults and triggers need before the nodes start.
+    pub fn needs(&self) -> Needs {
+        WorkloadSpec::from(self).needs()
+    }
+
+    /// The workload without what planning adds (random choices, the maximum length of partitions)
+    /// and without `expect` and the wording of `promise`, which do not affect what is run.
+    pub fn as_written(&self) -> Workload {
+        Workload::from(&WorkloadSpec::from(self).as_written())
     }
 }
 
 impl Target {
-    /// Whether its nodes are a Maelstrom program.
-    pub(crate) fn is_maelstrom(&self) -> bool {
-        self.driver == splitbrain_targets::maelstrom::NAME
+    /// The names of the nodes, in their order.
+    pub fn node_names(&self) -> Vec<Name> {
+        self.nodes.iter().map(|node| node.name.clone()).collect()
     }
 
-    /// Advice for a crash of this node alone. A Maelstrom program that uses the number in its ID as an
-    /// index fails only on the last node if it expects the IDs to start at n0.
-    pub(crate) fn first_id_hint(&self, node: &str) -> Option<&'static str> {
-        let is_last = self.nodes.last().is_some_and(|last| &*last.name == node);
-        let starts_at_one = self.settings.get("first-id").is_some_and(|id| id == "n1");
-        (self.is_maelstrom() && is_last && starts_at_one)
-            .then_some("Use `--set first-id=n0` if the program expects node IDs to start at n0")
+    /// Removes the membership commands, and the programs that only they and admin operations need.
+    pub fn forget_members(&mut self) {
+        let mut spec = TargetSpec::from(&*self);
+        spec.forget_members();
+        let Target { nodes, needs, .. } = Target::from(&spec);
+        (self.nodes, self.needs) = (nodes, needs);
+    }
+
+    /// Whether it is an existing cluster, which the run neither starts nor stops.
+    pub fn is_attached(&self) -> bool {
+        TargetSpec::from(self).is_attached()
+    }
+
+    /// Whether the nodes are processes of this host that share its addresses.
+    pub fn is_local(&self) -> bool {
+        TargetSpec::from(self).is_local()
+    }
+}
+
+impl NodePlan {
+    /// Where clients connect: `IP` or `IP:PORT`.
+    pub fn address(&self) -> String {
+        NodeSpec::from(self).address()
     }
 }

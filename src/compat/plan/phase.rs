@@ -1,12 +1,13 @@
-//! What happens in a run when, as the user asked for it: phases, and the faults in them.
+//! The released phase. Partitions without options or timing are stored apart from all other faults.
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use splitbrain_checkers::history::Name;
 
 use crate::faults::partition::shape::Partition;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Options, Timing};
+use crate::spec::{PhaseSpec, is_plain_partition};
 use crate::support::duration;
 
 /// A stretch of the run.
@@ -43,20 +44,14 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// How long it may take: longer than [`Phase::length`] only for a cut.
+    /// Its length if it is extended as far as allowed.
     pub fn longest(&self) -> Duration {
-        match self {
-            Phase::Faults { length, most, .. } => *length.max(most),
-            _ => self.length(),
-        }
+        PhaseSpec::from(self).longest()
     }
 
-    /// How long it takes; a cut at least, a settle phase at most.
+    /// Its length: the minimum of a fault phase, and the maximum of a settle phase.
     pub fn length(&self) -> Duration {
-        match self {
-            Phase::Healthy { length } | Phase::Faults { length, .. } => *length,
-            Phase::Settle { limit } => *limit,
-        }
+        PhaseSpec::from(self).length()
     }
 
     pub fn is_fault(&self) -> bool {
@@ -97,8 +92,50 @@ impl Phase {
 
     /// Its faults in words: `isolate n1 and isolate n2`.
     pub fn faults_in_words(&self) -> String {
-        self.faults().iter().map(FaultSpec::to_string).collect::<Vec<_>>().join(" and ")
+        PhaseSpec::from(self).faults_in_words()
     }
+}
+
+impl From<&Phase> for PhaseSpec {
+    fn from(phase: &Phase) -> PhaseSpec {
+        match *phase {
+            Phase::Healthy { length } => PhaseSpec::Healthy { length },
+            Phase::Faults { length, most, .. } => {
+                PhaseSpec::Faults { faults: phase.faults(), length, most }
+            }
+            Phase::Settle { limit } => PhaseSpec::Settle { limit },
+        }
+    }
+}
+
+impl From<&PhaseSpec> for Phase {
+    fn from(spec: &PhaseSpec) -> Phase {
+        match spec.clone() {
+            PhaseSpec::Healthy { length } => Phase::Healthy { length },
+            PhaseSpec::Faults { faults, length, most } => {
+                let (partitions, drawn, nodes) = Default::default();
+                let mut phase = Phase::Faults { partitions, drawn, nodes, length, most };
+                phase.set_faults(faults);
+                phase
+            }
+            PhaseSpec::Settle { limit } => Phase::Settle { limit },
+        }
+    }
+}
+
+/// In its stored form.
+impl Serialize for PhaseSpec {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Phase::from(self).serialize(serializer)
+    }
+}
+
+pub(super) fn to_specs(phases: &[Phase]) -> Vec<PhaseSpec> {
+    phases.iter().map(PhaseSpec::from).collect()
+}
+
+pub(super) fn to_phases(specs: &[PhaseSpec]) -> Vec<Phase> {
+    specs.iter().map(Phase::from).collect()
 }
 
 /// The stored form of a [`FaultSpec`], except for partitions that last for the whole phase.
@@ -130,11 +167,7 @@ const SHAPE: &str = "shape";
 const WHEN: &str = "when";
 const UNTIL: &str = "until";
 const FIXED_ROLES: &str = "fixed-roles";
-
-/// Whether it is stored in `partitions`, where every release can read it.
-fn is_plain_partition(fault: &FaultSpec) -> bool {
-    fault.shape().is_some() && fault.options.is_empty() && fault.timing == Timing::default()
-}
+const BOTH_WAYS: &str = "both-ways";
 
 impl From<&NodeFault> for FaultSpec {
     fn from(stored: &NodeFault) -> FaultSpec {
@@ -143,18 +176,23 @@ impl From<&NodeFault> for FaultSpec {
         let (when, until) = (options.take(WHEN), options.take(UNTIL));
         let fixed_roles = options.take(FIXED_ROLES).unwrap_or(false);
         let timing = Timing { from, lasts, rolling, when, until, fixed_roles };
-        FaultSpec { fault, target, options, drawn, timing }
+        let is_partition = matches!(target, FaultTarget::Links(_));
+        let both_ways = is_partition && options.take(BOTH_WAYS) == Some(true);
+        FaultSpec { fault, target, options, drawn, timing, both_ways }
     }
 }
 
 impl From<FaultSpec> for NodeFault {
     fn from(spec: FaultSpec) -> NodeFault {
-        let FaultSpec { fault, target, mut options, drawn, timing } = spec;
+        let FaultSpec { fault, target, mut options, drawn, timing, both_ways } = spec;
         let Timing { from, lasts, rolling, when, until, fixed_roles } = timing;
         when.iter().for_each(|trigger| options.put(WHEN, trigger));
         until.iter().for_each(|trigger| options.put(UNTIL, trigger));
         if fixed_roles {
             options.put(FIXED_ROLES, &true);
+        }
+        if both_ways {
+            options.put(BOTH_WAYS, &true);
         }
         let nodes = match target {
             FaultTarget::Nodes(nodes) => nodes,

@@ -1,12 +1,11 @@
-//! What was asked for on the command line, and the command that asks for it again.
+//! The released request, and the text form of a target with its source.
 
 use std::path::Path;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{Plan, TargetRef};
-use crate::sandbox::hosts::Hosts;
-use crate::spec::built_in;
+use super::model::is_default;
+use crate::spec::{RunRequest, TargetRef, TargetSource};
 
 /// What the user asked for on the command line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +19,7 @@ pub struct Request {
     /// `NAME=VALUE` of each `--set`; those of the workload are added in a plan.
     pub set: Vec<String>,
     /// `--control`: the workload's control is run. A plan has what that sets.
-    #[serde(default, skip_serializing_if = "crate::spec::site::is_false")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub control: bool,
     /// Without one, a random seed is taken and becomes part of the plan.
     pub seed: Option<u64>,
@@ -36,68 +35,93 @@ pub struct Request {
 }
 
 impl Request {
-    /// The command that asks for the same, with this seed.
+    /// The command line that makes this request with `seed`.
     pub fn command(&self, seed: u64) -> String {
-        let asked = Request { seed: Some(seed), ..self.clone() };
-        command(&asked.words())
+        RunRequest::from(self).command(seed)
     }
 
-    /// The words of that command behind the program's name.
+    /// The arguments of that command line.
     pub fn words(&self) -> Vec<String> {
-        let mut words = vec!["run".to_string(), self.workload.clone()];
-        if !self.target.is_empty() {
-            words.extend(TargetRef::parse(&self.target).words());
-        }
-        let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
-        self.set.iter().for_each(|setting| option("--set", setting));
-        self.fault.iter().for_each(|fault| option("--fault", fault));
-        self.time.iter().for_each(|time| option("--time", time));
-        self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
-        self.expect.iter().for_each(|expected| option("--expect", expected));
-        words
+        RunRequest::from(self).words()
     }
 }
 
-impl Plan {
-    /// Whether any fault names the clients as one end of a link.
-    pub(crate) fn names_clients(&self) -> bool {
-        let nodes = self.target.node_names();
-        self.workload.faults().any(|fault| fault.names_clients(&nodes))
+impl From<&Request> for RunRequest {
+    fn from(request: &Request) -> RunRequest {
+        let Request { workload, target, set, control, seed, time, expect, fault } = request.clone();
+        RunRequest { workload, target: target.into(), set, control, seed, time, expect, fault }
     }
+}
 
-    /// The hosts of its sandbox.
-    pub(crate) fn hosts(&self) -> Hosts {
-        let nodes: Vec<_> = self.target.nodes.iter().map(|it| (it.name.clone(), it.ip)).collect();
-        let hosts = Hosts::new(&nodes, self.names_clients());
-        if self.command().is_some() { hosts.with_command_host() } else { hosts }
+impl From<&RunRequest> for Request {
+    fn from(spec: &RunRequest) -> Request {
+        let RunRequest { workload, target, set, control, seed, time, expect, fault } = spec.clone();
+        Request { workload, target: target.to_string(), set, control, seed, time, expect, fault }
     }
+}
 
-    /// The command that runs it again, whatever the folder it is given in. Where files were named,
-    /// which may change, it names the folder of the run.
-    pub fn again(&self, folder: &Path) -> String {
-        let is_built_in = built_in::text(&self.request.workload).is_some();
-        let again = match is_built_in && self.target.folder.is_none() {
-            true => self.request.command(self.seed),
-            false => format!("splitbrain run {}", quoted(&folder.to_string_lossy())),
+/// Reads what a `TargetRef` displays, such as `etcd --attach 127.0.0.1:2379`. [`Request::target`], the
+/// `target` of a workload file and the value of `--target` all accept this form. The path of an existing
+/// file is never split.
+impl From<&str> for TargetRef {
+    fn from(text: &str) -> TargetRef {
+        let split = |source: fn(String) -> TargetSource| {
+            let flag = source(String::new()).flag()?.0;
+            let (base, value) = text.split_once(&format!(" {flag} "))?;
+            Some(TargetRef { base: base.into(), source: source(value.into()) })
         };
-        match self.command() {
-            Some(command) => format!("{again} {}", command.as_options()),
-            None => again,
-        }
+        let sources: [fn(String) -> TargetSource; 3] =
+            [TargetSource::Attach, TargetSource::Compose, TargetSource::Node];
+        let first = sources.into_iter().filter_map(split).min_by_key(|it| it.base.len());
+        first
+            .filter(|_| !Path::new(text).is_file())
+            .unwrap_or_else(|| TargetRef { base: text.into(), source: TargetSource::Recipe })
     }
 }
 
-/// `splitbrain` with these words behind it, as a shell takes it.
-pub fn command(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
-    format!("splitbrain {}", words.join(" "))
+impl From<String> for TargetRef {
+    fn from(text: String) -> TargetRef {
+        TargetRef::from(text.as_str())
+    }
 }
 
-/// A word as a shell reads it back.
-pub(crate) fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_=./:,+@%".contains(c);
-    match !word.is_empty() && word.chars().all(plain) {
-        true => word.to_string(),
-        false => format!("'{}'", word.replace('\'', "'\\''")),
+/// As text.
+impl Serialize for TargetRef {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for TargetRef {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<TargetRef, D::Error> {
+        String::deserialize(deserializer).map(TargetRef::from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reference_survives_printing_and_parsing() {
+        use TargetSource::{Attach, Compose, Node, Recipe};
+        for (base, source, arguments) in [
+            ("etcd", Recipe, "--target etcd"),
+            ("etcd", Attach("a:1,b:2".into()), "--target etcd --attach a:1,b:2"),
+            ("my db.yaml", Compose("kv".into()), "--target 'my db.yaml' --compose kv"),
+            ("m", Node("a --attach b".into()), "--target m --node 'a --attach b'"),
+        ] {
+            let target = TargetRef { base: base.into(), source };
+            assert_eq!(TargetRef::from(target.to_string()), target);
+            assert_eq!(target.arguments(), arguments);
+        }
+    }
+
+    #[test]
+    fn a_file_with_a_flag_in_its_name_is_a_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("a --compose b.yaml");
+        std::fs::write(&path, "").unwrap();
+        assert_eq!(TargetRef::from(path.to_str().unwrap()).source, TargetSource::Recipe);
     }
 }

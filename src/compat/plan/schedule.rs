@@ -1,4 +1,4 @@
-//! Re-exported by [`crate::plan`].
+//! The schedule of a phase, as the first release computed it.
 
 use std::fmt;
 use std::time::Duration;

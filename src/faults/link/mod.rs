@@ -20,6 +20,7 @@ use super::{
     Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
     NodeState, Ongoing, Options, RecoveredBy, Roles,
 };
+use crate::compat::fault_names::names_in_label;
 use asked::Asked;
 pub(crate) use impairer::{Heal, Impairer};
 pub use regions::Regions;
@@ -150,7 +151,7 @@ impl Injector for BadLinks {
         let is_implied = match self.default_nodes(options) {
             Choice::Nodes(named) => {
                 let named: BTreeSet<&str> = named.iter().map(|name| name.as_str()).collect();
-                nodes == ALL_NODES || named == nodes.split(' ').collect::<BTreeSet<&str>>()
+                nodes == ALL_NODES || named == names_in_label(nodes)
             }
             _ => nodes == ALL_NODES,
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use super::active::ActivePartitions;
-use super::options::{self, BOTH_WAYS, MODE, PORT};
+use super::options::{self, MODE, PORT};
 use super::partitioner::Findings;
 use super::ruleset::{Block, Mode, Ticket};
 use super::verify;
@@ -42,11 +42,9 @@ impl Injector for PartitionInjector {
     }
 
     fn label(&self, shape: &str, options: &Options) -> Option<String> {
-        let mut options = options.clone();
-        let back = if options.take(BOTH_WAYS) == Some(true) { " and back" } else { "" };
         Some(match options.is_empty() {
-            true => format!("{shape}{back}"),
-            false => format!("{shape}{back} ({options})"),
+            true => shape.to_string(),
+            false => format!("{shape} ({options})"),
         })
     }
 

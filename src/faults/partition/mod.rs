@@ -27,7 +27,7 @@ pub use apply::{ApplyError, restore_command};
 pub use components::{are_apart, components};
 pub use cut::{Cut, CutError, cut_links, union};
 pub use injector::PARTITION;
-pub(crate) use options::{BOTH_WAYS, REJECT_SUFFIX};
+pub(crate) use options::REJECT_SUFFIX;
 pub(crate) use partitioner::Partitioner;
 pub use sandbox::SandboxNemesis;
 pub use verify::Course;

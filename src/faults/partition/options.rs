@@ -13,8 +13,6 @@ use crate::sandbox::PROBE_PORT;
 
 pub(super) const MODE: &str = "mode";
 pub(super) const PORT: &str = "port";
-/// `between` is stored as a one-way shape with this option, because the shapes are a released enum.
-pub(crate) const BOTH_WAYS: &str = "both-ways";
 /// Marks a rejecting partition in the name of a record of `partitions.jsonl`.
 pub(crate) const REJECT_SUFFIX: &str = " (mode reject)";
 
@@ -75,14 +73,19 @@ impl FaultSpec {
     }
 }
 
+impl Cut {
+    /// The one-way cut from `from` to `to`, together with its opposite direction.
+    pub(crate) fn both_ways(mut self, from: &[Name], to: &[Name]) -> Cut {
+        let back: Vec<_> = self.links.iter().map(|it| link(&it.to, &it.from)).collect();
+        self.links.extend(back);
+        self.name = format!("between {} | {}", from.join(" "), to.join(" "));
+        self
+    }
+}
+
 impl Resolved {
     /// A partition whose shape has been resolved to `cut`.
-    pub(crate) fn partition(mut cut: Cut, mut options: Options, cluster: &[Name]) -> Resolved {
-        if options.take(BOTH_WAYS) == Some(true) {
-            let back: Vec<_> = cut.links.iter().map(|it| link(&it.to, &it.from)).collect();
-            cut.links.extend(back);
-            cut.name = cut.name.replacen("one-way", "between", 1).replacen(" -> ", " | ", 1);
-        }
+    pub(crate) fn partition(mut cut: Cut, options: Options, cluster: &[Name]) -> Resolved {
         let mut nodes: Vec<Name> =
             components(cluster, &cut.links).into_iter().skip(1).flatten().collect();
         if is_partial(&cut, &options, cluster) {
@@ -107,7 +110,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::faults::partition::cut_links;
+    use crate::faults::Roles;
     use crate::faults::partition::shape::Partition;
 
     fn options(value: Value) -> Options {
@@ -134,18 +137,13 @@ mod tests {
             ("n2", json!({}), "one-way n2 -> n1", "", true),
             ("n2", json!({ "mode": "reject" }), "one-way n2 -> n1 (mode reject)", "", true),
             ("n2", json!({ "port": 80 }), "partition one-way n2 -> n1", "n1 n2", false),
-            (
-                "clients",
-                json!({ "both-ways": true }),
-                "partition between clients | n1",
-                "n1",
-                false,
-            ),
+            ("clients", json!({}), "partition between clients | n1", "n1", false),
         ] {
             let shape = Partition::OneWay { from: vec![from.into()], to: vec!["n1".into()] };
-            let cut = cut_links(&shape, &[], &cluster, None).unwrap();
-            let spec = FaultSpec { options: options(written), ..FaultSpec::partition(shape) };
-            let resolved = Resolved::partition(cut, spec.options.clone(), &cluster);
+            let both_ways = from == "clients";
+            let spec =
+                FaultSpec { options: options(written), both_ways, ..FaultSpec::partition(shape) };
+            let resolved = spec.resolve(&cluster, &Roles::default(), 0).unwrap();
             assert_eq!((&*resolved.name, &*resolved.nodes.join(" ")), (name, nodes));
             assert_eq!(spec.is_cap_partition(&cluster), is_cap, "{name}");
             let cut = resolved.cut.unwrap();

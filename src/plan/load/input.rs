@@ -13,7 +13,7 @@ use crate::plan::target::maelstrom::use_program;
 use crate::plan::target::recipe::{self, Recipe};
 use crate::plan::target::{attached, login};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{RunRequest, SourceFlag, TargetRef};
+use crate::spec::{RunRequest, TargetRef, TargetSource};
 
 const COMMAND_LINE: &str = "command line";
 
@@ -22,8 +22,6 @@ pub struct Opened {
     found: Found,
     root: Node,
     pub kind: Kind,
-    /// As it was named, with its flag if it has one.
-    written: String,
 }
 
 /// What was read from a file, and the reader with its mistakes.
@@ -32,27 +30,54 @@ pub struct Read<T> {
     pub value: T,
 }
 
-/// Finds and parses what is named there as that kind; what it is may be the other one.
+impl<T> Read<T> {
+    /// Moves its mistakes to `mistakes`.
+    pub fn finish(self, mistakes: &mut Vec<Mistake>) -> T {
+        mistakes.extend(self.reader.into_mistakes());
+        self.value
+    }
+}
+
+/// Finds and parses the file that `name`, written at `bytes`, stands for. It may turn out to be of the
+/// other kind.
 pub fn open(
     reader: &Reader,
-    (written, bytes): (&str, &Range<usize>),
+    name: &str,
+    bytes: &Range<usize>,
     kind: Kind,
     registry: &Registry,
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Opened> {
-    let target = TargetRef::parse(written);
-    if kind == Kind::Target && target.attaches() && registry.knows(target) {
-        let (text, base, _) = target.line();
-        let source = Source::new(COMMAND_LINE, text);
-        let found = Found { name: target.base.into(), kind: Some(kind), folder: None, source };
-        let root = attached::driver_only(target.base, &base);
-        return Some(Opened { found, root, kind, written: written.into() });
-    }
-    let name = if kind == Kind::Target { target.base } else { written };
     let found = files::find(reader, bytes, name, kind, registry)?;
     let root = document::parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
     let kind = found.kind.or_else(|| Kind::of(&root, registry)).unwrap_or(kind);
-    Some(Opened { found, root, kind, written: written.into() })
+    Some(Opened { found, root, kind })
+}
+
+/// As [`open`]. An existing cluster needs no file if it names a driver.
+pub fn open_target(
+    reader: &Reader,
+    target: &TargetRef,
+    bytes: &Range<usize>,
+    registry: &Registry,
+    mistakes: &mut Vec<Mistake>,
+) -> Option<Opened> {
+    let kind = Kind::Target;
+    if !target.attaches() || !registry.knows(target) {
+        return open(reader, &target.base, bytes, kind, registry, mistakes);
+    }
+    let (text, base, _) = as_line(target);
+    let source = Source::new(COMMAND_LINE, text);
+    let found = Found { name: target.base.clone(), kind: Some(kind), folder: None, source };
+    Some(Opened { found, root: attached::driver_only(&target.base, &base), kind })
+}
+
+/// The arguments that select a target, with the positions of its name and of its source flag's value.
+fn as_line(target: &TargetRef) -> (String, Range<usize>, Range<usize>) {
+    let text = target.words().join(" ");
+    let base = "--target ".len();
+    let value = text.len() - target.source.flag().map_or(0, |(_, value)| value.len())..text.len();
+    (text, base..base + target.base.len(), value)
 }
 
 impl Opened {
@@ -88,14 +113,17 @@ pub fn open_recipe(
     registry: &Registry,
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Read<(String, Recipe)>> {
-    open(line, (&request.target, &arguments.target), Kind::Target, registry, mistakes)
+    open_target(line, &request.target, &arguments.target, registry, mistakes)
         .filter(|file| file.is(Kind::Target, line, &arguments.target))
-        .map(|file| read_recipe(file, registry))
+        .map(|file| read_recipe(file, &request.target, registry))
 }
 
-pub fn read_recipe(file: Opened, registry: &Registry) -> Read<(String, Recipe)> {
-    let (folder, written) = (file.found.folder.clone(), file.written.clone());
-    let target = TargetRef::parse(&written);
+pub fn read_recipe(
+    file: Opened,
+    target: &TargetRef,
+    registry: &Registry,
+) -> Read<(String, Recipe)> {
+    let folder = file.found.folder.clone();
     file.read(|reader, root, name| {
         let recipe = match target.attaches() {
             true => attached::read_without_nodes(reader, root, registry),
@@ -103,17 +131,17 @@ pub fn read_recipe(file: Opened, registry: &Registry) -> Read<(String, Recipe)> 
         };
         let mut recipe = Recipe { folder, ..recipe };
         login::settle(&mut recipe, &reader.source);
-        let (text, _, bytes) = target.line();
+        let (text, _, bytes) = as_line(target);
         let line = Reader::new(&Source::new(COMMAND_LINE, text));
         let flag = attached::Flag { line: &line, bytes, file: root, registry };
         let mut name = name.to_string();
-        match target.flag {
-            Some((SourceFlag::Attach, addresses)) => flag.attach(addresses, &mut recipe),
-            Some((SourceFlag::Compose, project)) => flag.compose(project, &mut recipe),
-            Some((SourceFlag::Node, program)) => {
+        match &target.source {
+            TargetSource::Attach(addresses) => flag.attach(addresses, &mut recipe),
+            TargetSource::Compose(project) => flag.compose(project, &mut recipe),
+            TargetSource::Node(program) => {
                 name = use_program(&line, &flag.bytes, program, &mut recipe).unwrap_or(name);
             }
-            None => {}
+            TargetSource::Recipe => {}
         }
         line.into_mistakes().into_iter().for_each(|mistake| reader.note(mistake));
         (name, recipe)

@@ -1,7 +1,9 @@
 //! `plan.yaml`: a plan as a file, to run the same again.
 
+use std::fmt::Display;
 use std::path::Path;
 
+use crate::compat::plan::{DecodeError, decode, encode, fault_path};
 use crate::document;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::document::source::{Place, Source};
@@ -10,9 +12,11 @@ use crate::plan::workload::draw;
 use crate::spec::{PhaseSpec, RunSpec};
 use crate::workload::sql::SQL;
 
+const UNEDITED: &str = "a `plan.yaml` written by this or an earlier version of splitbrain";
+
 /// The content of `plan.yaml`. [`parse`] reads back an equal plan.
 pub fn to_yaml(plan: &RunSpec) -> Result<String, serde_yaml::ser::Error> {
-    serde_yaml::to_string(plan)
+    encode(plan)
 }
 
 /// Reads a `plan.yaml`. Someone may have edited it, so the rules are checked again.
@@ -35,12 +39,22 @@ pub fn read(path: &Path) -> Result<RunSpec, Mistakes> {
 pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
     let source = Source::new(name, text);
     let tree = document::parse(&source).map_err(|mistake| Mistakes::from(*mistake))?;
-    let mut plan: RunSpec = serde_yaml::from_str(text).map_err(|error| {
-        let mut mistake = document::does_not_parse(&source, &error);
-        mistake.message = mistake.message.replacen("invalid YAML", "invalid plan", 1);
-        mistake.accepted =
-            "a `plan.yaml` written by this or an earlier version of splitbrain".into();
-        Mistakes::from(mistake)
+    let mistake = |steps: &[String], message: String, accepted: String| Mistake {
+        place: Place::new(&source, tree.find(steps)),
+        message,
+        accepted,
+    };
+    let invalid_config = |error: &dyn Display| {
+        let steps = ["target", "driver_config"].map(str::to_string);
+        Mistakes::from(mistake(&steps, format!("invalid plan: {error}"), UNEDITED.into()))
+    };
+    let mut plan = decode(text).map_err(|error| match error {
+        DecodeError::Yaml(error) => {
+            let mut mistake = document::does_not_parse(&source, &error, "plan");
+            mistake.accepted = UNEDITED.into();
+            Mistakes::from(mistake)
+        }
+        DecodeError::DriverConfig(error) => invalid_config(&error),
     })?;
     let target = &plan.target;
     let nodes = target.node_names();
@@ -59,25 +73,11 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         names: true,
         attached: target.is_attached(),
         remote: target.is_remote(),
-        has_command: plan.command().is_some(),
+        has_command: plan.command.is_some(),
     };
-    let mistake = |steps: &[String], message: String, accepted: String| Mistake {
-        place: Place::new(&source, tree.find(steps)),
-        message,
-        accepted,
-    };
-    let is_sql = *plan.workload.data_type == SQL;
-    let error = match target.try_extras() {
-        Ok(extras) => (is_sql != extras.sql.is_some_and(|script| script.is_complete()))
-            .then(|| "`type: sql` requires a transaction and an invariant".to_string()),
-        Err(error) => Some(error.to_string()),
-    };
-    if let Some(error) = error {
-        return Err(Mistakes::from(mistake(
-            &["target", "driver_config"].map(str::to_string),
-            format!("invalid plan: {error}"),
-            "a `plan.yaml` written by this or an earlier version of splitbrain".into(),
-        )));
+    let has_script = plan.workload.sql.as_ref().is_some_and(|script| script.is_complete());
+    if (*plan.workload.data_type == SQL) != has_script {
+        return Err(invalid_config(&"`type: sql` requires a transaction and an invariant"));
     }
     let mistakes: Vec<Mistake> = rules::problems(&plan.workload, Unclear::default(), &cluster)
         .into_iter()
@@ -118,12 +118,7 @@ fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
         Subject::Fault(phase, number)
         | Subject::Node(phase, number, _)
         | Subject::Option(phase, number, _) => {
-            let (list, number) = match &phases[*phase] {
-                PhaseSpec::Faults { partitions, .. } if *number >= partitions.len() => {
-                    ("nodes", number - partitions.len())
-                }
-                _ => ("partitions", *number),
-            };
+            let (list, number) = fault_path(&phases[*phase], *number);
             ["phases", &phase.to_string(), "faults", list, &number.to_string()]
                 .map(str::to_string)
                 .to_vec()

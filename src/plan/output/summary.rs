@@ -7,7 +7,7 @@ use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
 use crate::spec::{
-    Clients, NodeSpec, PhaseSpec, ReadyProbe, RunSpec, Server, Site, SshHost, TargetSpec,
+    Clients, NodeSpec, PhaseSpec, ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec,
     WorkloadSpec,
 };
 use crate::support::duration::format as time;
@@ -62,7 +62,7 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     page.gap();
     phases(&mut page, workload, rules);
     page.gap();
-    if let Some(command) = plan.command() {
+    if let Some(command) = &plan.command {
         line(&mut page, "command", &text::plain(&command.to_string()));
         line(&mut page, "time limit", &command.time_limit());
     }
@@ -185,8 +185,8 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
         Some(writes) => format!(", replaced after {writes} writes"),
         None => String::new(),
     };
-    match target.extras().sql {
-        Some(script) => sql(page, &script),
+    match &workload.sql {
+        Some(script) => sql(page, script),
         None if *workload.data_type == WATCH => {
             let prefixes = crate::support::text::count(workload.keys, "prefix", "prefixes");
             let watchers = Role::ALL.len();
@@ -194,7 +194,7 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
         }
         None => line(page, "keys", &format!("{} active{retire}", workload.keys)),
     }
-    let data = target.extras().data;
+    let data = workload.data;
     if let Some(size) = data.value_size {
         let size = crate::support::bytes::format(size);
         line(page, "values", &format!("padded to {size}, verified on every read"));
@@ -245,7 +245,7 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
             line(page, label, command);
         }
     }
-    for (operation, commands) in target.extras().admin {
+    for (operation, commands) in &target.admin {
         if let Some((node, command)) = commands.first_key_value() {
             line(page, "admin", &format!("{operation}, as run on {node}: {command}"));
         }
@@ -278,7 +278,7 @@ fn ssh_host(host: &SshHost) -> String {
     format!("{user}{}{port}{jump}", host.host)
 }
 
-fn server_lines(page: &mut Page, server: &Server) {
+fn server_lines(page: &mut Page, server: &ServerSpec) {
     for process in &server.beside {
         line(page, "  beside", &format!("{}: {}", process.name, process.start));
     }

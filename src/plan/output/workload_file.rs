@@ -1,12 +1,13 @@
-//! A workload as a file: what [`load`](super::load) reads back.
+//! Writes a workload as a file that the planner reads back.
 
 use splitbrain_checkers::history::Name;
 
-use crate::faults::partition::BOTH_WAYS;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
 use crate::plan::dealt;
 use crate::plan::workload::AUTO;
+use crate::plan::workload::sql;
 use crate::plan::workload::timing::EVENTS;
+use crate::spec::TargetRef;
 use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::duration::format as time;
 use crate::workload::sql::SQL;
@@ -14,7 +15,7 @@ use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The phases with the nodes that the seed drew by their names, so that they stay the same when others
 /// are left out. What waits for who leads goes on to wait.
-pub fn as_drawn(phases: &[PhaseSpec], nodes: &[Name]) -> Vec<PhaseSpec> {
+pub fn name_drawn_nodes(phases: &[PhaseSpec], nodes: &[Name]) -> Vec<PhaseSpec> {
     let mut phases = phases.to_vec();
     for phase in &mut phases {
         phase.change_faults(|fault| {
@@ -43,11 +44,16 @@ fn drawn_shape(shape: &Partition, drawn: &[Name], nodes: &[Name]) -> Partition {
     }
 }
 
-/// The text of a workload file that does the same to this target with these settings (`NAME=VALUE`); what
-/// is expected of it is left out. Each line of `about` is a comment at its top.
-pub fn written(workload: &WorkloadSpec, target: &str, set: &[String], about: &str) -> String {
+/// The text of a workload file that runs this workload on `target` with the settings `set`
+/// (`NAME=VALUE`). Each line of `about` becomes a comment at the top.
+pub fn workload_yaml(
+    workload: &WorkloadSpec,
+    target: &TargetRef,
+    set: &[String],
+    about: &str,
+) -> String {
     let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
-    text += &format!("\ntarget: {}\n", in_yaml(target));
+    text += &format!("\ntarget: {}\n", in_yaml(&target.to_string()));
     if !set.is_empty() {
         let set = set.iter().filter_map(|setting| setting.split_once('='));
         let set = set.map(|(name, value)| format!("{}: {}", in_yaml(name.trim()), in_yaml(value)));
@@ -94,7 +100,22 @@ pub fn written(workload: &WorkloadSpec, target: &str, set: &[String], about: &st
         check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
         _ => check.as_str().to_string(),
     });
-    text + &format!("\ncheck: [{}]\n", joined(checks))
+    text + &format!("\ncheck: [{}]\n", joined(checks)) + &optional_fields(workload)
+}
+
+fn optional_fields(workload: &WorkloadSpec) -> String {
+    let mut text = String::new();
+    if !workload.expect.is_empty() {
+        let expected = workload.expect.iter().map(|it| in_yaml(&it.to_string()));
+        text += &format!("expect: [{}]\n", joined(expected));
+    }
+    for (name, value) in workload.data.fields() {
+        text += &format!("{name}: {value}\n");
+    }
+    if workload.await_recovery {
+        text += "await-recovery: true\n";
+    }
+    text + &workload.sql.as_ref().map(sql::written).unwrap_or_default()
 }
 
 fn written_phase(phase: &PhaseSpec) -> String {
@@ -136,13 +157,10 @@ fn written_cut(cut: &Partition) -> String {
 
 fn written_fault(fault: &FaultSpec) -> String {
     // JSON values are valid YAML.
-    let options = fault.options.iter().filter(|(name, _)| *name != BOTH_WAYS);
-    let options = options.map(|(name, value)| format!("{name}: {value}"));
+    let options = fault.options.iter().map(|(name, value)| format!("{name}: {value}"));
     let options: Vec<String> = options.collect();
     let (value, beside) = match &fault.target {
-        FaultTarget::Links(Partition::OneWay { from, to })
-            if fault.options.value(BOTH_WAYS).is_some() =>
-        {
+        FaultTarget::Links(Partition::OneWay { from, to }) if fault.both_ways => {
             (format!("{{ between: [{}, {}] }}", list(from), list(to)), options)
         }
         FaultTarget::Links(shape) => (written_cut(shape), options),
@@ -268,7 +286,10 @@ mod tests {
   - settle: 10s",
         );
         assert_eq!(workload.phases.len(), 13);
-        assert_eq!(read_back(&written(&workload, "etcd", &[], "two\nlines")), workload);
+        assert_eq!(
+            read_back(&workload_yaml(&workload, &"etcd".into(), &[], "two\nlines")),
+            workload
+        );
     }
 
     #[test]
@@ -281,7 +302,7 @@ mod tests {
         ));
         let set = ["pre-vote=true", "find-by=name", "n=5"].map(String::from);
         let path = "/a b/\u{85}\u{1f98a}\\\"$.yaml";
-        let text = written(&workload, path, &set, "about");
+        let text = workload_yaml(&workload, &path.into(), &set, "about");
         assert_eq!(read_back(&text), workload);
         let tree: serde_json::Value = serde_yaml::from_str(&text).unwrap();
         assert_eq!(tree["target"], path);
@@ -302,7 +323,7 @@ mod tests {
         )
         .phases;
         draw::draw(&mut phases, &nodes, 7);
-        let drawn = as_drawn(&phases, &nodes);
+        let drawn = name_drawn_nodes(&phases, &nodes);
         let first = &phases[0].faults()[0].drawn[0];
         assert_eq!(drawn[0].shapes(), [Partition::IsolateNode(first.clone())]);
         for (phase, sides) in [(1, 2), (4, 2), (5, 3)] {

@@ -24,7 +24,7 @@ pub fn declared_in(target: &TargetSpec) -> BTreeMap<String, Declared> {
         let takes_successor = commands.values().any(|command| takes_successor(command));
         (name, Declared { node: None, takes_successor })
     };
-    target.extras().admin.into_iter().map(declared).collect()
+    target.admin.clone().into_iter().map(declared).collect()
 }
 
 /// The operation of a fault, if it is an `admin` fault.

@@ -17,6 +17,7 @@ use splitbrain_checkers::history::{Function, Name};
 
 pub use faults::instead_of_fault;
 
+use crate::spec::NativeTypes;
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::names::instead_of;
 use crate::workload::sql::SQL;
@@ -100,7 +101,7 @@ pub struct Cluster {
     pub nodes: Option<Vec<Name>>,
     pub operations: Option<Vec<Function>>,
     /// The data types that it has by its own means, beside registers.
-    pub types: Vec<String>,
+    pub types: NativeTypes,
     pub failover_allowance: Option<Duration>,
     /// The recipe says that no node leads.
     pub no_primary: bool,
@@ -212,7 +213,7 @@ fn operations(
     if !data_type.is_of_registers() {
         let (who, kind) = (&cluster.description, data_type.name);
         match data_type.on_cas {
-            _ if data_type.is_native(&cluster.types) => restrictions(workload, cluster, problems),
+            _ if cluster.types.has(data_type) => restrictions(workload, cluster, problems),
             None if *data_type == WATCH => {
                 let message = format!("{who} does not support `type: watch`");
                 let accepted = "a target with watches: etcd, reference, or an external driver with \
@@ -246,7 +247,7 @@ fn operations(
         return;
     }
     if able.is_empty() {
-        let types = cluster.types.iter().map(|name| format!("`type: {name}`, or "));
+        let types = cluster.types.0.iter().map(|it| format!("`type: {}`, or ", it.name));
         let message = format!("{} does not support registers", cluster.description);
         problems.add(
             Subject::Type,
@@ -276,11 +277,11 @@ fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Probl
     let (target, data_type) = (&cluster.description, workload.data_type);
     let remove = Function::from_name("remove");
     let removes = workload.operations.get(&remove).is_some_and(|weight| *weight > 0);
-    if removes && data_type.is_grow_only(&cluster.types) {
+    if removes && cluster.types.is_grow_only(data_type) {
         let message = format!("{target} has grow-only sets, which do not support `remove`");
         problems.add(Subject::Operation(remove), message, "use only `add` and `read`");
     }
-    if data_type.is_keyless(&cluster.types) {
+    if cluster.types.is_keyless(data_type) {
         let name = data_type.name;
         let message = format!("{target} stores a single {name}: its requests have no `{{key}}`");
         if workload.keys > 1 {

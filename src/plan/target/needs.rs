@@ -3,8 +3,7 @@
 use crate::document::{Entry, Kind, Node};
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::pypi::PypiPackage;
-use crate::spec::{CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin};
+use crate::spec::{CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin, PypiPackage};
 
 const SOURCES: [&str; 7] = ["debian", "go", "maven", "npm", "conda", "pypi", "install"];
 pub const NEED: Schema = Schema {
@@ -138,8 +137,8 @@ fn need(reader: &Reader, item: &Node) -> Option<Need> {
         "maven" => Origin::Maven(maven(reader, source)?),
         "npm" => Origin::Npm(npm(reader, source)?),
         "conda" => Origin::Conda(conda(reader, source)?),
-        "pypi" => pypi(reader, source)?.into(),
-        _ => Origin::instruction(&text(reader, &fields, "install")?),
+        "pypi" => Origin::Pypi(pypi(reader, source)?),
+        _ => Origin::Install(text(reader, &fields, "install")?),
     };
     Some(Need { program: program?, or, only_for_members, from })
 }

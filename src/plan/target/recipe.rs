@@ -89,7 +89,7 @@ pub struct Recipe {
     /// The file; `None` if it is built in.
     pub file: Option<PathBuf>,
     /// The data types that the driver has by its own means, beside registers.
-    pub types: Vec<String>,
+    pub types: crate::spec::NativeTypes,
     /// The driver's own section.
     pub section: Option<Entry>,
     pub base: Layer,

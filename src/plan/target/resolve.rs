@@ -12,7 +12,7 @@ use super::attached::Attached;
 use super::layer::{Layer, Members, Probe, START};
 use super::recipe::{Condition, Recipe};
 use super::template::{SECOND_IP, TARGET_DIR, Template};
-use crate::compat::plan::extras::Extras;
+use crate::drivers::password;
 use crate::faults::Membership;
 use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
@@ -20,8 +20,9 @@ use crate::plan::rules::Cluster;
 use crate::plan::yaml::fields::Reader;
 use crate::sandbox::{HostPath, second_ip_of};
 use crate::spec::admin::Commands;
-use crate::spec::drivers::password;
-use crate::spec::{Clients, Need, NodeSpec, Process, Ready, ReadyProbe, Server, Site, TargetSpec};
+use crate::spec::{
+    Clients, Need, NodeSpec, Process, Ready, ReadyProbe, ServerSpec, Site, TargetSpec,
+};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
 
@@ -222,9 +223,7 @@ impl Recipe {
             Some(attached) => self.resolve_attached(name, settings, &layer, attached),
             None => self.resolve_sandboxed(name, settings, &layer),
         }?;
-        if self.driver == "external" && layer.primary == Some(false) {
-            target.set_extras(&Extras { no_primary: true, ..Extras::default() });
-        }
+        target.no_primary = self.driver == "external" && layer.primary == Some(false);
         Some(target)
     }
 
@@ -242,7 +241,7 @@ impl Recipe {
         let nodes = (1..=count)
             .map(|index| {
                 let values = node_values(index, &cluster_values);
-                let server = Server {
+                let server = ServerSpec {
                     members: layer
                         .members
                         .as_ref()
@@ -272,6 +271,8 @@ impl Recipe {
             folder: self.folder.clone(),
             driver: self.driver.clone(),
             driver_config: self.driver_config(),
+            no_primary: false,
+            admin: Commands::new(),
             nodes,
             second_ip,
             clients: Clients::Beside,
@@ -358,6 +359,8 @@ impl Recipe {
             folder: self.folder.clone(),
             driver: self.driver.clone(),
             driver_config: self.driver_config(),
+            no_primary: false,
+            admin: Commands::new(),
             nodes: attached.nodes.clone(),
             second_ip: false,
             clients: attached.clients,

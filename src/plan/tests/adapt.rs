@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::Function;
 
-use super::super::{Able, Mistakes, Registry, load, stored};
+use super::super::{Able, Mistakes, Registry, load_spec, plan_file};
 use super::{TARGET, WORKLOAD, built_in, load_texts, registry, with};
 use crate::faults::{Choice, FaultTarget};
 use crate::spec::{Check, Partition, RunRequest, RunSpec};
@@ -24,7 +24,7 @@ fn plan(workload: &str, target: &str, faults: &[&str]) -> Result<RunSpec, Mistak
         fault: faults.iter().map(ToString::to_string).collect(),
         ..RunRequest::default()
     };
-    load(&request, &registry(&[("store", target)]))
+    load_spec(&request, &registry(&[("store", target)]))
 }
 
 #[track_caller]
@@ -55,7 +55,7 @@ fn register_workloads_run_without_cas_and_without_a_leader() {
         let line = plan.adaptation().unwrap_or_default();
         let says = (line.contains("`write` instead of `cas`"), line.contains("a random node"));
         assert_eq!(says, (uses_cas, uses_leader), "{name}: {line}");
-        let replayed = stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()).unwrap();
+        let replayed = plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).unwrap()).unwrap();
         assert_eq!(replayed.adaptation(), plan.adaptation(), "{name}");
         assert_eq!(good(name, TARGET, &[]).adaptation(), None, "{name}");
     }
@@ -110,7 +110,7 @@ fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<Run
         fault: faults.iter().map(ToString::to_string).collect(),
         ..RunRequest::default()
     };
-    load(&request, registry)
+    load_spec(&request, registry)
 }
 
 #[test]

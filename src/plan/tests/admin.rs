@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::faults::Choice;
-use crate::plan::stored;
+use crate::plan::plan_file;
 
 const SECTION: &str = "\
 admin:
@@ -38,14 +38,14 @@ fn the_node_is_the_workloads_or_the_recipes_or_the_leader() {
 #[test]
 fn a_plan_stores_only_the_operations_that_it_uses() {
     let plan = load_with("{ operation: transfer-leader, to: n3 }", SECTION).unwrap();
-    let commands = plan.target.extras().admin;
+    let commands = &plan.target.admin;
     assert_eq!(commands.keys().collect::<Vec<_>>(), ["transfer-leader"]);
     assert_eq!(commands["transfer-leader"]["n2"], "store --at 10.77.0.2 move {to}");
-    let yaml = stored::to_yaml(&plan).unwrap();
-    assert_eq!(stored::parse("plan.yaml", &yaml).unwrap(), plan);
+    let yaml = plan_file::to_yaml(&plan).unwrap();
+    assert_eq!(plan_file::parse("plan.yaml", &yaml).unwrap(), plan);
 
     let unused = good(WORKLOAD, &format!("{TARGET}{SECTION}"), &[], None);
-    assert_eq!(unused.target.driver_config, plan.target.driver_section());
+    assert!(unused.target.admin.is_empty());
 }
 
 #[test]

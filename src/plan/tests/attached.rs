@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 use splitbrain_checkers::verdict::Kind as Verdict;
 
-use super::super::{Mistakes, enough, load_matrix, load_needs, load_target};
+use super::super::{Mistakes, load_matrix, load_recipe_needs, load_target_spec, partition_length};
 use super::{TARGET, WORKLOAD, good as plan, load_texts, registry, with};
 use crate::faults::KINDS;
 use crate::spec::{Clients, Site, SshHost, TargetSpec};
@@ -25,7 +25,7 @@ fn load(text: &str) -> Result<TargetSpec, Mistakes> {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("mine.yaml");
     std::fs::write(&path, text).unwrap();
-    load_target(path.to_str().unwrap(), &[], &registry(&[("store", TARGET)]))
+    load_target_spec(&path.to_str().unwrap().into(), &[], &registry(&[("store", TARGET)]))
 }
 
 fn good(text: &str) -> TargetSpec {
@@ -86,7 +86,10 @@ fn without_a_rate_a_cluster_that_runs_already_is_treated_gently() {
     assert!((all - 100.0).abs() < 1e-6, "{all}");
     let cut = &gentle.phases[1];
     assert!(cut.length() > Duration::from_secs(4));
-    assert!(!enough::is_too_short(cut, enough::needed(&gentle, Duration::from_secs(2))));
+    assert!(!partition_length::is_too_short(
+        cut,
+        partition_length::needed(&gentle, Duration::from_secs(2))
+    ));
     assert_eq!(plan(WORKLOAD, &target, &[], None).workload.rate, Some(50.0));
     assert_eq!(plan(&with(WORKLOAD, "rate: 50/s\n", ""), TARGET, &[], None).workload.rate, None);
 }
@@ -99,11 +102,11 @@ fn a_target_that_runs_already_lends_its_requests_to_another_cluster() {
     let path = folder.path().join("mine.yaml");
     let mine = "driver: theirs\naccess: local\nnodes: { n1: 127.0.0.1:7009 }\n";
     std::fs::write(&path, mine).unwrap();
-    let target = load_target(path.to_str().unwrap(), &[], &registry(&targets));
+    let target = load_target_spec(&path.to_str().unwrap().into(), &[], &registry(&targets));
     let target = target.unwrap_or_else(|mistakes| panic!("{mistakes}"));
     assert_eq!((&*target.driver, target.nodes[0].port), ("http", Some(7009)));
     assert_eq!(target.driver_config["read"]["method"], "GET");
-    let refused = load_needs("theirs", &registry(&targets)).unwrap_err().to_string();
+    let refused = load_recipe_needs(&"theirs".into(), &registry(&targets)).unwrap_err().to_string();
     assert!(refused.contains("cannot install `theirs`"), "{refused}");
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::plan::{load_with_command, stored};
+use crate::plan::{load_with_command, plan_file};
 use crate::spec::command::UserCommand;
 
 const FAULTS_ONLY: &str = "\
@@ -58,11 +58,11 @@ fn every_argument_survives_the_stored_plan() {
         "*a", "!a", &long,
     ];
     let plan = plan(FAULTS_ONLY, &words).unwrap();
-    let read = stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()).unwrap();
-    assert_eq!(read.command(), plan.command());
+    let read = plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).unwrap()).unwrap();
+    assert_eq!(read.command, plan.command);
     let again = plan.again("DIR".as_ref());
     assert!(again.starts_with("splitbrain run DIR --command-timeout 5s -- true '' ' '"), "{again}");
-    let script = format!("printf '%s\\0' {}", plan.command().unwrap());
+    let script = format!("printf '%s\\0' {}", plan.command.clone().unwrap());
     let echoed = std::process::Command::new("bash").args(["-c", &script]).output().unwrap().stdout;
     assert_eq!(String::from_utf8(echoed).unwrap(), words.join("\0") + "\0");
 }

@@ -1,7 +1,7 @@
 //! `value-size` and `preload`.
 
 use super::*;
-use crate::plan::stored;
+use crate::plan::plan_file;
 use crate::spec::data::{Data, Preload};
 
 #[test]
@@ -16,13 +16,16 @@ fn sizes_and_counts_are_read_stored_and_written_back() {
         ("preload: { keys: 7, value-size: 1MB }", None, preload(7, Some(1_000_000))),
     ] {
         let plan = good(&format!("{WORKLOAD}{fields}\n"), TARGET, &[], None);
-        let data = plan.target.extras().data;
+        let data = plan.workload.data;
         assert_eq!(data, Data { value_size, preload }, "{fields}");
-        assert_eq!(stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()).unwrap(), plan);
+        assert_eq!(
+            plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).unwrap()).unwrap(),
+            plan
+        );
         let written: Vec<String> =
             data.fields().iter().map(|(name, value)| format!("{name}: {value}\n")).collect();
         let again = good(&format!("{WORKLOAD}{}", written.concat()), TARGET, &[], None);
-        assert_eq!(again.target.extras().data, data);
+        assert_eq!(again.workload.data, data);
     }
 }
 

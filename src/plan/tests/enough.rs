@@ -6,8 +6,8 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::enough::{needed, shortest, warning};
-use super::super::stored;
+use super::super::partition_length::{needed, shortest, warning};
+use super::super::plan_file;
 use super::{TARGET, WORKLOAD, good, with};
 use crate::spec::{Check, PhaseSpec};
 
@@ -125,7 +125,7 @@ fn a_partition_that_cannot_be_judged_runs_as_written_with_a_warning() {
         assert_eq!(phase.longest(), phase.length(), "{instead}");
         let told = warning(&plan).expect(instead);
         assert!(told.starts_with("`available` will be unknown") && told.contains(why), "{told}");
-        let stored = stored::parse("plan.yaml", &stored::to_yaml(&plan).expect("YAML"));
+        let stored = plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).expect("YAML"));
         assert_eq!(warning(&stored.expect("a plan")), Some(told));
     }
     assert_eq!(warning(&good(WORKLOAD, TARGET, &[], None)), None);

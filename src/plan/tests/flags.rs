@@ -1,6 +1,6 @@
 //! `--attach` gives the same target as a file.
 
-use super::super::load_target;
+use super::super::load_target_spec;
 use super::{TARGET, registry};
 use crate::spec::{RunRequest, TargetSpec};
 
@@ -8,7 +8,8 @@ const ATTACH: &str = "--attach 127.0.0.1:7001,localhost:7002";
 const NODES: &str = "access: local\nnodes: { n1: '127.0.0.1:7001', n2: '127.0.0.1:7002' }\n";
 
 fn load(target: &str) -> Result<TargetSpec, String> {
-    load_target(target, &[], &registry(&[("store", TARGET)])).map_err(|errors| errors.to_string())
+    load_target_spec(&target.into(), &[], &registry(&[("store", TARGET)]))
+        .map_err(|errors| errors.to_string())
 }
 
 /// The target of a file with these flags, without what depends on the file's path.
@@ -49,7 +50,7 @@ fn every_invalid_address_is_reported() {
 
 #[test]
 fn the_command_that_repeats_a_run_has_the_flag() {
-    let target = format!("store {ATTACH}");
+    let target = format!("store {ATTACH}").into();
     let request = RunRequest { workload: "register".into(), target, ..RunRequest::default() };
     assert_eq!(
         request.command(7),

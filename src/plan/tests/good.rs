@@ -8,8 +8,8 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Function;
 
-use super::super::printed::printed;
-use super::super::{WORKLOADS, load, stored};
+use super::super::summary::printed;
+use super::super::{WORKLOADS, load_spec, plan_file};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, server, with};
 use crate::faults::{Choice, FaultTarget, KINDS, Membership};
 use crate::spec::{Check, Partition, PhaseSpec, RunRequest, RunSpec, Site, WorkloadSpec};
@@ -29,13 +29,10 @@ fn the_workload_is_what_was_written() {
     assert_eq!((workload.rate, workload.timeout), (Some(50.0), seconds(1)));
     let expected = [
         PhaseSpec::Healthy { length: seconds(3) },
-        PhaseSpec::Faults {
-            partitions: vec![Partition::IsolateOne],
-            drawn: Vec::new(),
-            nodes: Vec::new(),
-            length: seconds(8),
-            most: seconds(8),
-        },
+        PhaseSpec::of_faults(
+            [crate::faults::FaultSpec::partition(Partition::IsolateOne)],
+            seconds(8),
+        ),
         PhaseSpec::Settle { limit: seconds(10) },
     ];
     assert_eq!(workload.as_written().phases, expected);
@@ -123,7 +120,7 @@ fn faults_of_the_command_line_take_the_place_of_others() {
             fault: faults.iter().map(ToString::to_string).collect(),
             ..RunRequest::default()
         };
-        load(&request, &registry(&[("store", TARGET)]))
+        load_spec(&request, &registry(&[("store", TARGET)]))
     };
     let plan = load("register", &["kill: primary", "partition: { isolate: n1 }"]).unwrap();
     let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
@@ -174,7 +171,7 @@ fn every_form_of_a_partition() {
     ] {
         let plan = good(&with(WORKLOAD, "{ isolate: one }", written), &target, &[], None);
         assert_eq!(plan.workload.phases[1].shapes(), [expected], "{written}");
-        let again = stored::parse("plan.yaml", &stored::to_yaml(&plan).expect("YAML"));
+        let again = plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).expect("YAML"));
         assert_eq!(again, Ok(plan), "{written}");
     }
 }
@@ -216,11 +213,11 @@ fn every_built_in_workload_loads() {
         };
         let request = RunRequest {
             workload: name.to_string(),
-            target: "store".to_string(),
+            target: "store".into(),
             seed: Some(1),
             ..RunRequest::default()
         };
-        let plan = load(&request, &registry(&[("store", &target)]));
+        let plan = load_spec(&request, &registry(&[("store", &target)]));
         assert_eq!(plan.unwrap_or_else(|mistakes| panic!("{mistakes}")).workload.name, name);
     }
 }
@@ -233,7 +230,7 @@ fn where_no_node_leads_a_scenario_cuts_off_any_of_them() {
         target: "store".into(),
         ..RunRequest::default()
     };
-    let plan = load(&request, &registry(&[("store", &nobody)])).unwrap();
+    let plan = load_spec(&request, &registry(&[("store", &nobody)])).unwrap();
     assert_eq!(plan.workload.phases[1].shapes(), [Partition::IsolateOne]);
 }
 
@@ -263,7 +260,7 @@ fn without_a_seed_one_is_taken() {
     let request =
         RunRequest { workload: "register".into(), target: "store".into(), ..RunRequest::default() };
     let targets = [("store", TARGET)];
-    let seed = || load(&request, &registry(&targets)).map(|plan| plan.seed);
+    let seed = || load_spec(&request, &registry(&targets)).map(|plan| plan.seed);
     // Three equal ones by chance: once in 2^64 runs.
     assert!(seed() != seed() || seed() != seed(), "the same seed twice");
 }
@@ -313,15 +310,16 @@ fn a_plan_that_is_written_is_read_back_equal() {
     let conf = "one 10.77.0.1\n\n  two: {x}\n\ttab\n";
     assert_eq!(server(&plan.target.nodes[0]).files["conf/a.conf"], conf);
     assert_eq!(server(&plan.target.nodes[0]).files["b.json"], "{\"a\": \"{self}\"}");
-    let yaml = stored::to_yaml(&plan).expect("a plan is YAML");
+    let yaml = plan_file::to_yaml(&plan).expect("a plan is YAML");
     assert!(yaml.contains("timeout: 1s\n") && yaml.contains("limit: 10s\n"), "{yaml}");
-    let again = stored::parse("plan.yaml", &yaml).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let again =
+        plan_file::parse("plan.yaml", &yaml).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     assert_eq!(again, plan);
 }
 
 #[test]
 fn a_plan_that_was_edited_is_checked_again() {
-    let yaml = stored::to_yaml(&difficult()).expect("a plan is YAML");
+    let yaml = plan_file::to_yaml(&difficult()).expect("a plan is YAML");
     for (part, replacement, message) in [
         ("  keys: 10\n", "  keys: 0\n", "`keys` must not be zero"),
         ("  keys: 10\n", "  keyz: 10\n", "invalid plan: unknown field"),
@@ -332,7 +330,7 @@ fn a_plan_that_was_edited_is_checked_again() {
     ] {
         let edited = with(&yaml, part, replacement);
         let line = edited[..edited.find(replacement).expect("replaced")].matches('\n').count() + 1;
-        let mistakes = stored::parse("plan.yaml", &edited).expect_err(message);
+        let mistakes = plan_file::parse("plan.yaml", &edited).expect_err(message);
         let mistake = mistakes.iter().next().expect("one mistake");
         assert!(mistake.message.contains(message), "{mistakes}");
         assert!(mistake.place.line() == line, "{line}: {mistakes}");
@@ -407,8 +405,8 @@ fn any_text_survives_being_written_and_read() {
         server.files = BTreeMap::from([(text.clone(), text.clone())]);
         server.ready.as_mut().unwrap().contains = text.clone();
         plan.target.driver_config = serde_json::json!({ "text": text, "list": [text] });
-        let yaml = stored::to_yaml(&plan).expect("a plan is YAML");
-        let again = stored::parse("plan.yaml", &yaml);
+        let yaml = plan_file::to_yaml(&plan).expect("a plan is YAML");
+        let again = plan_file::parse("plan.yaml", &yaml);
         assert_eq!(again.as_ref(), Ok(&plan), "{text:?}\n{yaml}");
     }
 }
@@ -417,7 +415,7 @@ fn any_text_survives_being_written_and_read() {
 fn the_command_to_ask_again_is_one_that_a_shell_reads_back() {
     let request = RunRequest {
         workload: "my workloads/it's.yaml".to_string(),
-        target: "etcd".to_string(),
+        target: "etcd".into(),
         set: vec!["read=serializable".to_string()],
         control: false,
         seed: None,

@@ -24,8 +24,8 @@ use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::Function;
 
-use super::{Able, Mistakes, Registry, SectionMistake, WORKLOADS, load};
-use crate::spec::{NodeSpec, RunRequest, RunSpec, Server, Site};
+use super::{Able, Mistakes, Registry, SectionMistake, WORKLOADS, load_spec};
+use crate::spec::{NodeSpec, RunRequest, RunSpec, ServerSpec, Site};
 
 /// A workload that fits [`TARGET`]; every test changes a part of it.
 const WORKLOAD: &str = "\
@@ -116,13 +116,13 @@ fn load_texts(
     };
     let request = RunRequest {
         workload: write("w.yaml", workload),
-        target: write("t.yaml", target),
+        target: write("t.yaml", target).into(),
         set: set.iter().map(|set| set.to_string()).collect(),
         seed: Some(7),
         time: time.map(str::to_string),
         ..RunRequest::default()
     };
-    load(&request, &registry(&[]))
+    load_spec(&request, &registry(&[]))
 }
 
 /// Replaces one part of a text, which has to be there.
@@ -143,7 +143,7 @@ fn built_in(name: &str) -> &'static str {
 }
 
 /// What starts a node of the sandbox.
-fn server(node: &NodeSpec) -> &Server {
+fn server(node: &NodeSpec) -> &ServerSpec {
     match &node.site {
         Site::Sandbox(server) => server,
         other => panic!("{other:?}"),

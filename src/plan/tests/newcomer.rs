@@ -1,6 +1,6 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
-use super::super::{Mistakes, load};
+use super::super::{Mistakes, load_spec};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
 use crate::spec::RunRequest;
 
@@ -78,7 +78,7 @@ fn what_stands_in_the_place_of_the_other_gets_one_sentence() {
     assert!(message.contains("w.yaml` is a target, not a workload"), "{message}");
     let request =
         RunRequest { workload: "store".into(), target: "register".into(), ..RunRequest::default() };
-    let (message, accepted) = only(load(&request, &registry(&[("store", TARGET)])));
+    let (message, accepted) = only(load_spec(&request, &registry(&[("store", TARGET)])));
     assert!(message.ends_with("`register` is a workload and `store` is a target"), "{message}");
     assert_eq!(accepted, "use `register --target store`");
 }
@@ -92,11 +92,11 @@ fn an_unsupported_built_in_workload_leads_to_a_supported_one() {
         ..RunRequest::default()
     };
     let targets = [("store", TARGET)];
-    let (message, accepted) = only(load(&request, &registry(&targets)));
+    let (message, accepted) = only(load_spec(&request, &registry(&targets)));
     assert!(message.starts_with("cannot run `register`: "), "{message}");
     assert_eq!(message.matches("`isolate`").count(), 1, "{message}");
     assert_eq!(accepted, "use the workload `single`, which this target supports");
-    load(&RunRequest { workload: "single".into(), ..request }, &registry(&targets))
+    load_spec(&RunRequest { workload: "single".into(), ..request }, &registry(&targets))
         .expect("it fits");
 }
 

@@ -1,9 +1,9 @@
 //! `process`, `wipe`, `set`, the placeholders of `run`, and overlaps that have no meaning.
 
 use super::{TARGET, good, load_texts, registry, with};
-use crate::faults::run::Commands;
-use crate::plan::{load_needs, stored, written};
-use crate::spec::{Configuration, RunSpec};
+use crate::faults::recipe::Rendered;
+use crate::plan::{load_recipe_needs, plan_file, workload_yaml};
+use crate::spec::RunSpec;
 
 const SETTINGS: &str = "settings:
   version: [\"2.9\", \"2.10\"]
@@ -28,8 +28,9 @@ fn workload(phases: &[&str]) -> String {
 /// Also checks that `plan.yaml` and a workload file written from the plan give the same faults.
 fn plan(phases: &[&str]) -> RunSpec {
     let plan = good(&workload(phases), &target(), &[], None);
-    assert_eq!(stored::parse("plan", &stored::to_yaml(&plan).unwrap()).unwrap(), plan);
-    let again = good(&written(&plan.workload, "t.yaml", &[], ""), &target(), &[], None);
+    assert_eq!(plan_file::parse("plan", &plan_file::to_yaml(&plan).unwrap()).unwrap(), plan);
+    let again =
+        good(&workload_yaml(&plan.workload, &"t.yaml".into(), &[], ""), &target(), &[], None);
     assert_eq!(again.workload.phases, plan.workload.phases);
     plan
 }
@@ -44,21 +45,26 @@ fn settings_accumulate_on_each_node() {
     let faults: Vec<_> = plan.workload.faults().collect();
     assert_eq!(faults[0].to_string(), "restart all nodes with version=2.10 in turn, every 2s");
     let outcomes = |fault: usize| -> Vec<String> {
-        let outcomes: Vec<Configuration> = faults[fault].options.rendered().unwrap();
+        let Some(Rendered::Configurations(outcomes)) = faults[fault].options.rendered() else {
+            panic!("no configurations")
+        };
         assert!(outcomes.iter().all(|it| it.server.start.starts_with("exec store-2.10 ")));
         outcomes.iter().map(|it| it.server.files["conf"].clone()).collect()
     };
     assert_eq!(outcomes(0), ["n1 always", "n2 always", "n3 always"]);
     assert_eq!(outcomes(1), ["n1 never", "n2 never", "n3 never"]);
     assert_eq!(outcomes(2), ["n2 always", "n2 never"]);
-    let installed = load_needs("t", &registry(&[("t", &target())])).unwrap();
+    let installed = load_recipe_needs(&"t".into(), &registry(&[("t", &target())])).unwrap();
     assert_eq!((&*plan.target.needs[0].program, &plan.target.needs), ("store-2.10", &installed));
 }
 
 #[test]
 fn commands_are_rendered_for_every_node() {
     let plan = plan(&["run: { command: 'ctl {ip} {sync} {data} ${x}', undo: 'true' }"]);
-    let commands: Commands = plan.workload.faults().next().unwrap().options.rendered().unwrap();
+    let fault = plan.workload.faults().next().unwrap();
+    let Some(Rendered::Commands(commands)) = fault.options.rendered() else {
+        panic!("no commands")
+    };
     assert_eq!(commands.len(), 1);
     assert_eq!(commands["command"].values().nth(1).unwrap(), "ctl 10.77.0.2 always {data} ${x}");
 }

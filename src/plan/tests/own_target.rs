@@ -1,6 +1,6 @@
 //! Workloads that name their target, and their controls.
 
-use super::super::{Mistakes, load};
+use super::super::{Mistakes, load_spec};
 use super::{TARGET, WORKLOAD, registry};
 use crate::spec::{RunRequest, RunSpec};
 
@@ -26,7 +26,7 @@ fn asked(own: &str, target: &str, set: &[&str], control: bool) -> Result<RunSpec
         control,
         ..RunRequest::default()
     };
-    load(&request, &registry(&[("store", TARGET), ("other", TARGET)]))
+    load_spec(&request, &registry(&[("store", TARGET), ("other", TARGET)]))
 }
 
 #[track_caller]
@@ -36,7 +36,7 @@ fn runs(asked: Result<RunSpec, Mistakes>, target: &str, read: &str, mode: &str) 
     let found = (&*plan.target.name, &*settings["read"], &*settings["mode"]);
     assert_eq!(found, (target, read, mode));
     // What the plan says was asked for does the same whatever becomes of the workload's file.
-    assert!(plan.request.target.ends_with(target) || target == "mine", "{:?}", plan.request);
+    assert!(plan.request.target.base.ends_with(target) || target == "mine", "{:?}", plan.request);
     assert!(!plan.request.control);
     let set = |name: &str| plan.request.set.iter().filter(|set| set.starts_with(name)).count();
     assert!(set("read=") <= 1 && set("mode=") <= 1, "{:?}", plan.request);

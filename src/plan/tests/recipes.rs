@@ -7,7 +7,9 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 use splitbrain_checkers::verdict::Kind as Verdict;
 
-use super::super::{Able, Behaviour, Claim, Mistakes, Registry, Row, Source, load, load_matrix};
+use super::super::{
+    Able, Behaviour, Claim, Mistakes, Registry, Row, Source, load_matrix, load_spec,
+};
 use super::{TARGET, WORKLOAD, built_in, good, registry, server, with};
 use crate::document;
 use crate::plan::target::recipe;
@@ -158,7 +160,7 @@ fn a_target_can_have_the_driver_and_the_requests_of_another() {
     let other = with(&other, "driver: http", "driver: store");
     let request =
         RunRequest { workload: "register".into(), target: "other".into(), ..RunRequest::default() };
-    let plan = load(&request, &registry(&[("store", TARGET), ("other", &other)]));
+    let plan = load_spec(&request, &registry(&[("store", TARGET), ("other", &other)]));
     let target = plan.unwrap_or_else(|mistakes| panic!("{mistakes}")).target;
     assert_eq!((target.name.as_str(), target.driver.as_str()), ("other", "http"));
     assert_eq!(target.driver_config["read"]["method"], "GET");
@@ -179,7 +181,7 @@ fn rqlite_gets_the_heartbeat_flag_of_its_version() {
         target: "rqlite".into(),
         ..RunRequest::default()
     };
-    let target = load(&request, &registry).unwrap_or_else(|errors| panic!("{errors}")).target;
+    let target = load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}")).target;
     let folder = tempfile::tempdir().expect("a folder");
     for (version, flag) in [
         ("8", "-raft-timeout"),

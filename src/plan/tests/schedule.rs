@@ -16,7 +16,7 @@ fn scheduled(phase: &str) -> String {
         Turn::Cut => "cut".to_string(),
         Turn::Fault { fault, number } => format!("{fault}.{number}"),
     };
-    let said = schedule(&phases[0]).into_iter().map(|(at, moment)| match moment {
+    let said = schedule(&(&phases[0]).into()).into_iter().map(|(at, moment)| match moment {
         Moment::Begin(turn) => format!("{} +{}", at.as_secs(), word(turn)),
         Moment::End(turn) => format!("{} -{}", at.as_secs(), word(turn)),
     });

@@ -1,6 +1,6 @@
 //! `type: sql`.
 
-use super::super::{stored, written};
+use super::super::{plan_file, workload_yaml};
 use super::{TARGET, WORKLOAD, good, load_texts, with};
 use crate::spec::{Check, PhaseSpec, RunSpec};
 use crate::workload::sql::Script;
@@ -35,7 +35,7 @@ pub fn target() -> String {
 }
 
 fn script(plan: &RunSpec) -> Script {
-    plan.target.extras().sql.unwrap()
+    plan.workload.sql.clone().unwrap()
 }
 
 /// The line, the marked text and the message of each error.
@@ -74,15 +74,15 @@ fn the_plan_has_the_script_with_its_lines_and_a_final_check() {
 #[test]
 fn it_survives_the_stored_plan_and_a_written_workload() {
     let plan = good(SHOP, &target(), &[], None);
-    let yaml = stored::to_yaml(&plan).unwrap();
-    assert_eq!(stored::parse("plan.yaml", &yaml).unwrap(), plan);
+    let yaml = plan_file::to_yaml(&plan).unwrap();
+    assert_eq!(plan_file::parse("plan.yaml", &yaml).unwrap(), plan);
     let idle = yaml.replace("weight: 3", "weight: 0").replace("weight: 1", "weight: 0");
-    assert!(stored::parse("plan.yaml", &idle).is_err());
+    assert!(plan_file::parse("plan.yaml", &idle).is_err());
 
-    let text = written(&plan.workload, "t.yaml", &[], "") + &plan.target.extras().written();
+    let text = workload_yaml(&plan.workload, &"t.yaml".into(), &[], "");
     let again = good(&text, &target(), &[], None);
     assert_eq!(again.workload, plan.workload);
-    assert_eq!(again.target.extras().written(), plan.target.extras().written());
+    assert_eq!(workload_yaml(&again.workload, &"t.yaml".into(), &[], ""), text);
     assert_eq!(script(&again).transactions[0].parameters, script(&plan).transactions[0].parameters);
 }
 

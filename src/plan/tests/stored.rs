@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition;
 
-use super::super::{as_recorded, stored};
+use super::super::{plan_file, repeat_recorded};
 use super::{TARGET, WORKLOAD, good, with};
 use crate::spec::{Partition, PhaseSpec, RunSpec};
 
@@ -17,7 +17,7 @@ const ETCD: [&str; 2] =
     [include_str!("stored/etcd/plan.yaml"), include_str!("stored/etcd/partitions.jsonl")];
 
 fn read([plan, partitions]: [&str; 2]) -> (RunSpec, Vec<partition::Partition>) {
-    let plan = stored::parse("plan.yaml", plan).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let plan = plan_file::parse("plan.yaml", plan).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let cuts = partitions.lines().map(|line| serde_json::from_str(line).expect("a partition"));
     (plan, cuts.collect())
 }
@@ -38,12 +38,12 @@ fn plans_of_the_first_version_are_read_and_repeated() {
     // The same seed chose the same node then.
     let isolated = vec![(vec![vec![Name::from("n2")]], eight, eight)];
     assert_eq!(cuts(&plan), isolated);
-    as_recorded(&mut plan, &recorded);
+    repeat_recorded(&mut plan, &recorded);
     assert_eq!(cuts(&plan), isolated);
 
     let (mut plan, recorded) = read(REFERENCE);
     let planned = plan.clone();
-    as_recorded(&mut plan, &recorded);
+    repeat_recorded(&mut plan, &recorded);
     assert_eq!(plan, planned, "nothing is drawn here, and nothing lasted longer");
 }
 
@@ -63,21 +63,19 @@ fn a_recorded_cut_is_repeated_whatever_was_drawn() {
         let workload = with(WORKLOAD, "{ isolate: one }", partition);
         for seed in 0..5 {
             let mut plan = good(&workload, &target, &[], None);
-            let PhaseSpec::Faults { drawn: planned, .. } = &mut plan.workload.phases[1] else {
-                panic!("a cut")
-            };
-            planned.clear();
+            plan.workload.phases[1].change_faults(|fault| fault.drawn.clear());
             plan.seed = seed;
-            let yaml = stored::to_yaml(&plan).expect("YAML");
-            let mut plan = stored::parse("plan.yaml", &yaml).expect("a plan");
+            let yaml = plan_file::to_yaml(&plan).expect("YAML");
+            let mut plan = plan_file::parse("plan.yaml", &yaml).expect("a plan");
             recorded[0].name = name.to_string();
             recorded[0].heal_commanded = recorded[0].began + Duration::from_millis(12_345);
-            as_recorded(&mut plan, &recorded);
+            repeat_recorded(&mut plan, &recorded);
             let [(nodes, length, longest)] = &cuts(&plan)[..] else { panic!("one cut") };
             assert!(nodes[0].join(" ").starts_with(drawn), "{partition}: {nodes:?}");
             assert_eq!(*length, Duration::from_millis(12_300));
             assert!(longest >= length);
-            stored::parse("plan.yaml", &stored::to_yaml(&plan).expect("YAML")).expect("a plan");
+            plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).expect("YAML"))
+                .expect("a plan");
         }
     }
 }
@@ -87,7 +85,7 @@ fn the_plan_names_what_was_drawn() {
     let workload = with(WORKLOAD, "{ isolate: one }", "{ isolate: replica }");
     let plan = || good(&workload, TARGET, &[], None);
     assert_eq!(plan().workload, plan().workload);
-    let yaml = stored::to_yaml(&plan()).expect("YAML");
+    let yaml = plan_file::to_yaml(&plan()).expect("YAML");
     assert!(yaml.contains("drawn:\n"), "{yaml}");
     let phase = &plan().workload.phases[1];
     let [fault] = &phase.faults()[..] else { panic!("one") };
@@ -102,7 +100,7 @@ fn a_released_plan_with_node_faults_is_read_and_repeated() {
     ]);
     let words = "isolate a random follower and pause a random node after 500ms for 500ms";
     assert_eq!(plan.workload.phases[1].faults_in_words(), words);
-    as_recorded(&mut plan, &recorded);
+    repeat_recorded(&mut plan, &recorded);
     let drawn: Vec<String> = plan.workload.faults().map(|fault| fault.drawn.join(" ")).collect();
     assert_eq!(drawn, ["n2 n1", "n3 n2 n1", "n2 n3"]);
 }
@@ -122,7 +120,7 @@ phases:
     let planned = good(phases, TARGET, &[], None);
     for node in ["n1", "n2", "n3"] {
         let mut plan = planned.clone();
-        as_recorded(&mut plan, &vec![record(&format!("isolate {node}")); 5]);
+        repeat_recorded(&mut plan, &vec![record(&format!("isolate {node}")); 5]);
         let mut expected = planned.workload.phases.clone();
         expected[1].change_faults(|fault| fault.drawn = vec![node.into()]);
         assert_eq!(plan.workload.phases, expected);

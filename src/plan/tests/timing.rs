@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::super::{load, stored, written};
+use super::super::{load_spec, plan_file, workload_yaml};
 use super::{TARGET, good, load_texts, registry, with};
 use crate::faults::{At, Call, Trigger, TriggerEvent};
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, cap_phases};
@@ -18,8 +18,11 @@ fn workload(phases: &str) -> String {
 #[track_caller]
 fn plan(phases: &str) -> RunSpec {
     let plan = good(&workload(phases), TARGET, &[], None);
-    assert_eq!(stored::parse("plan.yaml", &stored::to_yaml(&plan).unwrap()), Ok(plan.clone()));
-    let again = good(&written(&plan.workload, "t.yaml", &[], ""), TARGET, &[], None);
+    assert_eq!(
+        plan_file::parse("plan.yaml", &plan_file::to_yaml(&plan).unwrap()),
+        Ok(plan.clone())
+    );
+    let again = good(&workload_yaml(&plan.workload, &"t.yaml".into(), &[], ""), TARGET, &[], None);
     assert_eq!(again.workload.phases, plan.workload.phases);
     plan
 }
@@ -227,7 +230,7 @@ fn the_command_line_takes_timing_and_bare_partitions() {
         let (workload, target) = ("register".into(), "store".into());
         let request =
             RunRequest { workload, target, fault: vec![fault.into()], ..RunRequest::default() };
-        let workload = load(&request, &registry(&[("store", TARGET)])).unwrap().workload;
+        let workload = load_spec(&request, &registry(&[("store", TARGET)])).unwrap().workload;
         assert_eq!(workload.phases[1].faults_in_words(), words);
         assert_eq!(workload.checks.contains(&Check::Available), is_judged);
     }

@@ -3,7 +3,7 @@
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::super::{WORKLOADS, is_listed, load};
+use super::super::{WORKLOADS, is_listed, load_spec};
 use super::{TARGET, WORKLOAD, load_texts, registry, with};
 use crate::spec::RunRequest;
 
@@ -69,11 +69,11 @@ fn an_empty_file_and_one_without_a_map_are_refused() {
 fn a_missing_file_is_named_with_what_is_near() {
     let request = RunRequest {
         workload: "registr".to_string(),
-        target: "no/such/etdc.yaml".to_string(),
+        target: "no/such/etdc.yaml".into(),
         ..RunRequest::default()
     };
     let targets = [("etcd", TARGET), ("redis", TARGET)];
-    let mistakes = load(&request, &registry(&targets)).expect_err("both are missing");
+    let mistakes = load_spec(&request, &registry(&targets)).expect_err("both are missing");
     let rendered = mistakes.to_string();
     let beginning = "  \
   × `registr` is neither a built-in workload nor a file
@@ -105,10 +105,10 @@ fn one_rendered_mistake_of_a_built_in_target() {
     let target = with(TARGET, "ok, within: 30s", "it_is_up, within: soon");
     let request = RunRequest {
         workload: "register".to_string(),
-        target: "store".to_string(),
+        target: "store".into(),
         ..RunRequest::default()
     };
-    let mistakes = load(&request, &registry(&[("store", &target)])).expect_err("no duration");
+    let mistakes = load_spec(&request, &registry(&[("store", &target)])).expect_err("no duration");
     let expected = "  \
   × within: `soon` is not a duration
     ╭─[built-in target store:14:69]

@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use crate::document::{Kind, Node};
+use crate::drivers;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::size;
 use crate::spec::data::{Data, Preload, has_registers};
-use crate::spec::{TargetSpec, WorkloadSpec, drivers};
+use crate::spec::{TargetSpec, WorkloadSpec};
 use crate::support::{bytes, text};
 use crate::workload::TYPES;
 
@@ -125,7 +126,7 @@ fn padding_problem(workload: &WorkloadSpec, target: &TargetSpec) -> Option<(Stri
         let message = format!("`type: {name}` does not support `value-size`");
         return Some((message, format!("use {instead}, or one of the types {}", types.join(", "))));
     }
-    (data_type.on_cas.is_some() && !data_type.is_native(&target.types)).then(|| {
+    (data_type.on_cas.is_some() && !target.types.has(data_type)).then(|| {
         let message = format!("`value-size` requires a native {name}, which {} lacks", target.name);
         (message, format!("use {instead}, or `type: register`"))
     })

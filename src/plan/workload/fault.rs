@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::partition::{self, NODES, names};
 use super::{Draft, is_word, timing};
 use crate::document::{Entry, Kind};
-use crate::faults::partition::{BOTH_WAYS, PARTITION};
+use crate::faults::partition::PARTITION;
 use crate::faults::{Choice, Fault, FaultSpec, KINDS, Options};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
@@ -100,9 +100,7 @@ pub fn read(
     let accepted: Vec<&str> =
         schema.names().filter(|name| shape.is_none() || !partition::is_shape(name)).collect();
     let inside: &[Entry] = if let Kind::Map(entries) = &entry.value.kind { entries } else { &[] };
-    if shape.is_some() && inside.iter().any(|entry| entry.key == "between") {
-        values.options.set(BOTH_WAYS, Value::Bool(true));
-    }
+    let both_ways = shape.is_some() && inside.iter().any(|entry| entry.key == "between");
     // Unknown fields inside have been rejected.
     let inside = inside.iter().filter(|entry| accepted.contains(&&*entry.key));
     let all = options_of_all();
@@ -125,6 +123,7 @@ pub fn read(
         }
     };
     (spec.options, spec.timing) = (options, timing::read(reader, fields, lasts)?);
+    spec.both_ways = both_ways;
     places.extend(timing::places(fields));
     Some(Read { spec, bytes: entry.key_bytes.clone(), names, options: places })
 }

@@ -35,7 +35,6 @@ use crate::plan::yaml::values;
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, built_in, cap_phases};
 use crate::support::duration;
 use crate::support::names::instead_of;
-use crate::workload::sql::Script;
 use crate::workload::watch::WATCH;
 use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
 use data::DataFields;
@@ -128,8 +127,6 @@ pub struct Draft {
     /// What it is run against if nothing else is said.
     pub own_targets: OwnTargets,
     pub data: DataFields,
-    pub sql: Option<Script>,
-    pub await_recovery: bool,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
     /// Where one node was to be isolated and several are named: which, and where.
@@ -158,11 +155,12 @@ impl Draft {
                 phases: Vec::new(),
                 checks: Vec::new(),
                 expect: Vec::new(),
+                data: Default::default(),
+                await_recovery: false,
+                sql: None,
             },
             own_targets: OwnTargets::default(),
             data: DataFields::default(),
-            sql: None,
-            await_recovery: false,
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
             unclear: Unclear { operations: true, phases: true, checks: true },
@@ -222,8 +220,10 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     if let Some(entry) = fields.get("expect") {
         expectations::read(reader, entry, &mut draft);
     }
-    draft.await_recovery = values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
+    draft.workload.await_recovery =
+        values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
     draft.data = data::read(reader, &fields);
+    draft.workload.data = draft.data.data;
     sql::read(reader, &fields, &mut draft);
     draft.own_targets = own_target::read(reader, &fields);
     draft

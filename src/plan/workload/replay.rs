@@ -5,6 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition;
 
+use crate::compat::fault_names;
 use crate::faults::FaultSpec;
 use crate::spec::{Partition, RunSpec, spans_phase};
 
@@ -16,7 +17,7 @@ const SLACK: Duration = Duration::from_millis(500);
 ///
 /// A partition with its own timing leaves any number of records, so they cannot be matched from its phase
 /// on. Those phases stay as planned, with the same random choices and triggers.
-pub fn as_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
+pub fn repeat_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
     let nodes = plan.target.node_names();
     // Port and client partitions are recorded with the other faults.
     let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
@@ -29,12 +30,12 @@ pub fn as_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
             let length = Duration::from_millis(lasted.as_millis() as u64 / 100 * 100);
             phase.set_lengths(length, length.max(phase.longest()));
         }
-        let mut names = cut.name.split(" and ");
+        let mut parts = fault_names::listed_nodes(cut, &nodes).into_iter();
         phase.change_faults(|fault| {
             if is_recorded(fault)
                 && let Some(shape) = fault.shape()
-                && let Some(name) = names.next()
-                && let Some(recorded) = draw_of(shape, name, &fault.drawn, &nodes)
+                && let Some(named) = parts.next()
+                && let Some(recorded) = draw_of(shape, named, &fault.drawn, &nodes)
             {
                 fault.drawn = recorded;
             }
@@ -42,12 +43,15 @@ pub fn as_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
     }
 }
 
-/// The draw that leads to a cut of this name, `isolate n1 (replica)` or `halves n1 n3 | n2`.
-fn draw_of(partition: &Partition, name: &str, drawn: &[Name], nodes: &[Name]) -> Option<Vec<Name>> {
-    let (_, cut) = name.split_once(' ')?;
-    let named = cut.split([' ', '|']).filter_map(|word| nodes.iter().find(|node| **node == *word));
+/// The draw that leads to a recorded partition whose name lists the nodes `named`.
+fn draw_of(
+    partition: &Partition,
+    named: Vec<Name>,
+    drawn: &[Name],
+    nodes: &[Name],
+) -> Option<Vec<Name>> {
     let count = partition.draws(nodes.len());
-    let mut recorded: Vec<Name> = named.take(count).cloned().collect();
+    let mut recorded: Vec<Name> = named.into_iter().take(count).collect();
     if *partition == Partition::IsolateReplica {
         let others = drawn.iter().chain(nodes);
         let other = others.into_iter().find(|node| !recorded.contains(node)).cloned();

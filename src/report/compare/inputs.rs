@@ -1,18 +1,17 @@
 //! The inputs in which two runs differ.
 //!
-//! The workload, the target and the extras are read from their serialised form, so a new field is
-//! compared without a change here.
+//! The run, its workload, its target and its nodes are destructured exhaustively, so a new field does not
+//! compile until it is compared here, or left out with a reason.
 
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::analysis::RunData;
-use crate::spec::{RunSpec, Site, TargetSpec};
+use crate::compat::plan::encode_types;
+use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
+use crate::support::duration;
 use crate::workload::sql::Script;
-
-/// Fields of a [`Target`] that are listed in another form, or that do not affect a run.
-const NOT_OF_THE_RECIPE: [&str; 8] =
-    ["name", "folder", "driver_config", "nodes", "settings", "sysctl", "version", "needs"];
+use crate::workload::{HOLD, Transaction};
 
 /// Where an input comes from. Names are unique only within one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,8 +66,7 @@ impl Inputs {
         inputs.add(Source::Run, "workload", &scope.workload);
         scope.settings.iter().for_each(|(name, value)| inputs.add(Source::Target, name, value));
         scope.sysctl.iter().for_each(|(name, value)| inputs.add(Source::Run, name, value));
-        inputs.add_workload(&run.plan);
-        inputs.add_recipe(&run.plan.target);
+        inputs.add_spec(&run.plan);
         let cuts: Vec<&str> = run.partitions.iter().map(|cut| cut.name.as_str()).collect();
         inputs.add(Source::Run, "cuts", cuts);
         inputs.add(Source::Run, "seed", scope.seed);
@@ -82,28 +80,75 @@ impl Inputs {
         self.0.push((source, name.to_string(), json(value)));
     }
 
-    fn add_fields(&mut self, source: Source, object: Value, except: &[&str]) {
+    fn add_fields(&mut self, source: Source, object: Value) {
         let Value::Object(fields) = object else { return };
-        let fields = fields.into_iter().filter(|(name, _)| !except.contains(&name.as_str()));
-        self.0.extend(fields.map(|(name, value)| (source, name.replace('_', "-"), value)));
+        self.0.extend(fields.into_iter().map(|(name, value)| (source, name, value)));
     }
 
-    fn add_workload(&mut self, plan: &RunSpec) {
-        let (workload, extras) = (&plan.workload, plan.target.extras());
-        self.add_fields(Source::Workload, json(workload.as_written()), &["name"]);
-        // Its wording is only a headline, but without one the CAP verdict decides.
-        self.add(Source::Workload, "promise", workload.promise.is_some());
-        let expected: Vec<String> = workload.expect.iter().map(ToString::to_string).collect();
-        self.add(Source::Workload, "expect", Some(expected).filter(|it| !it.is_empty()));
-        for (name, value) in extras.data.fields() {
-            self.add(Source::Workload, name, value);
-        }
-        if let Some(command) = &extras.command {
+    fn add_spec(&mut self, spec: &RunSpec) {
+        // The other fields hold the effects of the request, and the scope has the seed.
+        let RunSpec {
+            workload,
+            target,
+            command,
+            fail_fast,
+            request: _,
+            durable_is_incidental: _,
+            seed: _,
+        } = spec;
+        self.add_workload(workload);
+        if let Some(command) = command {
             self.add(Source::Workload, "command", command.to_string());
             self.add(Source::Workload, "command-timeout", command.timeout);
         }
-        extras.sql.iter().for_each(|script| self.add_sql(script));
-        self.add_fields(Source::Workload, json(extras), &["data", "command", "sql"]);
+        self.add(Source::Workload, "fail-fast", fail_fast.then_some(true));
+        self.add_target(target);
+    }
+
+    fn add_workload(&mut self, workload: &WorkloadSpec) {
+        // The scope has the name.
+        let WorkloadSpec {
+            name: _,
+            data_type,
+            promise,
+            operations,
+            keys,
+            writes_per_key,
+            transaction,
+            hold,
+            clients,
+            rate,
+            timeout,
+            phases: _,
+            checks,
+            expect,
+            data,
+            await_recovery,
+            sql,
+        } = workload;
+        let fields = json!({
+            "data-type": data_type,
+            "operations": operations,
+            "keys": keys,
+            "writes-per-key": writes_per_key,
+            "transaction": (*transaction != Transaction::default()).then_some(transaction),
+            "hold": (*hold != HOLD).then(|| duration::format(*hold)),
+            "clients": clients,
+            "rate": rate,
+            "timeout": duration::format(*timeout),
+            "phases": workload.as_written().phases,
+            "checks": checks,
+        });
+        self.add_fields(Source::Workload, fields);
+        // Its wording is only a headline, but without one the CAP verdict decides.
+        self.add(Source::Workload, "promise", promise.is_some());
+        let expected: Vec<String> = expect.iter().map(ToString::to_string).collect();
+        self.add(Source::Workload, "expect", Some(expected).filter(|it| !it.is_empty()));
+        for (name, value) in data.fields() {
+            self.add(Source::Workload, name, value);
+        }
+        sql.iter().for_each(|script| self.add_sql(script));
+        self.add(Source::Workload, "await-recovery", await_recovery.then_some(true));
     }
 
     /// Without the file's name and line numbers.
@@ -120,28 +165,67 @@ impl Inputs {
         }
     }
 
-    fn add_recipe(&mut self, target: &TargetSpec) {
-        self.add_fields(Source::Recipe, portable(target, target), &NOT_OF_THE_RECIPE);
-        self.add(Source::Recipe, "driver section", portable(target, target.driver_section()));
-        let addresses = target.nodes.iter().map(|node| format!("{}={}", node.name, node.address()));
+    fn add_target(&mut self, target: &TargetSpec) {
+        // The scope has the name, the settings, `sysctl` and the version that the nodes reported. The
+        // directory and the needs do not affect a run.
+        let TargetSpec {
+            driver,
+            driver_config,
+            no_primary,
+            nodes,
+            second_ip,
+            clients,
+            operations,
+            types,
+            admin,
+            in_turn,
+            prepare,
+            listens,
+            failover_allowance,
+            warm_up,
+            name: _,
+            settings: _,
+            sysctl: _,
+            version: _,
+            folder: _,
+            needs: _,
+        } = target;
+        self.add(Source::Workload, "admin", Some(admin).filter(|it| !it.is_empty()));
+        self.add(Source::Workload, "no-primary", no_primary.then_some(true));
+        let fields = json!({
+            "driver": driver,
+            "second-ip": second_ip.then_some(true),
+            "clients": clients,
+            "operations": operations,
+            "types": Some(encode_types(types)).filter(|it| !it.is_empty()),
+            "in-turn": in_turn.then_some(true),
+            "prepare": prepare,
+            "listens": listens,
+            "failover-allowance": duration::format(*failover_allowance),
+            "warm-up": duration::format(*warm_up),
+        });
+        self.add_fields(Source::Recipe, portable(target, fields));
+        self.add(Source::Recipe, "driver section", portable(target, driver_config));
+        let addresses = nodes.iter().map(|node| format!("{}={}", node.name, node.address()));
         self.add(Source::Recipe, "addresses", addresses.collect::<Vec<_>>());
         // Each field with its distinct values, in the order of the nodes.
         let mut fields = std::collections::BTreeMap::<String, Vec<Value>>::new();
-        for node in &target.nodes {
-            let site = match &node.site {
+        // `addresses` has all but the site.
+        for NodeSpec { site, name: _, ip: _, port: _ } in nodes {
+            let site = match site {
                 Site::Sandbox(server) => portable(target, server),
                 // Process IDs change with every restart.
-                Site::Docker { container, .. } => serde_json::json!({ "access": container }),
-                Site::Local { .. } => serde_json::json!({ "access": "local" }),
-                Site::Namespace { .. } => serde_json::json!({ "access": "namespace" }),
-                Site::Ssh(host) => serde_json::json!({ "access": host }),
+                Site::Docker { container, .. } => json!({ "access": container }),
+                Site::Local { .. } => json!({ "access": "local" }),
+                Site::Namespace { .. } => json!({ "access": "namespace" }),
+                Site::Ssh(host) => json!({ "access": host }),
             };
             for (name, value) in site.as_object().into_iter().flatten() {
                 let values = fields.entry(name.clone()).or_default();
                 values.extend((!values.contains(value)).then(|| value.clone()));
             }
         }
-        self.add_fields(Source::Recipe, json(fields), &[]);
+        self.add_fields(Source::Recipe, json(fields));
     }
 }
 
@@ -183,9 +267,7 @@ mod tests {
         let steps = vec![Step { sql, ..Step::default() }];
         let take = Transaction { name: "take".into(), weight: 1, parameters: Vec::new(), steps };
         let (file, transactions) = (format!("{line}.yaml"), vec![take]);
-        let mut extras = run.plan.target.extras();
-        extras.sql = Some(Script { file, transactions, ..Script::default() });
-        run.plan.target.set_extras(&extras);
+        run.plan.workload.sql = Some(Script { file, transactions, ..Script::default() });
     }
 
     fn with_start(run: &mut RunData, folder: &str, flag: &str) {
@@ -209,7 +291,7 @@ mod tests {
         assert_eq!(changed(|run| with_start(run, "/one", "--no-sync")), ["start"]);
         assert_eq!(changed(|run| with_start(run, "/other", "--sync")), [""; 0]);
         let command = |run: &mut RunData| {
-            run.plan.set_command(UserCommand::new(&["false".into()], None).unwrap());
+            run.plan.command = UserCommand::new(&["false".into()], None);
         };
         assert_eq!(changed(command), ["command"]);
         assert_eq!(

@@ -45,7 +45,7 @@ impl NoVerdict {
             &serde_json::json!({ "outcome": self.outcome, "verdict": self }),
         )?;
         folder.write("badge.svg", badge::badge(None).as_bytes())?;
-        let junit = junit::without_verdict(&folder.plan()?, folder.path(), &self.reason)?;
+        let junit = junit::no_verdict(&folder.spec()?, folder.path(), &self.reason)?;
         Ok(folder.write("junit.xml", junit.as_bytes())?)
     }
 }
@@ -53,14 +53,14 @@ impl NoVerdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::stored;
+    use crate::plan::plan_file;
     use crate::store::{Machine, RunRecord};
 
     #[test]
     fn what_the_run_kept_comes_first() {
         let results = tempfile::tempdir().unwrap();
         let plan = include_str!("../../plan/tests/stored/etcd/plan.yaml");
-        let folder = RunFolder::create(results.path(), &stored::parse("plan", plan).unwrap());
+        let folder = RunFolder::for_run(results.path(), &plan_file::parse("plan", plan).unwrap());
         let folder = folder.unwrap();
         let killed = NoVerdict::of(&folder, "killed");
         assert_eq!((&*killed.reason, &killed.log), ("killed", &folder.log()));

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::analysis::Status::{self, Fail, Pass, Unknown};
-use crate::plan::stored;
+use crate::plan::plan_file;
 use crate::report::terminal::terminal;
 use crate::spec::expect;
 use crate::support::screen::Screen;
@@ -71,7 +71,7 @@ impl Recording {
                 "nodes": (1..).zip(NODES).map(node).collect::<Vec<_>>(),
             },
         });
-        let mut plan = stored::parse("plan", &plan.to_string()).unwrap();
+        let mut plan = plan_file::parse("plan", &plan.to_string()).unwrap();
         plan.workload
             .expect
             .extend(self.expect.map(|it| it.parse::<expect::Expectation>().unwrap()));
@@ -170,7 +170,7 @@ impl Recording {
     #[track_caller]
     fn is(self, status: Status) -> (String, String) {
         let results = tempfile::tempdir().unwrap();
-        let folder = RunFolder::create(results.path(), &self.plan()).unwrap();
+        let folder = RunFolder::for_run(results.path(), &self.plan()).unwrap();
         self.write(&folder);
         let conclusion = conclude(&folder, self.plan()).unwrap();
         let said = terminal(&conclusion.data, Screen::PLAIN);

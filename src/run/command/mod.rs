@@ -25,9 +25,10 @@ use splitbrain_checkers::history::{Name, Time};
 
 use super::live::fail_fast::{FailFast, Stopper};
 use super::session::Session;
+use crate::drivers;
 use crate::sandbox::NodeEntry;
+use crate::spec::RunSpec;
 use crate::spec::command::{OVERTIME, Timeout, UserCommand};
-use crate::spec::{RunSpec, drivers};
 use crate::store::RunFolder;
 use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLog, Stream};
 use crate::support::clock::Clock;
@@ -56,7 +57,7 @@ impl RunningCommand {
         entry: Option<NodeEntry>,
         fail_fast: &FailFast,
     ) -> Result<Option<RunningCommand>, HarnessFault> {
-        let Some(command) = plan.command() else { return Ok(None) };
+        let Some(command) = &plan.command else { return Ok(None) };
         let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
         let leader: Option<Name> = match driver.knows_primary() {
             true => session.look_up_leader().await.unwrap_or_default(),
@@ -64,8 +65,8 @@ impl RunningCommand {
         };
         let folder = &session.folder;
         let variables = environment::variables(plan, driver.client_port(), leader, folder);
-        let stopper = plan.target.extras().fail_fast.then(|| fail_fast.stopper(session));
-        let observer = Observer::spawn(&command, variables, entry, stopper, session);
+        let stopper = plan.fail_fast.then(|| fail_fast.stopper(session));
+        let observer = Observer::spawn(command, variables, entry, stopper, session);
         let (notices, receiver) = mpsc::channel();
         let thread = observer.and_then(|observer| {
             thread::Builder::new().name("command".into()).spawn(move || observer.run(&receiver))

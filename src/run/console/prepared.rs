@@ -1,7 +1,5 @@
 //! Which faults a cluster that is up can be given. Some need it to have been started for them.
 
-use serde_json::Value;
-
 use crate::faults::{FaultSpec, RecoveredBy, Timing};
 use crate::spec::RunSpec;
 
@@ -24,25 +22,16 @@ pub fn rejection(
         [it.clock, it.disk, it.links, it.memory, it.members, plan.names_clients()]
     };
     let lacks = needs(wanted).into_iter().zip(needs(running)).any(|(wanted, has)| wanted && !has);
-    let extras = |plan: &RunSpec| serde_json::to_value(plan.target.extras()).unwrap_or_default();
+    let mut admin = wanted.target.admin.iter();
+    let lacks_admin = admin.any(|(name, it)| running.target.admin.get(name) != Some(it));
     // An existing cluster's supervisors are found, and consent is asked, before the run.
     let is_supervised =
         spec.kind().is_some_and(|kind| matches!(kind.recovered_by(), RecoveredBy::Supervisor(_)));
     let is_unannounced = running.target.is_attached()
         && is_supervised
         && !running.workload.faults().any(|allowed| allowed.fault == spec.fault);
-    (lacks || is_unannounced || !contains(&extras(running), &extras(wanted))).then(|| {
+    (lacks || is_unannounced || lacks_admin).then(|| {
         let text = crate::spec::quoted(text);
         format!("the cluster was not started for this fault. Start it with `up --allow {text}`")
     })
-}
-
-fn contains(whole: &Value, part: &Value) -> bool {
-    match (whole, part) {
-        (Value::Object(whole), Value::Object(part)) => {
-            part.iter().all(|(key, part)| whole.get(key).is_some_and(|it| contains(it, part)))
-        }
-        (Value::Array(whole), Value::Array(part)) => part.iter().all(|item| whole.contains(item)),
-        _ => whole == part,
-    }
 }

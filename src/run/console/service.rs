@@ -14,7 +14,7 @@ use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response,
 use super::replay::{self, Injected};
 use super::{Console, RECOVERY, Web, ports, prepared};
 use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
-use crate::plan::{self, Mistakes, stored};
+use crate::plan::{self, Mistakes, plan_file};
 use crate::run::session::Session;
 use crate::run::stopped;
 use crate::spec::{Check, PhaseSpec, RunSpec};
@@ -191,16 +191,17 @@ impl<'a> Service<'a> {
         plan.request.workload = folder.path().join(WORKLOAD_FILE).to_string_lossy().into();
         plan.request.fault.clear();
         let yaml =
-            stored::to_yaml(&plan).map_err(|error| HarnessFault::History(error.to_string()))?;
+            plan_file::to_yaml(&plan).map_err(|error| HarnessFault::History(error.to_string()))?;
         folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;
-        plan.workload.phases = plan::as_drawn(&plan.workload.phases, &self.session.nodes);
+        plan.workload.phases = plan::name_drawn_nodes(&plan.workload.phases, &self.session.nodes);
         // A target file is named relative to the workload's directory.
-        let file = plan.target.folder.as_ref().and(std::path::absolute(&plan.request.target).ok());
-        let target = file.map_or(plan.request.target.clone(), |it| it.to_string_lossy().into());
+        let target = &plan.request.target;
+        let file = plan.target.folder.as_ref().and(std::path::absolute(&target.base).ok());
+        let target = file.map_or(target.clone(), |file| target.at(&file));
+        plan.workload.expect.clear();
         let about =
             "The faults of a `splitbrain up` session. Replay them with `splitbrain run FILE`.";
-        let text = plan::written(&plan.workload, &target, &plan.request.set, about)
-            + &plan.target.extras().written();
+        let text = plan::workload_yaml(&plan.workload, &target, &plan.request.set, about);
         folder.write(WORKLOAD_FILE, text.as_bytes()).map_err(HarnessFault::unwritten)
     }
 

@@ -7,8 +7,9 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
 
+use crate::drivers;
 use crate::run::clients::ClientContext;
-use crate::spec::{TargetSpec, drivers};
+use crate::spec::TargetSpec;
 
 pub struct Separate {
     driver: Arc<dyn Driver>,

@@ -17,12 +17,13 @@ use super::store::{Store, StoreDriver};
 use super::{Fault, Sabotage};
 use crate::analysis::{RunData, judge_run};
 use crate::backend::cluster::monitor::Monitor;
+use crate::drivers;
 use crate::plan::{self, Able, Registry};
 use crate::run::clients::{ClientContext, NodeClients};
 use crate::run::final_reads::final_reads;
 use crate::run::record::{Entry, Recorder};
 use crate::run::recovery::{Patience, Prober};
-use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, drivers};
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec};
 use crate::store::RunFolder;
 use crate::store::exits::{Exit, Exits};
 use crate::store::recovery::Recovery;
@@ -76,7 +77,7 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
     };
     let (workload, target) = (path.to_str().unwrap().into(), "memory".into());
     let request = RunRequest { workload, target, seed: Some(1), ..RunRequest::default() };
-    let mut plan = plan::load(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"));
+    let mut plan = plan::load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"));
     // No request is sent during the fault.
     plan.workload.checks.retain(|check| *check != Check::Available);
     plan
@@ -115,7 +116,7 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
         *plan.workload.phases.last_mut().unwrap() = PhaseSpec::Settle { limit };
     }
     let results = tempfile::tempdir().unwrap();
-    let folder = RunFolder::create(results.path(), &plan).unwrap();
+    let folder = RunFolder::for_run(results.path(), &plan).unwrap();
     let store = Store::new(native, sabotage);
     let shared = shared(&plan, &folder, &store, native).await;
     let start = |node| NodeClients::spawn(shared.clone(), node, || Ok(())).unwrap();

@@ -89,7 +89,7 @@ impl Session {
             nodes: plan.target.node_names(),
             holds: Holds::new(&handles.servers),
             operator: Arc::new(admin::RecipeOperator {
-                commands: plan.target.extras().admin,
+                commands: plan.target.admin.clone(),
                 nodes: handles.nodes.clone(),
                 shared: Arc::clone(&shared),
             }),

@@ -23,6 +23,8 @@ pub struct Limit {
     pub figure: &'static Figure,
     /// What it is about; all where nothing is named.
     pub part: Part,
+    /// When a latency is measured.
+    pub window: LatencyWindow,
     pub comparison: Comparison,
     pub bound: Amount,
 }
@@ -105,9 +107,11 @@ impl FromStr for Limit {
         };
         let figure = figure(name)?;
         let part = parts.map_or(Ok(Part::default()), |parts| part(figure, parts))?;
+        let window =
+            parts.and_then(|parts| LatencyWindow::all_in(parts).next()).unwrap_or_default();
         let bound = figure.unit.read(bound, &text[..at + comparison.sign.len()])?;
         sensible(figure, comparison, bound, &text)?;
-        Ok(Limit { figure, part, comparison, bound, text })
+        Ok(Limit { figure, part, window, comparison, bound, text })
     }
 }
 

@@ -15,18 +15,15 @@ mod window;
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 
-pub use crate::compat::plan::expect::add_to_plan;
 pub use amount::Amount;
 pub use figures::{FIGURES, Figure, Needs, Quantity, Takes};
-pub use limit::{Limit, Part, Side};
-pub(crate) use window::LatencyWindow;
+pub use limit::{Comparison, Limit, Part, Side};
+pub use window::LatencyWindow;
 
 /// One thing that is expected.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
+#[derive(Debug, Clone, PartialEq)]
 pub enum Expectation {
     /// One of the verdicts that would be right.
     Verdict(Kind),
@@ -64,20 +61,6 @@ impl fmt::Display for Expectation {
             Expectation::Verdict(kind) => kind.fmt(f),
             Expectation::Limit(limit) => limit.fmt(f),
         }
-    }
-}
-
-impl TryFrom<String> for Expectation {
-    type Error = NotExpected;
-
-    fn try_from(text: String) -> Result<Expectation, NotExpected> {
-        text.parse()
-    }
-}
-
-impl From<Expectation> for String {
-    fn from(expectation: Expectation) -> String {
-        expectation.to_string()
     }
 }
 

@@ -28,7 +28,7 @@ impl LatencyWindow {
     }
 
     /// The windows among the comma-separated words.
-    pub(super) fn all_in(words: &str) -> impl Iterator<Item = LatencyWindow> {
+    pub(crate) fn all_in(words: &str) -> impl Iterator<Item = LatencyWindow> {
         words.split(',').filter_map(LatencyWindow::named)
     }
 }
@@ -52,15 +52,9 @@ impl Figure {
 }
 
 impl Limit {
-    /// It is read from the text, because [`Part`](super::Part) is released and cannot gain a field.
-    pub(crate) fn window(&self) -> LatencyWindow {
-        let words = self.text.split(['(', ')']).nth(1).unwrap_or_default();
-        LatencyWindow::all_in(words).next().unwrap_or_default()
-    }
-
     /// What the workload must do for it to be measured.
     pub(crate) fn needs(&self) -> Needs {
-        match self.window() {
+        match self.window {
             LatencyWindow::AfterRecovery => Needs::Heal,
             LatencyWindow::DuringFaults if self.part.side.is_some() => Needs::Cut,
             _ => self.figure.needs,

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::plan::stored;
+use crate::plan::plan_file;
 
 /// A ready cluster of n1 and n2 whose clients never get a response unless a test says so.
 struct Scene {
@@ -13,8 +13,9 @@ struct Scene {
 impl Scene {
     fn starting() -> Scene {
         let results = tempfile::tempdir().unwrap();
-        let plan = stored::parse("plan", include_str!("../../../plan/tests/stored/etcd/plan.yaml"));
-        let monitor = Monitor::new(RunFolder::create(results.path(), &plan.unwrap()).unwrap());
+        let plan =
+            plan_file::parse("plan", include_str!("../../../plan/tests/stored/etcd/plan.yaml"));
+        let monitor = Monitor::new(RunFolder::for_run(results.path(), &plan.unwrap()).unwrap());
         let response = Arc::new(Mutex::new(None));
         let shared = Arc::clone(&response);
         monitor.observe_clients(Box::new(move |_| *shared.lock().unwrap()));

@@ -4,16 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::campaign::hunt::Case;
 use crate::cli::commands::loading::with_registry;
-use crate::plan::extras::Extras;
-use crate::plan::{Registry, in_yaml, load_target, written};
-use crate::spec::RunSpec;
+use crate::plan::{Registry, load_target_spec, workload_yaml};
+use crate::spec::{RunSpec, TargetRef, WorkloadSpec};
 
 /// The target of a hunt, with its settings for each number of nodes.
 pub struct Clusters {
-    target: String,
+    target: TargetRef,
     set: BTreeMap<usize, Vec<String>>,
-    /// Workload fields that the plan keeps with its target.
-    extras: Extras,
+    await_recovery: bool,
 }
 
 impl Clusters {
@@ -31,7 +29,7 @@ impl Clusters {
             for fewer in 1..count {
                 let settings = [others.clone(), vec![format!("{name}={fewer}")]].concat();
                 let cluster = |registry: &Registry| {
-                    Ok(load_target(&request.target, &settings, registry).ok())
+                    Ok(load_target_spec(&request.target, &settings, registry).ok())
                 };
                 let cluster = with_registry(cluster).ok().flatten();
                 if cluster.is_some_and(|cluster| cluster.nodes.len() == fewer) {
@@ -39,12 +37,10 @@ impl Clusters {
                 }
             }
         }
-        let mut extras = target.extras();
-        extras.await_recovery |= is_drawn;
-        let is_file = target.folder.is_some();
-        let path = is_file.then(|| std::path::absolute(&request.target).ok()).flatten();
-        let path = path.map(|path| path.to_string_lossy().into_owned());
-        Clusters { target: path.unwrap_or_else(|| request.target.clone()), set, extras }
+        let await_recovery = is_drawn || plan.workload.await_recovery;
+        let file = target.folder.as_ref().and(std::path::absolute(&request.target.base).ok());
+        let target = file.map_or(request.target.clone(), |file| request.target.at(&file));
+        Clusters { target, set, await_recovery }
     }
 
     /// The numbers of nodes, ascending.
@@ -56,19 +52,16 @@ impl Clusters {
     pub fn written(&self, case: &Case, about: &str) -> String {
         let set = self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress);
         let set: Vec<String> = set.cloned().collect();
-        let mut text = written(&case.workload, &self.target, &set, about);
-        if !case.workload.expect.is_empty() {
-            let expected = case.workload.expect.iter().map(|it| in_yaml(&it.to_string()));
-            text += &format!("expect: [{}]\n", expected.collect::<Vec<_>>().join(", "));
-        }
-        text + &Extras { data: case.data, ..self.extras.clone() }.written()
+        let (data, await_recovery) = (case.data, self.await_recovery);
+        let workload = WorkloadSpec { data, await_recovery, ..case.workload.clone() };
+        workload_yaml(&workload, &self.target, &set, about)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::load;
+    use crate::plan::load_spec;
     use crate::spec::RunRequest;
 
     #[test]
@@ -77,7 +70,7 @@ mod tests {
             let set = set.iter().map(|set| set.to_string()).collect();
             let (workload, target) = ("hunt".into(), target.into());
             let request = RunRequest { workload, target, set, ..RunRequest::default() };
-            let plan = with_registry(|registry| load(&request, registry)).expect("it fits");
+            let plan = with_registry(|registry| load_spec(&request, registry)).expect("it fits");
             Clusters::of(&plan, false).set
         };
         let bug = "bug=stale-cache";

@@ -14,7 +14,7 @@ use crate::campaign::hunt::{
     verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
-use crate::plan::as_drawn;
+use crate::plan::name_drawn_nodes;
 use crate::spec::{RunRequest, WorkloadSpec};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
@@ -131,7 +131,7 @@ impl Search<'_> {
         tally.severe.merge(&summary.severe_log_lines);
         let folder = RunFolder::open(Path::new(&summary.scope.folder))?;
         let points = folder.crash_points()?;
-        let run = analysis::read(&folder, folder.plan()?).map_err(io::Error::other)?;
+        let run = analysis::read(&folder, folder.spec()?).map_err(io::Error::other)?;
         let reasons = summary.outcome.as_ref().map_or(&[][..], |outcome| &outcome.reasons);
         let failures = Failure::distinct(failures(&summary, &folder)?);
         if failures.is_empty() {
@@ -152,10 +152,9 @@ impl Search<'_> {
             explorer.adjust_load(reasons.iter().any(|reason| reason.source == Source::Responses));
         }
         let nodes = run.plan.target.node_names();
-        let phases = as_drawn(&run.plan.workload.phases, &nodes);
+        let phases = name_drawn_nodes(&run.plan.workload.phases, &nodes);
         let workload = WorkloadSpec { phases, ..run.plan.workload.clone() };
-        let case =
-            Case { stress, data: run.plan.target.extras().data, ..Case::new(workload, nodes) };
+        let case = Case { stress, data: run.plan.workload.data, ..Case::new(workload, nodes) };
         let has_failed = !failures.is_empty();
         let mut is_new = false;
         for failure in failures {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::campaign::hunt::{Case, FAMILIES};
 use crate::faults::{Call, FaultSpec, TriggerEvent};
-use crate::plan::load;
+use crate::plan::load_spec;
 use crate::spec::{Check, PhaseSpec, RunRequest};
 use crate::store::CrashPoint;
 
@@ -66,10 +66,9 @@ fn every_drawn_case_loads_as_a_workload_file() {
             let text = clusters.written(&case, "");
             let file = file(&text);
             let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
-            let plan = with_registry(|registry| load(&request, registry)).expect(&text);
+            let plan = with_registry(|registry| load_spec(&request, registry)).expect(&text);
             assert_eq!(plan.workload.faults().count(), case.workload.faults().count(), "{text}");
-            let extras = plan.target.extras();
-            assert!(extras.await_recovery && extras.data == case.data, "{text}");
+            assert!(plan.workload.await_recovery && plan.workload.data == case.data, "{text}");
         }
     }
 }

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
-use crate::spec::{RunSpec, Site, SourceFlag, TargetRef};
+use crate::spec::{RunSpec, Site, TargetSource};
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::netns;
 use select::{Container, Running};
@@ -58,7 +58,7 @@ pub fn nodes(
 
 /// The containers of the plan's Compose project that are not nodes. Empty without `--compose`.
 pub fn ignored_containers(plan: &RunSpec) -> Vec<String> {
-    let Some((SourceFlag::Compose, selection)) = TargetRef::parse(&plan.request.target).flag else {
+    let TargetSource::Compose(selection) = &plan.request.target.source else {
         return Vec::new();
     };
     let (mut nodes, mut engine) = (BTreeSet::new(), None);

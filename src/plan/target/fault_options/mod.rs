@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use super::recipe::Recipe;
 use super::template::SECOND_IP;
 use crate::faults::process::{self, PROCESS};
+use crate::faults::recipe::Rendered;
 use crate::faults::run::{COMMAND, Commands, RUN, UNDO};
 use crate::faults::{FaultSpec, InvalidOption, SERVER};
 use crate::plan::rules::{Problem, Subject};
@@ -79,7 +80,7 @@ fn commands(fault: &mut FaultSpec, recipe: &Recipe, target: &TargetSpec) -> Vec<
         }
     }
     if !rendered.is_empty() {
-        fault.options.set_rendered(&rendered);
+        fault.options.set_rendered(Rendered::Commands(rendered));
     }
     invalid
 }

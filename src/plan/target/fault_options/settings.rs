@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
+use crate::faults::recipe::Rendered;
 use crate::faults::restart::{self, RESTART, SET, Settings};
 use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
 use crate::plan::target::recipe::Recipe;
-use crate::spec::{Configuration, Server, Site, TargetSpec};
+use crate::spec::{Configuration, ServerSpec, Site, TargetSpec};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
 
@@ -72,7 +73,7 @@ impl<'a> History<'a> {
             self.possible.insert(node, after);
         }
         fault.options.set(SET.0, Value::from_iter(set));
-        fault.options.set_rendered(&outcomes);
+        fault.options.set_rendered(Rendered::Configurations(outcomes));
         Ok(())
     }
 
@@ -146,7 +147,7 @@ impl<'a> History<'a> {
 
 /// The first difference between two targets that is fixed when the cluster starts.
 fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
-    let server = |target: &TargetSpec| -> Option<Server> {
+    let server = |target: &TargetSpec| -> Option<ServerSpec> {
         match &target.nodes.first()?.site {
             Site::Sandbox(server) => Some(server.clone()),
             _ => None,

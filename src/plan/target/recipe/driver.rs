@@ -126,7 +126,7 @@ impl Recipe {
         match (registry.check_section)(&self.driver, &self.section(), settings) {
             Ok(able) => {
                 self.base.operations.get_or_insert(able.operations);
-                self.types = able.types;
+                self.types = crate::compat::plan::decode_types(&able.types);
                 if !able.primary {
                     self.base.primary = Some(false);
                 }

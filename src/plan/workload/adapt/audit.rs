@@ -9,7 +9,6 @@ use super::partition_length;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::plan::rules::Cluster;
 use crate::plan::workload;
-use crate::spec::built_in::{self, AUDIT_PREFIX};
 use crate::spec::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 /// Time for the faults to build up and for the stale reads after a failover.
@@ -87,18 +86,6 @@ fn unroll(phase: &PhaseSpec, nodes: &[Name]) -> Vec<PhaseSpec> {
 }
 
 impl RunSpec {
-    /// Whether its workload is a built-in schedule of `splitbrain audit`.
-    pub(crate) fn is_audit_schedule(&self) -> bool {
-        let name = &self.request.workload;
-        name.starts_with(AUDIT_PREFIX) && built_in::text(name).is_some()
-    }
-
-    /// Whether a fault selects the leader or a follower, so that the run must find the leader.
-    pub(crate) fn needs_leader(&self) -> bool {
-        let nodes = self.target.node_names();
-        self.workload.faults().any(|fault| fault.needs_primary(&nodes))
-    }
-
     /// Whether it is an audit schedule in which every node takes the leader's place in turn.
     pub(crate) fn rotates_leader(&self) -> bool {
         let written = workload::read_built_in(&self.request.workload, self.seed);

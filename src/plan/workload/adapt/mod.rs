@@ -13,6 +13,7 @@ use crate::document::source::Source;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::yaml::fields::Reader;
+use crate::spec::RunRequest;
 use crate::spec::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 const REMOVE: &str = "remove";
@@ -21,10 +22,10 @@ const REMOVE: &str = "remove";
 pub fn to_target(draft: &mut Draft, cluster: &Cluster, is_built_in: bool) {
     let may_change = |subject| is_built_in || !draft.places.contains_key(&subject);
     let workload = &mut draft.workload;
-    if may_change(Subject::Operations) && workload.data_type.is_grow_only(&cluster.types) {
+    if may_change(Subject::Operations) && cluster.types.is_grow_only(workload.data_type) {
         workload.operations.remove(&Function::from_name(REMOVE));
     }
-    if may_change(Subject::Keys) && workload.data_type.is_keyless(&cluster.types) {
+    if may_change(Subject::Keys) && cluster.types.is_keyless(workload.data_type) {
         workload.keys = 1;
         if may_change(Subject::WritesPerKey) {
             workload.writes_per_key = None;
@@ -100,18 +101,14 @@ fn faults_needing_leader(phase: &PhaseSpec) -> usize {
     phase.faults().iter().filter(|fault| fault.has_roles(&[])).count()
 }
 
-impl RunSpec {
-    /// Whether `durable` is among the things that the run is about, so that it must be decided: it is the
-    /// only check, or a fault ends nodes and the workload does not just get it for being built in.
-    pub(crate) fn tests_durability(&self) -> bool {
-        let is_incidental = || {
-            let written = super::read_built_in(&self.request.workload, self.seed);
-            self.request.fault.is_empty()
-                && written.is_some_and(|it| !it.workload.checks.contains(&Check::Durable))
-        };
-        self.workload.checks == [Check::Durable] || self.workload.ends_nodes() && !is_incidental()
-    }
+/// Whether the request names a built-in workload that does not list `durable`, and keeps its faults.
+pub fn adds_durable(request: &RunRequest, seed: u64) -> bool {
+    let written = super::read_built_in(&request.workload, seed);
+    request.fault.is_empty()
+        && written.is_some_and(|it| !it.workload.checks.contains(&Check::Durable))
+}
 
+impl RunSpec {
     /// One line that says how the built-in workload was adapted to the target; `None` if it was not.
     ///
     /// It is derived from the plan alone, so a stored plan gives the same line.
@@ -135,7 +132,7 @@ impl RunSpec {
             reasons.push("grow-only sets");
             uses.push("no `remove`");
         }
-        if written.keys > planned.keys && planned.data_type.is_keyless(&self.target.types) {
+        if written.keys > planned.keys && self.target.types.is_keyless(planned.data_type) {
             reasons.push("no keys");
             uses.push("a single object");
         }

@@ -225,7 +225,7 @@ impl fmt::Display for Change {
 
 impl Change {
     /// Makes it, that of a length in this phase.
-    pub fn make(&self, workload: &mut WorkloadSpec, number: usize) {
+    pub(crate) fn apply(&self, workload: &mut WorkloadSpec, number: usize) {
         match self {
             Change::Length(new) => workload.phases[number].set_lengths(*new, *new),
             Change::Rate(rate) => workload.rate = Some(*rate),
@@ -256,7 +256,7 @@ pub fn advice(workload: &WorkloadSpec, number: usize, allowance: Duration) -> Ve
     }
     let suffices = |way: &Vec<Change>| {
         let mut changed = workload.clone();
-        way.iter().for_each(|change| change.make(&mut changed, number));
+        way.iter().for_each(|change| change.apply(&mut changed, number));
         needed(&changed, allowance).is_some_and(|it| it <= changed.phases[number].length())
     };
     ways.retain(suffices);
@@ -268,7 +268,7 @@ fn all_at_once(workload: &WorkloadSpec, number: usize, allowance: Duration) -> V
     let mut changed = workload.clone();
     let mut changes = Vec::new();
     let mut make = |change: Change, workload: &mut WorkloadSpec| {
-        change.make(workload, number);
+        change.apply(workload, number);
         changes.push(change);
     };
     if rarer_share(workload) < 0.1 {

@@ -53,7 +53,7 @@ fn chosen<'s>(set: &'s [String], name: &str) -> Option<&'s str> {
 }
 
 /// The request of a run on a Maelstrom program, with the command line for errors.
-pub(crate) struct Fitting<'a> {
+pub(crate) struct MaelstromRun<'a> {
     pub line: &'a Reader,
     pub arguments: &'a Arguments,
     /// Includes the workload's own settings.
@@ -61,7 +61,7 @@ pub(crate) struct Fitting<'a> {
     pub is_built_in: bool,
 }
 
-impl Fitting<'_> {
+impl MaelstromRun<'_> {
     /// `None` for any other target.
     pub fn of(self, driver: &str) -> Option<Self> {
         (driver == NAME).then_some(self)
@@ -150,8 +150,8 @@ pub(crate) fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) 
     if workload.data_type != &REGISTER || is_maelstrom_workload(&workload.name) {
         return;
     }
-    let WorkloadSpec { name, phases, expect, checks, .. } = workload.clone();
-    *workload = WorkloadSpec { name, phases, expect, ..lender.workload };
+    let WorkloadSpec { name, phases, expect, checks, data, await_recovery, .. } = workload.clone();
+    *workload = WorkloadSpec { name, phases, expect, data, await_recovery, ..lender.workload };
     if checks.contains(&Check::Durable) && !workload.checks.contains(&Check::Durable) {
         workload.checks.push(Check::Durable);
     }

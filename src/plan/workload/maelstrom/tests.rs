@@ -5,7 +5,7 @@ use splitbrain_targets::{TARGETS, drivers, make_driver};
 
 use super::*;
 use crate::document::mistakes;
-use crate::plan::load;
+use crate::plan::load_spec;
 use crate::plan::registry::{Able, Registry};
 use crate::plan::workload::adapt::partition_length;
 use crate::spec::Site;
@@ -18,7 +18,7 @@ fn planned_for(program: &str, line: &str) -> Result<RunSpec, String> {
     let request = RunRequest {
         workload,
         expect,
-        target: format!("maelstrom --node {program}"),
+        target: format!("maelstrom --node {program}").into(),
         set,
         ..RunRequest::default()
     };
@@ -36,7 +36,7 @@ fn planned_for(program: &str, line: &str) -> Result<RunSpec, String> {
     let messages = |errors: mistakes::Mistakes| {
         errors.iter().map(|error| format!("{} {}\n", error.message, error.accepted)).collect()
     };
-    load(&request, &registry).map_err(messages)
+    load_spec(&request, &registry).map_err(messages)
 }
 
 fn planned(line: &str) -> RunSpec {

@@ -56,7 +56,7 @@ const UNSUPPORTED: [&str; 4] = ["keys", "writes-per-key", "transaction", "preloa
 /// Of the `settle` phase that a workload without one gets.
 const FINAL_CHECKS_WITHIN: Duration = Duration::from_secs(10);
 
-/// Reads the SQL into `draft.sql`. Call it after the phases and checks were read.
+/// Reads the SQL into `draft.workload.sql`. Call it after the phases and checks were read.
 pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     let data_type = draft.workload.data_type;
     let is_sql = *data_type == SQL;
@@ -103,7 +103,7 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
         let message = "the SQL would not run with `clients: 0`";
         reader.refuse(&entry.value.bytes, message, "at least `1`");
     }
-    draft.sql = Some(script);
+    draft.workload.sql = Some(script);
 }
 
 /// Appends a `settle` phase if there is none and the type's final checks run in it.

@@ -50,7 +50,7 @@ impl Web {
             ));
         }
         // On such a target, the user's keys would overwrite the workload's.
-        if workload.data_type.is_keyless(&target.types)
+        if target.types.is_keyless(workload.data_type)
             || (target.warm_up.is_zero() && workload.keys == 1)
         {
             return Err(format!(

@@ -10,16 +10,16 @@ use futures::future::join_all;
 use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub use self::tables::NewTables;
-use super::{NodeSpec, TargetSpec};
+use crate::spec::{NodeSpec, TargetSpec};
 
 /// The target's driver, made for its settings.
 ///
 /// # Errors
 /// If there is no such driver, it does not take the settings, or its login is not to be had.
 pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
-    let section = password::recall(&target.driver, &target.driver_section())?;
+    let section = password::recall(&target.driver, &target.driver_config)?;
     let mut settings = target.settings.clone();
-    settings.extend(target.extras().no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
+    settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
     splitbrain_targets::make_driver(&target.driver, &section, &settings)
         .map_err(|error| error.to_string())
 }

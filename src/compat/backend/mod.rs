@@ -1,0 +1,5 @@
+//! The released functions of [`crate::backend`].
+
+pub mod access;
+pub mod attach;
+pub mod owner;

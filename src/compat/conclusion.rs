@@ -1,0 +1,40 @@
+//! The result of the released `played`, whose run data has a released [`Plan`].
+
+use std::ops::{Deref, DerefMut};
+
+use crate::analysis::{self, Summary};
+use crate::plan::Plan;
+use crate::report::conclude;
+
+pub struct Conclusion {
+    /// Everything that the reports show.
+    pub data: RunData,
+    pub summary: Summary,
+}
+
+/// Dereferences to the data that the functions of [`crate::report`] take.
+#[derive(Debug, Clone)]
+pub struct RunData {
+    pub plan: Plan,
+    rest: analysis::RunData,
+}
+
+impl Conclusion {
+    pub(crate) fn of(conclude::Conclusion { data, summary }: conclude::Conclusion) -> Conclusion {
+        Conclusion { data: RunData { plan: Plan::from(&data.plan), rest: data }, summary }
+    }
+}
+
+impl Deref for RunData {
+    type Target = analysis::RunData;
+
+    fn deref(&self) -> &analysis::RunData {
+        &self.rest
+    }
+}
+
+impl DerefMut for RunData {
+    fn deref_mut(&mut self) -> &mut analysis::RunData {
+        &mut self.rest
+    }
+}

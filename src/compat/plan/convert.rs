@@ -1,0 +1,244 @@
+//! Conversions between a [`Plan`] and a `RunSpec`. Each names every field, so that a new field of the spec
+//! does not compile until it is stored.
+
+use super::extras::{Extras, driver_section};
+use super::native_types::{decode_types, encode_types};
+use super::phase::{to_phases, to_specs};
+use super::{NodePlan, Plan, Target, Workload};
+use crate::plan::adds_durable;
+use crate::spec::{NodeSpec, RunRequest, RunSpec, TargetSpec, WorkloadSpec};
+
+/// Malformed extras count as absent. Reading `plan.yaml` rejects them before.
+impl From<&Plan> for RunSpec {
+    fn from(Plan { request, seed, workload, target }: &Plan) -> RunSpec {
+        let Extras { fail_fast, await_recovery, command, data, sql, admin: _, no_primary: _ } =
+            Extras::of(target).unwrap_or_default();
+        let request = RunRequest::from(request);
+        RunSpec {
+            durable_is_incidental: adds_durable(&request, *seed),
+            request,
+            seed: *seed,
+            workload: WorkloadSpec { data, await_recovery, sql, ..workload.into() },
+            target: target.into(),
+            command,
+            fail_fast,
+        }
+    }
+}
+
+impl From<&RunSpec> for Plan {
+    fn from(spec: &RunSpec) -> Plan {
+        let RunSpec {
+            request,
+            seed,
+            workload,
+            target,
+            command,
+            fail_fast,
+            durable_is_incidental: _,
+        } = spec;
+        let (workload, extras) = split_workload(workload);
+        let extras = Extras { command: command.clone(), fail_fast: *fail_fast, ..extras };
+        Plan { request: request.into(), seed: *seed, workload, target: target_with(target, extras) }
+    }
+}
+
+impl From<&Workload> for WorkloadSpec {
+    fn from(workload: &Workload) -> WorkloadSpec {
+        let Workload {
+            name,
+            data_type,
+            promise,
+            operations,
+            keys,
+            writes_per_key,
+            transaction,
+            hold,
+            clients,
+            rate,
+            timeout,
+            checks,
+            phases,
+            expect,
+        } = workload.clone();
+        WorkloadSpec {
+            name,
+            data_type,
+            promise,
+            operations,
+            keys,
+            writes_per_key,
+            transaction,
+            hold,
+            clients,
+            rate,
+            timeout,
+            checks,
+            phases: to_specs(&phases),
+            expect: expect.iter().map(Into::into).collect(),
+            data: Default::default(),
+            await_recovery: false,
+            sql: None,
+        }
+    }
+}
+
+/// Without the fields that a plan stores among its extras.
+impl From<&WorkloadSpec> for Workload {
+    fn from(spec: &WorkloadSpec) -> Workload {
+        split_workload(spec).0
+    }
+}
+
+fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
+    let WorkloadSpec {
+        name,
+        data_type,
+        promise,
+        operations,
+        keys,
+        writes_per_key,
+        transaction,
+        hold,
+        clients,
+        rate,
+        timeout,
+        checks,
+        phases,
+        expect,
+        data,
+        await_recovery,
+        sql,
+    } = spec.clone();
+    let (phases, expect) = (to_phases(&phases), expect.iter().map(Into::into).collect());
+    (
+        Workload {
+            name,
+            data_type,
+            promise,
+            operations,
+            keys,
+            writes_per_key,
+            transaction,
+            hold,
+            clients,
+            rate,
+            timeout,
+            checks,
+            phases,
+            expect,
+        },
+        Extras { data, await_recovery, sql, ..Extras::default() },
+    )
+}
+
+impl From<&Target> for TargetSpec {
+    fn from(target: &Target) -> TargetSpec {
+        let Extras { admin, no_primary, .. } = Extras::of(target).unwrap_or_default();
+        let Target {
+            name,
+            folder,
+            driver,
+            second_ip,
+            clients,
+            settings,
+            operations,
+            version,
+            in_turn,
+            prepare,
+            listens,
+            failover_allowance,
+            warm_up,
+            sysctl,
+            driver_config: _,
+            nodes,
+            types,
+            needs,
+        } = target.clone();
+        TargetSpec {
+            name,
+            folder,
+            driver,
+            second_ip,
+            clients,
+            settings,
+            operations,
+            version,
+            in_turn,
+            prepare,
+            listens,
+            failover_allowance,
+            warm_up,
+            sysctl,
+            driver_config: driver_section(target),
+            nodes: nodes.iter().map(Into::into).collect(),
+            types: decode_types(&types),
+            needs: needs.iter().map(Into::into).collect(),
+            admin,
+            no_primary,
+        }
+    }
+}
+
+impl From<&TargetSpec> for Target {
+    fn from(spec: &TargetSpec) -> Target {
+        target_with(spec, Extras::default())
+    }
+}
+
+fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
+    let TargetSpec {
+        name,
+        folder,
+        driver,
+        second_ip,
+        clients,
+        settings,
+        operations,
+        version,
+        in_turn,
+        prepare,
+        listens,
+        failover_allowance,
+        warm_up,
+        sysctl,
+        driver_config,
+        nodes,
+        types,
+        needs,
+        admin,
+        no_primary,
+    } = spec.clone();
+    Target {
+        name,
+        folder,
+        driver,
+        second_ip,
+        clients,
+        settings,
+        operations,
+        version,
+        in_turn,
+        prepare,
+        listens,
+        failover_allowance,
+        warm_up,
+        sysctl,
+        driver_config: Extras { admin, no_primary, ..extras }.stored_with(driver_config),
+        nodes: nodes.iter().map(Into::into).collect(),
+        types: encode_types(&types),
+        needs: needs.iter().map(Into::into).collect(),
+    }
+}
+
+impl From<&NodePlan> for NodeSpec {
+    fn from(NodePlan { name, ip, port, site }: &NodePlan) -> NodeSpec {
+        NodeSpec { name: name.clone(), ip: *ip, port: *port, site: site.into() }
+    }
+}
+
+impl From<&NodeSpec> for NodePlan {
+    fn from(NodeSpec { name, ip, port, site }: &NodeSpec) -> NodePlan {
+        NodePlan { name: name.clone(), ip: *ip, port: *port, site: site.into() }
+    }
+}

@@ -1,0 +1,65 @@
+//! The list in [`Target::types`](super::Target::types) and [`Able::types`](crate::plan::Able::types): each
+//! native type is followed by its restrictions, as in `set`, `grow-only-set`.
+
+use crate::spec::{NativeType, NativeTypes};
+use crate::workload::DataType;
+
+const GROW_ONLY: &str = "grow-only-";
+const KEYLESS: &str = "keyless-";
+
+pub(crate) fn encode_types(types: &NativeTypes) -> Vec<String> {
+    let mut list = Vec::new();
+    for NativeType { name, is_grow_only, is_keyless } in &types.0 {
+        list.push(name.clone());
+        list.extend(is_grow_only.then(|| format!("{GROW_ONLY}{name}")));
+        list.extend(is_keyless.then(|| format!("{KEYLESS}{name}")));
+    }
+    list
+}
+
+pub(crate) fn decode_types(list: &[String]) -> NativeTypes {
+    let names = list.iter().filter(|it| !it.starts_with(GROW_ONLY) && !it.starts_with(KEYLESS));
+    let native = |name: &String| NativeType {
+        name: name.clone(),
+        is_grow_only: is_restricted(list, GROW_ONLY, name),
+        is_keyless: is_restricted(list, KEYLESS, name),
+    };
+    NativeTypes(names.map(native).collect())
+}
+
+fn is_restricted(list: &[String], restriction: &str, name: &str) -> bool {
+    list.iter().any(|entry| entry.strip_prefix(restriction) == Some(name))
+}
+
+impl DataType {
+    /// Whether a database with these `native` types supports it natively.
+    pub fn is_native(&self, native: &[String]) -> bool {
+        decode_types(native).has(self)
+    }
+
+    /// Whether the database's own sets, among the `native` types, do not support `remove`.
+    pub fn is_grow_only(&self, native: &[String]) -> bool {
+        is_restricted(native, GROW_ONLY, self.name)
+    }
+
+    /// Whether the database stores a single object of this type, so that all keys name the same one.
+    pub fn is_keyless(&self, native: &[String]) -> bool {
+        is_restricted(native, KEYLESS, self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn restrictions_survive_encoding() {
+        let list = ["set", "grow-only-set", "keyless-set", "log", "counter", "keyless-counter"];
+        let list = list.map(String::from);
+        let types = decode_types(&list);
+        let read: Vec<_> =
+            types.0.iter().map(|it| (&*it.name, it.is_grow_only, it.is_keyless)).collect();
+        assert_eq!(read, [("set", true, true), ("log", false, false), ("counter", false, true)]);
+        assert_eq!(encode_types(&types), list);
+    }
+}

@@ -1,0 +1,92 @@
+//! `RunSpec -> Plan -> RunSpec` is the identity, also through the text of `plan.yaml`.
+
+use super::{Plan, decode, encode};
+use crate::cli::commands::with_registry;
+use crate::plan::{WORKLOADS, load_with_command};
+use crate::spec::command::UserCommand;
+use crate::spec::{Origin, RunRequest, RunSpec, TargetSource, fail_fast};
+
+fn planned(workload: &str, target: &str, faults: &[&str]) -> Option<RunSpec> {
+    let request = RunRequest {
+        workload: workload.into(),
+        target: target.into(),
+        fault: faults.iter().map(ToString::to_string).collect(),
+        seed: Some(1),
+        ..RunRequest::default()
+    };
+    with_registry(|registry| Ok(load_with_command(&request, registry, None).ok())).unwrap()
+}
+
+#[track_caller]
+fn assert_round_trip(spec: &RunSpec) {
+    assert_eq!(RunSpec::from(&Plan::from(spec)), *spec);
+    let text = encode(spec).unwrap();
+    assert_eq!(decode(&text).ok().as_ref(), Some(spec), "{text}");
+}
+
+#[test]
+fn every_built_in_workload_survives() {
+    // The empty target is the workload's own.
+    let targets = ["", "reference", "etcd", "postgres", "maelstrom --node /bin/sh"];
+    for (name, text) in WORKLOADS.iter() {
+        let specs: Vec<_> = targets.iter().filter_map(|it| planned(name, it, &[])).collect();
+        // The driver of a finding's own target may be left out of this build.
+        assert!(!specs.is_empty() || text.contains("\ntarget:"), "no target supports {name}");
+        specs.iter().for_each(assert_round_trip);
+    }
+}
+
+#[test]
+fn every_field_that_a_plan_encodes_survives() {
+    let mut spec = planned("register", "reference", &[]).unwrap();
+    spec.command = UserCommand::new(&["pytest".into(), "a b".into()], Some(spec.workload.timeout));
+    fail_fast::enable(&mut spec).unwrap();
+    spec.workload.await_recovery = true;
+    spec.workload.data.value_size = Some(100);
+    spec.workload.expect.push("p99(writes,after-recovery)<50ms".parse().unwrap());
+    spec.target.no_primary = true;
+    assert_round_trip(&spec);
+
+    let sql = planned("sql", "postgres", &[]).unwrap();
+    assert!(sql.workload.sql.is_some());
+    assert_round_trip(&sql);
+
+    let attached = planned("register", "etcd --attach 127.0.0.1:1,127.0.0.1:2", &[]).unwrap();
+    assert!(matches!(attached.request.target.source, TargetSource::Attach(_)));
+    assert_round_trip(&attached);
+
+    let keyless = planned("g-set", "maelstrom --node /bin/sh", &[]).unwrap();
+    assert!(keyless.target.types.is_keyless(keyless.workload.data_type));
+    assert_round_trip(&keyless);
+
+    let mut needs = planned("register", "etcd", &[]).unwrap();
+    let pinned = "pip install a==1 --hash=sha256:00";
+    let package = crate::spec::PypiPackage {
+        package: "a".into(),
+        version: "1".into(),
+        checksum: "sha256:00".into(),
+    };
+    let instructions = [pinned, &format!("{pinned} "), "see the manual"];
+    for from in
+        instructions.map(|it| Origin::Install(it.into())).into_iter().chain([Origin::Pypi(package)])
+    {
+        needs.target.needs[0].from = from;
+        assert_round_trip(&needs);
+    }
+}
+
+#[test]
+fn faults_with_triggers_and_rendered_options_survive() {
+    let faults = [
+        "{ kill: primary, when: { file: \"*.snap\", call: fsync }, until: new-leader }",
+        "partition: { between: [[n1], [n2]] }",
+        "partition: { isolate: one }",
+        "admin: snapshot",
+        "run: { command: 'echo {ip}', undo: 'true' }",
+    ];
+    let spec = planned("register", "etcd", &faults).unwrap();
+    let planned: Vec<_> = spec.workload.faults().take(faults.len()).collect();
+    assert!(planned[1].timing.when.is_some() && planned[2].both_ways, "{planned:?}");
+    assert!(planned[4].options.rendered().is_some() && !spec.target.admin.is_empty());
+    assert_round_trip(&spec);
+}

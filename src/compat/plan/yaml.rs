@@ -1,0 +1,32 @@
+//! The format of `plan.yaml`: a serialised [`Plan`].
+
+use super::Plan;
+use super::extras::Extras;
+use crate::spec::{PhaseSpec, RunSpec, is_plain_partition};
+
+/// Why a text is not a plan.
+pub(crate) enum DecodeError {
+    Yaml(Box<serde_yaml::Error>),
+    /// The extras in `target.driver_config` are malformed.
+    DriverConfig(serde_json::Error),
+}
+
+pub(crate) fn encode(spec: &RunSpec) -> Result<String, serde_yaml::ser::Error> {
+    serde_yaml::to_string(&Plan::from(spec))
+}
+
+/// Reads the fields without validating them.
+pub(crate) fn decode(text: &str) -> Result<RunSpec, DecodeError> {
+    let plan: Plan = serde_yaml::from_str(text).map_err(|it| DecodeError::Yaml(Box::new(it)))?;
+    Extras::of(&plan.target).map_err(DecodeError::DriverConfig)?;
+    Ok(RunSpec::from(&plan))
+}
+
+/// The list of a stored phase that holds the fault at `position`, and the fault's position in it.
+pub(crate) fn fault_path(phase: &PhaseSpec, position: usize) -> (&'static str, usize) {
+    let partitions = phase.faults().into_iter().take_while(is_plain_partition).count();
+    match position.checked_sub(partitions) {
+        Some(position) => ("nodes", position),
+        None => ("partitions", position),
+    }
+}

@@ -1,0 +1,86 @@
+//! The parts of a recipe that faults carry, so that a replay needs no recipe. `spec` re-exports them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+
+use super::Membership;
+use super::restart::Settings;
+use super::run::Commands;
+use crate::support::duration;
+
+/// What the planner rendered from the recipe for one fault.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Rendered {
+    /// Of `run`.
+    Commands(Commands),
+    /// Of `restart` with `set`: every configuration that it can lead to. Earlier faults determine which
+    /// one it does.
+    Configurations(Vec<Configuration>),
+}
+
+/// The recipe as rendered for one node and one choice of all settings.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Configuration {
+    pub node: Name,
+    pub settings: Settings,
+    pub server: ServerSpec,
+}
+
+/// How a server is started. Three placeholders are left for the run to fill: `{data}` (the
+/// node's data folder), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ServerSpec {
+    /// Shell command that runs it in the foreground.
+    pub start: String,
+    /// Shell command that is run here, if this is the first node, before any is started again when all
+    /// have ended.
+    pub recover: Option<String>,
+    /// What else runs at the node, started before the server, in this order.
+    pub beside: Vec<Process>,
+    /// Whether processes that end by themselves are started again; else that ends the run.
+    pub restart: bool,
+    /// Texts that no line of its logs should have.
+    pub errors: Vec<String>,
+    pub environment: BTreeMap<String, String>,
+    /// Files written into the node's data folder before it starts: relative path to content.
+    pub files: BTreeMap<String, String>,
+    /// `None`: when clients have been answered.
+    pub ready: Option<Ready>,
+    /// How it leaves the cluster and joins it again, where a planned fault needs that.
+    pub members: Option<Membership>,
+}
+
+/// A process beside a server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Process {
+    /// That of its log in the results.
+    pub name: String,
+    /// Shell command that runs it in the foreground.
+    pub start: String,
+}
+
+/// When a node counts as ready. A ready check asks for the cluster's state, not for a port.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Ready {
+    pub probe: ReadyProbe,
+    /// Text that the answer has to contain; empty accepts any.
+    pub contains: String,
+    /// How long all of it may take.
+    #[serde(with = "duration")]
+    pub within: Duration,
+}
+
+/// How readiness is asked for, from outside the node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReadyProbe {
+    /// GET of this URL, answered with status 200.
+    Http(String),
+    /// Shell command that exits with 0; what it prints is the answer.
+    Command(String),
+}

@@ -1,0 +1,51 @@
+//! The second stage: adapts the workload to the cluster, and applies `--fault` and `--time`.
+
+use super::Context;
+use crate::plan::rules::{Cluster, Subject, admin};
+use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale};
+use crate::plan::workload::{Draft, fault_flag};
+use crate::spec::built_in::AUDIT_PREFIX;
+
+/// Returns where on the command line the faults of `--fault` stand.
+pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_flag::Places {
+    let &Context { ref arguments, ref line, is_built_in, .. } = context;
+    let leaderless = is_built_in && cluster.no_primary;
+    let is_audit = is_built_in && context.request.workload.starts_with(AUDIT_PREFIX);
+    if is_audit && leaderless && arguments.fault.is_empty() {
+        audit::rotate_leader(&mut draft.workload, cluster.nodes.as_deref().unwrap_or_default());
+    }
+    adapt::to_target(draft, cluster, is_built_in);
+    let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
+    if leaderless {
+        // Validation rejects any other request for the leader in `--fault`.
+        draft.workload.isolate_any();
+    }
+    adapt::durability(draft, is_built_in, !arguments.fault.is_empty());
+    if draft.workload.clients == 0 && !draft.places.contains_key(&Subject::Checks) {
+        draft.workload.checks.clear();
+    }
+    admin::fill_in_nodes(&mut draft.workload, cluster);
+    if is_audit {
+        audit::fit_phases(&mut draft.workload, cluster);
+        draft.workload.await_recovery = true;
+    }
+    if let Some(maelstrom) = context.maelstrom() {
+        maelstrom.select_episode(&mut draft.workload);
+    }
+    set_lengths(context, draft, cluster);
+    places
+}
+
+fn set_lengths(context: &Context, draft: &mut Draft, cluster: &Cluster) {
+    let written = draft.workload.phases.clone();
+    let allowance = cluster.failover_allowance;
+    if let Some(nodes) = cluster.nodes.as_ref().filter(|_| cluster.attached) {
+        default_rate::set_for_attached(&mut draft.workload, nodes.len(), allowance);
+    }
+    if let Some((time, bytes)) = &context.arguments.time {
+        scale::scale(&context.line, time, bytes, draft, written);
+    }
+    if let Some(allowance) = allowance {
+        partition_length::lengthen(&mut draft.workload, allowance);
+    }
+}

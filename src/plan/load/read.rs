@@ -1,0 +1,135 @@
+//! The first stage: finds and reads the workload and the target, and applies the settings.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::Path;
+
+use super::input::{self, Opened, Read};
+use super::kinds::Kind;
+use super::{Context, search_space};
+use crate::document::Node;
+use crate::document::mistakes::{Mistake, Mistakes};
+use crate::faults::restart::Settings;
+use crate::plan::arguments::Arguments;
+use crate::plan::registry::Registry;
+use crate::plan::rules::{Cluster, Subject};
+use crate::plan::target::recipe::Recipe;
+use crate::plan::workload::{self, Draft};
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{RunRequest, TargetRef, TargetSpec, built_in};
+
+/// The two files, as far as they could be read.
+pub struct Inputs {
+    pub workload: Option<Read<Draft>>,
+    /// With the name of the target.
+    pub recipe: Option<Read<(String, Recipe)>>,
+    /// Of an open workload: the parts that the user wrote.
+    pub written: Option<BTreeSet<Subject>>,
+    /// Syntax errors. All other mistakes are with the readers.
+    pub mistakes: Vec<Mistake>,
+    /// The workload's own `set`.
+    own_settings: Vec<(String, Range<usize>)>,
+}
+
+/// The recipe with its settings applied.
+#[derive(Default)]
+pub struct Configured {
+    pub cluster: Cluster,
+    /// `None` if the recipe is incomplete.
+    pub target: Option<TargetSpec>,
+    /// The recipe and its settings before the driver was asked, for trying other settings.
+    pub unasked: Option<(Recipe, Settings)>,
+}
+
+/// Reads both files. With `may_be_open`, the workload may leave its schedule to a hunt.
+///
+/// # Errors
+/// If the two arguments are swapped, which makes every other error meaningless.
+pub fn files<'a>(
+    request: &RunRequest,
+    registry: &'a Registry<'a>,
+    may_be_open: bool,
+) -> Result<(Context<'a>, Inputs), Mistakes> {
+    let arguments = Arguments::new(request);
+    let line = Reader::new(&arguments.source);
+    let mut mistakes = Vec::new();
+
+    let name = built_in::base_name(&request.workload);
+    let place = &arguments.workload;
+    let workload = input::open(&line, name, place, Kind::Workload, registry, &mut mistakes);
+    let names_target = !request.target.is_empty();
+    let open_target =
+        || input::open_target(&line, &request.target, &arguments.target, registry, &mut mistakes);
+    let target = names_target.then(open_target).flatten();
+    if let (Some(first), Some(second)) = (&workload, &target)
+        && (first.kind, second.kind) == (Kind::Target, Kind::Workload)
+    {
+        let (target, workload) = (&request.workload, &request.target);
+        let message = format!(
+            "the arguments are swapped: `{workload}` is a workload and `{target}` is a target"
+        );
+        line.refuse(&arguments.both(), message, format!("use `{workload} --target {target}`"));
+        return Err(Mistakes::new(line.into_mistakes()));
+    }
+
+    let workload = workload.filter(|file| file.is(Kind::Workload, &line, &arguments.workload));
+    let is_built_in = workload.as_ref().is_some_and(Opened::is_built_in);
+    let seed = request.seed.unwrap_or_else(|| rand::random::<u32>().into());
+    let mut written = None;
+    let read = |reader: &Reader, root: &Node, name: &str| {
+        if !may_be_open || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
+            return workload::read(reader, root, name, seed);
+        }
+        let draft = search_space::read(reader, root, name, seed);
+        written = Some(search_space::written(&draft, is_built_in));
+        draft
+    };
+    let workload = workload.map(|file| file.read(read));
+
+    let mut request = request.clone();
+    let own = workload.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
+    let own = own.unwrap_or_default();
+    let target = match (&own.target, &workload) {
+        (Some((written, bytes)), Some(Read { reader, .. })) if !names_target => {
+            request.target = own_target(written, &request.workload, is_built_in, registry);
+            input::open_target(reader, &request.target, bytes, registry, &mut mistakes)
+                .filter(|file| file.is(Kind::Target, reader, bytes))
+        }
+        _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
+    };
+    request.set.extend(own.set.iter().map(|(set, _)| set.clone()));
+    request.control = false;
+    let recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
+
+    let driver = recipe.as_ref().map(|read| read.value.1.driver.clone()).unwrap_or_default();
+    let context = Context { registry, arguments, line, request, seed, is_built_in, driver };
+    Ok((context, Inputs { workload, recipe, written, mistakes, own_settings: own.set }))
+}
+
+/// The target that a workload names. A path is relative to the workload's file.
+fn own_target(written: &str, workload: &str, is_built_in: bool, registry: &Registry) -> TargetRef {
+    let target = TargetRef::from(written);
+    match is_built_in || registry.knows(&target) {
+        true => target,
+        false => TargetRef::from(&*Path::new(workload).with_file_name(written).to_string_lossy()),
+    }
+}
+
+/// Applies the settings of the command line and of the workload to the recipe.
+pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
+    let Context { registry, arguments, line, .. } = context;
+    let Some(Read { value: (name, recipe), reader }) = &mut inputs.recipe else {
+        return Configured::default();
+    };
+    let of_line = (line, &arguments.named.set[..]);
+    let of_workload = inputs.workload.as_ref().map(|read| (&read.reader, &inputs.own_settings[..]));
+    let mut settings = recipe.choose([of_line].into_iter().chain(of_workload));
+    if let Some((maelstrom, draft)) = context.maelstrom().zip(inputs.workload.as_mut()) {
+        maelstrom.before_faults(&mut draft.value.workload, &mut settings);
+    }
+    recipe.refuse_combinations(line, arguments, &settings);
+    let unasked = Some((recipe.clone(), settings.clone()));
+    recipe.ask_driver(reader, registry, &settings);
+    let cluster = recipe.cluster(name, &settings);
+    Configured { cluster, target: recipe.resolve(name, settings), unasked }
+}

@@ -1,0 +1,42 @@
+//! The last stage: collects all mistakes, or makes the random choices and completes the run.
+
+use super::read::{Configured, Inputs};
+use super::{Context, Loaded};
+use crate::document::mistakes::Mistakes;
+use crate::plan::rules::admin;
+use crate::plan::workload::adapt::adds_durable;
+use crate::plan::workload::draw;
+use crate::spec::RunSpec;
+use crate::spec::command::UserCommand;
+
+pub fn resolve(
+    Context { line, request, seed, .. }: Context,
+    Inputs { workload, recipe, written, mut mistakes, .. }: Inputs,
+    Configured { cluster, target, .. }: Configured,
+    command: Option<UserCommand>,
+) -> Result<Loaded, Mistakes> {
+    let workload = workload.map(|read| read.finish(&mut mistakes).workload);
+    let recipe = recipe.map(|read| read.finish(&mut mistakes).1);
+    mistakes.extend(line.into_mistakes());
+    let (Some(mut workload), Some(mut target), Some(recipe), []) =
+        (workload, target, recipe, &mistakes[..])
+    else {
+        return Err(Mistakes::new(mistakes));
+    };
+    target.admin = recipe.admin_commands(&target, &admin::used(&workload));
+    // A hunt may draw membership changes later.
+    if !workload.needs().members && written.is_none() {
+        target.forget_members();
+    }
+    draw::draw(&mut workload.phases, &target.node_names(), seed);
+    let plan = RunSpec {
+        durable_is_incidental: adds_durable(&request, seed),
+        request,
+        seed,
+        workload,
+        target,
+        command,
+        fail_fast: false,
+    };
+    Ok(Loaded { plan, cluster, recipe, written })
+}

@@ -1,0 +1,97 @@
+//! The third stage: applies the rules, and reports each problem where its cause was written.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use super::input::Read;
+use super::read::Configured;
+use super::{Context, alternatives};
+use crate::plan::rules::{self, Problem, Subject, partitions};
+use crate::plan::target::fault_options;
+use crate::plan::target::recipe::Recipe;
+use crate::plan::workload::adapt::partition_length;
+use crate::plan::workload::{Draft, expectations, fault_flag, sql};
+use crate::spec::WorkloadSpec;
+
+/// Fault options and `--expect` are validated as they are applied, so this also completes the workload.
+pub fn validate(
+    context: &Context,
+    Read { value: draft, reader }: &mut Read<Draft>,
+    recipe: Option<&Recipe>,
+    configured: &mut Configured,
+    fault_flags: &fault_flag::Places,
+) {
+    let Context { arguments, line, .. } = context;
+    for (bytes, several) in &draft.isolated_together {
+        let accepted = partitions::instead_of_isolating(several, &configured.cluster);
+        reader.refuse(bytes, "`isolate` takes only one node", accepted);
+    }
+    let mut problems = rules::problems(&draft.workload, draft.unclear, &configured.cluster);
+    if let Some((recipe, target)) = recipe.zip(configured.target.as_mut()) {
+        problems.extend(fault_options::render(&mut draft.workload, recipe, target));
+    }
+    report_at_flags(context, &mut problems, fault_flags);
+    suggest_alternatives(context, &mut problems, &draft.workload, configured);
+    for problem in problems {
+        reader.refuse(&place(draft, &problem.subject), problem.message, problem.accepted);
+    }
+
+    let cluster = &configured.cluster;
+    expectations::add(line, &arguments.expect, &mut draft.workload, draft.unclear, cluster);
+    if let Some(allowance) = cluster.failover_allowance {
+        let may_exceed = context.is_built_in && arguments.time.is_none();
+        partition_length::lengthen_for_limit(&mut draft.workload, allowance, may_exceed);
+    }
+    if let Some((recipe, target)) = recipe.zip(configured.target.as_ref()) {
+        draft.data.check(reader, &draft.workload, target, recipe.max_value_size(target));
+        draft.workload.sql.iter().for_each(|script| sql::check(reader, script, &target.driver));
+    }
+}
+
+/// Reports and removes the problems of faults that `--fault` added.
+fn report_at_flags(context: &Context, problems: &mut Vec<Problem>, flags: &fault_flag::Places) {
+    // The same fault may stand in several phases.
+    let mut reported = BTreeSet::new();
+    problems.retain(|problem| {
+        let bytes = flags.of(&problem.subject);
+        if let Some(bytes) = bytes
+            && reported.insert((bytes.start, problem.message.clone()))
+        {
+            context.line.refuse(bytes, &*problem.message, &*problem.accepted);
+        }
+        bytes.is_none()
+    });
+}
+
+/// Suggests settings with which the target supports the workload. A built-in workload cannot be edited,
+/// so its problems become one error, which may suggest another workload.
+fn suggest_alternatives(
+    context: &Context,
+    problems: &mut Vec<Problem>,
+    workload: &WorkloadSpec,
+    configured: &Configured,
+) {
+    let Context { registry, arguments, line, .. } = context;
+    let unasked = configured.unasked.as_ref();
+    let settings = unasked.filter(|_| problems.iter().any(alternatives::is_unsupported)).and_then(
+        |(recipe, settings)| {
+            alternatives::other_settings(workload, recipe, settings, arguments, registry)
+        },
+    );
+    if context.is_built_in && !problems.is_empty() {
+        let other = || alternatives::other_workload(workload, &configured.cluster);
+        if let Some(advice) = settings.or_else(other) {
+            line.refuse(&arguments.workload, alternatives::summary(workload, problems), advice);
+            problems.clear();
+        }
+    } else if let Some(advice) = settings {
+        let unsupported = problems.iter_mut().filter(|it| alternatives::is_unsupported(it));
+        unsupported.for_each(|problem| problem.accepted = advice.clone());
+    }
+}
+
+/// Where a part was written: itself, else its parent, else the start of the file.
+fn place(draft: &Draft, subject: &Subject) -> Range<usize> {
+    let known = |subject: &Subject| draft.places.get(subject).cloned();
+    known(subject).or_else(|| known(&subject.parent()?)).unwrap_or(0..0)
+}

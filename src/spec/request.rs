@@ -1,0 +1,134 @@
+//! What the user asked for, and the command line that asks for it again.
+
+use std::fmt;
+use std::path::Path;
+
+/// The arguments of a run.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct RunRequest {
+    /// A built-in name or the path of a YAML file.
+    pub workload: String,
+    /// Empty for the target that the workload names. Planning fills that in.
+    pub target: TargetRef,
+    /// `NAME=VALUE` of each `--set`. Planning adds those of the workload.
+    pub set: Vec<String>,
+    /// `--control`: run the workload's control. Planning replaces it with the control's settings.
+    pub control: bool,
+    /// Without one, planning draws a seed.
+    pub seed: Option<u64>,
+    /// `--time 30s`: the total length of all phases except `settle`. They are scaled by one factor.
+    pub time: Option<String>,
+    /// Each `--expect`. They add to the expectations of the workload.
+    pub expect: Vec<String>,
+    /// Each `--fault`. Together they replace the faults of the workload.
+    pub fault: Vec<String>,
+}
+
+impl RunRequest {
+    /// The command line that makes this request with `seed`.
+    pub fn command(&self, seed: u64) -> String {
+        command(&RunRequest { seed: Some(seed), ..self.clone() }.words())
+    }
+
+    /// The arguments of that command line.
+    pub fn words(&self) -> Vec<String> {
+        let mut words = vec!["run".to_string(), self.workload.clone()];
+        if !self.target.is_empty() {
+            words.extend(self.target.words());
+        }
+        let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
+        self.set.iter().for_each(|setting| option("--set", setting));
+        self.fault.iter().for_each(|fault| option("--fault", fault));
+        self.time.iter().for_each(|time| option("--time", time));
+        self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
+        self.expect.iter().for_each(|expected| option("--expect", expected));
+        words
+    }
+}
+
+/// A target as the user names it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct TargetRef {
+    /// `--target`: a built-in name or the path of a YAML file.
+    pub base: String,
+    pub source: TargetSource,
+}
+
+/// Where the nodes of a target come from.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum TargetSource {
+    /// The target file describes them.
+    #[default]
+    Recipe,
+    /// `--attach HOST:PORT,...`
+    Attach(String),
+    /// `--compose PROJECT`
+    Compose(String),
+    /// `--node PROGRAM`
+    Node(String),
+}
+
+impl TargetSource {
+    /// The flag that selects it, and the flag's value.
+    pub fn flag(&self) -> Option<(&'static str, &str)> {
+        match self {
+            TargetSource::Recipe => None,
+            TargetSource::Attach(addresses) => Some(("--attach", addresses)),
+            TargetSource::Compose(project) => Some(("--compose", project)),
+            TargetSource::Node(program) => Some(("--node", program)),
+        }
+    }
+}
+
+impl TargetRef {
+    /// Whether it names no target.
+    pub fn is_empty(&self) -> bool {
+        *self == TargetRef::default()
+    }
+
+    /// Whether a flag names an existing cluster.
+    pub fn attaches(&self) -> bool {
+        matches!(self.source, TargetSource::Attach(_) | TargetSource::Compose(_))
+    }
+
+    /// The same source, with the target file at `path`.
+    pub fn at(&self, path: &Path) -> TargetRef {
+        TargetRef { base: path.to_string_lossy().into_owned(), source: self.source.clone() }
+    }
+
+    /// The arguments that select this target.
+    pub fn words(&self) -> Vec<String> {
+        let flag = self.source.flag().into_iter().flat_map(|(flag, value)| [flag, value]);
+        ["--target", &self.base].into_iter().chain(flag).map(str::to_string).collect()
+    }
+
+    /// [`words`](Self::words), quoted for a shell.
+    pub fn arguments(&self) -> String {
+        self.words().iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// `etcd --attach 127.0.0.1:2379`.
+impl fmt::Display for TargetRef {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.source.flag() {
+            Some((flag, value)) => write!(f, "{} {flag} {value}", self.base),
+            None => f.write_str(&self.base),
+        }
+    }
+}
+
+/// `splitbrain` with these arguments, quoted for a shell.
+pub fn command(words: &[String]) -> String {
+    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    format!("splitbrain {}", words.join(" "))
+}
+
+/// A word, quoted if a shell would change it.
+pub(crate) fn quoted(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_=./:,+@%".contains(c);
+    match !word.is_empty() && word.chars().all(plain) {
+        true => word.to_string(),
+        false => format!("'{}'", word.replace('\'', "'\\''")),
+    }
+}

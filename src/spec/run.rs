@@ -1,0 +1,73 @@
+//! A complete, validated description of one run.
+
+use std::path::Path;
+
+use super::command::UserCommand;
+use super::{Check, RunRequest, TargetSpec, WorkloadSpec, built_in, quoted};
+use crate::sandbox::hosts::Hosts;
+
+/// Everything that is needed to execute a run, and to repeat it.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct RunSpec {
+    /// What the user asked for. The other fields determine the run.
+    pub request: RunRequest,
+    /// Seeds every random choice of the run.
+    pub seed: u64,
+    pub workload: WorkloadSpec,
+    pub target: TargetSpec,
+    /// The user's `-- COMMAND`.
+    pub command: Option<UserCommand>,
+    /// `--fail-fast`.
+    pub fail_fast: bool,
+    /// Whether the workload gets `durable` only for being built in: its file does not list the check, and
+    /// its faults are its own. It follows from the request.
+    pub durable_is_incidental: bool,
+}
+
+impl RunSpec {
+    /// Whether any fault names the clients as one end of a link.
+    pub fn names_clients(&self) -> bool {
+        let nodes = self.target.node_names();
+        self.workload.faults().any(|fault| fault.names_clients(&nodes))
+    }
+
+    /// Whether a fault selects the leader or a follower, so that the run must find the leader.
+    pub fn needs_leader(&self) -> bool {
+        let nodes = self.target.node_names();
+        self.workload.faults().any(|fault| fault.needs_primary(&nodes))
+    }
+
+    /// Whether its workload is a built-in schedule of `splitbrain audit`.
+    pub fn is_audit_schedule(&self) -> bool {
+        let name = &self.request.workload;
+        name.starts_with(built_in::AUDIT_PREFIX) && built_in::text(name).is_some()
+    }
+
+    /// Whether the run is about durability, so that `durable` must be decided: it is the only check, or a
+    /// fault ends nodes and the check is not incidental.
+    pub fn tests_durability(&self) -> bool {
+        self.workload.checks == [Check::Durable]
+            || self.workload.ends_nodes() && !self.durable_is_incidental
+    }
+
+    /// The hosts of its sandbox.
+    pub fn hosts(&self) -> Hosts {
+        let nodes: Vec<_> = self.target.nodes.iter().map(|it| (it.name.clone(), it.ip)).collect();
+        let hosts = Hosts::new(&nodes, self.names_clients());
+        if self.command.is_some() { hosts.with_command_host() } else { hosts }
+    }
+
+    /// The command line that repeats the run from any directory. Files may change, so a run that used
+    /// one is repeated from its `directory`.
+    pub fn again(&self, directory: &Path) -> String {
+        let is_built_in = built_in::text(&self.request.workload).is_some();
+        let again = match is_built_in && self.target.folder.is_none() {
+            true => self.request.command(self.seed),
+            false => format!("splitbrain run {}", quoted(&directory.to_string_lossy())),
+        };
+        match &self.command {
+            Some(command) => format!("{again} {}", command.as_options()),
+            None => again,
+        }
+    }
+}

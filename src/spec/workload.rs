@@ -1,0 +1,129 @@
+//! What clients do, for how long, under which faults, and what is checked.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::Function;
+
+use super::data::Data;
+use super::expect::Expectation;
+use super::{Check, Partition, PhaseSpec};
+use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
+use crate::workload::sql::Script;
+use crate::workload::{DataType, REGISTER, Transaction};
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct WorkloadSpec {
+    /// The file name without its extension.
+    pub name: String,
+    pub data_type: &'static DataType,
+    /// The invariant that the application relies on, in its own words: "no seat is sold twice".
+    pub promise: Option<String>,
+    /// The weight of each operation. At least one is positive.
+    pub operations: BTreeMap<Function, u32>,
+    /// How many keys are in use at a time.
+    pub keys: usize,
+    /// A key retires after this many writes and a fresh one replaces it, so that its last write is
+    /// still there for the final reads. `None`: keys never retire.
+    /// [`AUTO_WRITES_PER_KEY`](crate::workload::AUTO_WRITES_PER_KEY): keys retire around each fault.
+    pub writes_per_key: Option<u32>,
+    /// The shape of a transaction, for types that have transactions.
+    pub transaction: Transaction,
+    /// How long a client holds a lock.
+    pub hold: Duration,
+    /// Logical clients per node.
+    pub clients: usize,
+    /// Operations per second of each client. `None`: a closed loop.
+    pub rate: Option<f64>,
+    /// How long a client waits for a response before it records the operation as indeterminate.
+    pub timeout: Duration,
+    pub phases: Vec<PhaseSpec>,
+    pub checks: Vec<Check>,
+    /// The run must get one of the verdicts and meet all of the limits.
+    pub expect: Vec<Expectation>,
+    /// `value-size` and `preload`.
+    pub data: Data,
+    /// `await-recovery`: whether each fault phase waits until the cluster has recovered from the last.
+    pub await_recovery: bool,
+    /// The `setup`, `transactions` and `invariants` of `type: sql`.
+    pub sql: Option<Script>,
+}
+
+impl WorkloadSpec {
+    /// Whether the run is judged by its invariant. Otherwise it gets a CAP verdict, which applies to
+    /// objects that behave as one copy.
+    pub fn is_of_promise(&self) -> bool {
+        self.promise.is_some() || !self.data_type.is_one_copy
+    }
+
+    /// Isolates a random node instead of the leader, for a target that has none. A workload of plain
+    /// registers is left alone: its CAP verdict depends on which node is isolated.
+    pub fn isolate_any(&mut self) {
+        let applies = self.promise.is_some() || self.data_type != &REGISTER;
+        for phase in self.phases.iter_mut().filter(|_| applies) {
+            phase.change_faults(|fault| {
+                if fault.shape() == Some(&Partition::IsolatePrimary) {
+                    fault.target = FaultTarget::Links(Partition::IsolateOne);
+                }
+            });
+        }
+    }
+
+    /// The faults of all phases.
+    pub fn faults(&self) -> impl Iterator<Item = FaultSpec> {
+        self.phases.iter().flat_map(PhaseSpec::faults)
+    }
+
+    /// The `when` and `until` of all faults.
+    pub fn triggers(&self) -> impl Iterator<Item = Trigger> {
+        self.faults().flat_map(|fault| fault.timing.when.into_iter().chain(fault.timing.until))
+    }
+
+    /// The first operation of this class that it uses. Each type lists its plainest operations first, such
+    /// as `write` before `cas`.
+    pub fn plainest(&self, class: Class) -> Option<Function> {
+        let is_used = |f: &Function| self.operations.get(f).is_some_and(|&weight| weight > 0);
+        self.data_type.functions().find(|f| is_used(f) && Class::of(f) == Some(class))
+    }
+
+    /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
+    pub fn is_durable_by_default(&self) -> bool {
+        self.data_type.stores_data()
+            && self.clients > 0
+            && self.phases.iter().any(PhaseSpec::is_settle)
+    }
+
+    /// Whether a fault kills or stops a node or cuts its power.
+    pub fn ends_nodes(&self) -> bool {
+        self.faults().filter_map(|fault| fault.kind()).any(|kind| kind.leaves == NodeState::Ended)
+    }
+
+    /// What its faults and triggers need before the nodes start.
+    pub fn needs(&self) -> Needs {
+        let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
+        let disk = self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
+        needs.fold(Needs { disk, ..Needs::default() }, |all, one| Needs {
+            clock: all.clock || one.clock,
+            disk: all.disk || one.disk,
+            links: all.links || one.links,
+            memory: all.memory || one.memory,
+            members: all.members || one.members,
+            names: all.names || one.names,
+        })
+    }
+
+    /// The workload without what planning adds (random choices, the maximum length of partitions)
+    /// and without `expect` and the wording of `promise`, which do not affect what is run.
+    pub fn as_written(&self) -> WorkloadSpec {
+        let mut workload = WorkloadSpec { expect: Vec::new(), promise: None, ..self.clone() };
+        for phase in &mut workload.phases {
+            phase.change_faults(|fault| {
+                fault.drawn.clear();
+                fault.options = fault.options.without_rendered();
+            });
+            phase.set_lengths(phase.length(), phase.length());
+        }
+        workload
+    }
+}
