@@ -21,7 +21,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    pub fn new(request: &RunRequest) -> Arguments {
+    pub(crate) fn new(request: &RunRequest) -> Arguments {
         let mut text = String::new();
         let mut push = |option: &str, value: &str| {
             if !text.is_empty() {

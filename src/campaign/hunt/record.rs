@@ -29,7 +29,7 @@ pub const MOST_PARTS: u64 = 10_000;
 #[serde(deny_unknown_fields)]
 pub struct Asked {
     pub workload: String,
-    pub target: TargetRef,
+    pub(crate) target: TargetRef,
     /// `NAME=VALUE` of each `--set`.
     pub set: Vec<String>,
     /// How long each part searches.
@@ -203,7 +203,7 @@ impl Asked {
     }
 
     /// The workload and the target with a seed.
-    pub fn request(&self, seed: u64) -> RunRequest {
+    pub(crate) fn request(&self, seed: u64) -> RunRequest {
         let (workload, target, set) =
             (self.workload.clone(), self.target.clone(), self.set.clone());
         RunRequest { workload, target, set, seed: Some(seed), ..RunRequest::default() }

@@ -22,7 +22,7 @@ use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::Need;
+use crate::spec::{NativeTypes, Need};
 pub use driver::{does_without_settings, inherited};
 use settings::may_name;
 pub use settings::{Condition, condition, texts};
@@ -89,7 +89,7 @@ pub struct Recipe {
     /// The file; `None` if it is built in.
     pub file: Option<PathBuf>,
     /// The data types that the driver has by its own means, beside registers.
-    pub types: crate::spec::NativeTypes,
+    pub(crate) types: NativeTypes,
     /// The driver's own section.
     pub section: Option<Entry>,
     pub base: Layer,
@@ -98,7 +98,7 @@ pub struct Recipe {
     /// Name and values of each setting, the default first.
     pub settings: BTreeMap<String, Vec<String>>,
     pub lists: BTreeMap<String, List>,
-    pub needs: Vec<Need>,
+    pub(crate) needs: Vec<Need>,
     pub version: Option<Template>,
     pub claim: Option<Claim>,
     /// What `splitbrain matrix` measures.
@@ -119,7 +119,7 @@ pub struct When {
     /// With these settings, the values that others have to have.
     pub requires: Condition,
     /// Programs that these settings need in addition to the recipe's.
-    pub needs: Vec<Need>,
+    pub(crate) needs: Vec<Need>,
     pub layer: Layer,
 }
 

@@ -104,7 +104,7 @@ impl Recipe {
     }
 
     /// Refuses settings that the recipe says do not go together, at the `--set` that is to blame.
-    pub fn refuse_combinations(
+    pub(crate) fn refuse_combinations(
         &self,
         line: &Reader,
         arguments: &Arguments,
@@ -143,7 +143,7 @@ impl Recipe {
     }
 
     /// The placeholders of each node of a target that was resolved from this recipe.
-    pub fn placeholders(&self, target: &TargetSpec) -> Vec<BTreeMap<String, String>> {
+    pub(crate) fn placeholders(&self, target: &TargetSpec) -> Vec<BTreeMap<String, String>> {
         let count = target.nodes.len();
         let values = self.cluster_values(&target.settings, count);
         (1..=count).map(|index| node_values(index, &values)).collect()
@@ -151,7 +151,7 @@ impl Recipe {
 
     /// What `targets install` installs: the recipe's `needs`, and those of particular settings that have
     /// a source and do not compete with another build for their name.
-    pub fn installable_needs(&self) -> Vec<Need> {
+    pub(crate) fn installable_needs(&self) -> Vec<Need> {
         let optional = || self.when.iter().flat_map(|entry| &entry.needs);
         let is_installable = |need: &&Need| {
             let competes = |other: &Need| other.program == need.program && other.from != need.from;
@@ -186,7 +186,7 @@ impl Recipe {
     }
 
     /// What the rules need to know.
-    pub fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
+    pub(crate) fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
         let layer = self.effective(settings);
         Cluster {
             description: self.describe(name, settings),
@@ -217,7 +217,11 @@ impl Recipe {
     }
 
     /// The target with these settings; `None` if the recipe is not complete.
-    pub fn resolve(&self, name: &str, settings: BTreeMap<String, String>) -> Option<TargetSpec> {
+    pub(crate) fn resolve(
+        &self,
+        name: &str,
+        settings: BTreeMap<String, String>,
+    ) -> Option<TargetSpec> {
         let layer = self.effective(&settings);
         let mut target = match &self.attached {
             Some(attached) => self.resolve_attached(name, settings, &layer, attached),
@@ -312,12 +316,12 @@ impl Recipe {
     }
 
     /// The largest `value-size` that a target resolved from this recipe accepts.
-    pub fn max_value_size(&self, target: &TargetSpec) -> Option<usize> {
+    pub(crate) fn max_value_size(&self, target: &TargetSpec) -> Option<usize> {
         self.effective(&target.settings).max_value_size
     }
 
     /// The commands of these admin operations for a target that was resolved from this recipe.
-    pub fn admin_commands(&self, target: &TargetSpec, operations: &[String]) -> Commands {
+    pub(crate) fn admin_commands(&self, target: &TargetSpec, operations: &[String]) -> Commands {
         let placeholders = self.placeholders(target);
         let per_node = |command: &Template| {
             let nodes = (1..).map(node_name).zip(&placeholders);

@@ -1,7 +1,7 @@
 //! One fault in a workload: `kill: primary`, `partition: { isolate: one }`,
 //! `run: { command: ..., undo: ..., node: n1 }`.
 //!
-//! Its options may stand inside or beside it, its timing only beside it. [`fit`](super::fit) validates
+//! Its options may stand inside or beside it, its timing only beside it. [`rules`](crate::plan::rules) validates
 //! the result.
 
 use std::ops::Range;

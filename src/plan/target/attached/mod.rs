@@ -62,7 +62,7 @@ pub(crate) enum Access {
 /// The nodes of a cluster that runs already.
 #[derive(Debug, Clone)]
 pub struct Attached {
-    pub nodes: Vec<NodeSpec>,
+    pub(crate) nodes: Vec<NodeSpec>,
     pub clients: Clients,
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{Recipe, built_in};
+use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
 use crate::plan::registry::{Registry, SectionMistake};
 use crate::plan::target::layer::Layer;
@@ -126,7 +127,7 @@ impl Recipe {
         match (registry.check_section)(&self.driver, &self.section(), settings) {
             Ok(able) => {
                 self.base.operations.get_or_insert(able.operations);
-                self.types = crate::compat::plan::decode_types(&able.types);
+                self.types = decode_types(&able.types);
                 if !able.primary {
                     self.base.primary = Some(false);
                 }
