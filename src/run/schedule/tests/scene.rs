@@ -13,6 +13,7 @@ use tokio::time::{sleep, sleep_until};
 
 use super::backend::{FakeBackend, seconds};
 use crate::backend::cluster::monitor::Monitor;
+use crate::drivers;
 use crate::faults::{SKIPPED, TriggerRecord};
 use crate::plan::{self, Able, Registry};
 use crate::run::clients::ClientContext;
@@ -20,7 +21,7 @@ use crate::run::feed::Event;
 use crate::run::record::{Entry, Recorder};
 use crate::run::session::Session;
 use crate::run::timeline::Timeline;
-use crate::spec::{RunRequest, RunSpec, drivers};
+use crate::spec::{RunRequest, RunSpec};
 use crate::store::{Ending, LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -58,7 +59,7 @@ fn load(directory: &TempDir, workload: &str) -> RunSpec {
     };
     let (workload, target) = (path.to_str().unwrap().into(), "fake".into());
     let request = RunRequest { workload, target, seed: Some(1), ..RunRequest::default() };
-    plan::load(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"))
+    plan::load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
 impl Scene {
@@ -71,7 +72,7 @@ impl Scene {
     pub fn of_workload(workload: &str) -> Scene {
         let directory = tempfile::tempdir().unwrap();
         let plan = load(&directory, workload);
-        let folder = RunFolder::create(directory.path(), &plan).unwrap();
+        let folder = RunFolder::for_run(directory.path(), &plan).unwrap();
         let clock = Clock::start();
         let backend = FakeBackend::new(clock);
         let objects = || {
