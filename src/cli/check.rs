@@ -12,6 +12,7 @@ use splitbrain_checkers::transactions::Level;
 
 use super::duration;
 use crate::analysis::check::Beginning;
+use crate::analysis::{Role, checks};
 use crate::plan::nearest;
 use crate::spec::CHECKS;
 use crate::support::bytes;
@@ -63,21 +64,22 @@ fn model(name: &str) -> Result<&'static Checker, String> {
     }
     let models = registry::CHECKERS.iter().map(|checker| checker.name);
     let isolation = Level::all().map(Level::name);
-    let checks = CHECKS.iter().map(|(name, _)| *name);
-    let meant = match nearest(name, checks.chain(models).chain(isolation)) {
-        Some("linearizable") => {
-            "did you mean `cas-register`? A workload calls this check `linearizable`".to_string()
+    let of_runs = CHECKS.iter().map(|(name, _)| *name);
+    let hint = |meant: &str| match checks::find(meant).map(|def| def.role) {
+        Some(Role::LINEARIZABILITY) => {
+            format!("did you mean `cas-register`? A workload calls this check `{meant}`")
         }
-        Some("convergent") => {
-            "did you mean `eventual`? `convergent` applies only to runs".to_string()
+        Some(Role::Convergence) => {
+            format!("did you mean `eventual`? `{meant}` applies only to runs")
         }
-        Some(check @ ("available" | "durable")) => {
-            format!("`{check}` applies only to runs, not to history files")
+        Some(role) if !role.is_model() => {
+            format!("`{meant}` applies only to runs, not to history files")
         }
-        Some(model) if registry::find(model).is_some() => format!("did you mean `{model}`?"),
-        Some(level) => format!("did you mean `--model list-append --isolation {level}`?"),
-        None => "unknown model".to_string(),
+        _ if registry::find(meant).is_some() => format!("did you mean `{meant}`?"),
+        _ => format!("did you mean `--model list-append --isolation {meant}`?"),
     };
+    let meant = nearest(name, of_runs.chain(models).chain(isolation));
+    let meant = meant.map_or("unknown model".to_string(), hint);
     let all: Vec<&str> = registry::CHECKERS.iter().map(|checker| checker.name).collect();
     Err(format!(
         "{meant}\n\nPossible values: {}\nRun `splitbrain list checkers` for descriptions",

@@ -102,7 +102,7 @@ mod tests {
         let mut data = synthetic::consistent();
         let words = in_words(&data).unwrap();
         assert!(words.contains("No loss is visible in the final values."), "{words}");
-        let finding = data.findings.iter_mut().find(|finding| finding.check == "convergent");
+        let finding = data.findings.iter_mut().find(|it| it.role() == Role::Convergence);
         let reason = "the run was killed; no key was read".to_string();
         finding.unwrap().validity = Validity::Unknown { reason };
         let words = in_words(&data).unwrap();
@@ -142,7 +142,7 @@ mod tests {
         let words = in_words(&data).unwrap();
         assert!(words.contains("3 acknowledged writes were lost. Nodes hold 1 value"), "{words}");
         data.convergence.as_mut().unwrap().phantoms.clear();
-        let finding = data.findings.iter_mut().find(|finding| finding.check == "convergent");
+        let finding = data.findings.iter_mut().find(|it| it.role() == Role::Convergence);
         finding.unwrap().validity = Validity::Unknown { reason: "a limit".to_string() };
         let words = in_words(&data).unwrap();
         assert!(words.starts_with("3 acknowledged writes were lost. The nodes still"), "{words}");

@@ -97,7 +97,7 @@ impl Counterexample<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::synthetic;
+    use crate::analysis::{Role, synthetic};
 
     fn checks(data: &RunData) -> Vec<String> {
         of(data).iter().map(Counterexample::checks).collect()
@@ -107,7 +107,7 @@ mod tests {
     fn checks_with_the_same_counterexample_share_it() {
         let mut data = synthetic::lost_writes();
         assert_eq!(checks(&data), ["convergent", "linearizable"]);
-        let convergent = data.findings.iter().find(|it| it.check == "convergent").unwrap();
+        let convergent = data.result(Role::Convergence).unwrap();
         let durable = Finding { check: "durable".into(), ..convergent.finding.clone() };
         data.findings.push(synthetic::result(durable));
         assert_eq!(checks(&data), ["durable, convergent", "linearizable"]);

@@ -199,7 +199,7 @@ impl Ending {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::synthetic;
+    use crate::analysis::{Role, synthetic};
 
     fn cut(components: &[&[&str]]) -> Partition {
         let mut partition = synthetic::stale_reads().partitions.remove(0);
@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn a_check_that_was_not_asked_for_is_not_exercised() {
         let mut data = synthetic::stale_reads();
-        data.findings.retain(|finding| finding.check != "convergent");
+        data.findings.retain(|result| result.role() != Role::Convergence);
         let checks = checks(&data);
         assert_eq!(checks[0], ("linearizable".to_string(), State::Refuted));
         assert_eq!(checks[1], ("convergent".to_string(), State::NotExercised));

@@ -128,7 +128,7 @@ mod tests {
     #[test]
     fn eventual_is_violated_with_convergent_and_says_why() {
         let lost = synthetic::lost_writes();
-        let convergent = lost.findings.iter().find(|it| it.check == "convergent").unwrap();
+        let convergent = lost.result(crate::analysis::Role::Convergence).unwrap();
         let mut data = synthetic::consistent();
         data.promises.as_mut().unwrap().ladder.include_convergence(convergent);
         let eventual = steps(&data).pop().unwrap();

@@ -21,6 +21,14 @@ fn every_check_that_a_workload_can_request_has_one_entry() {
 }
 
 #[test]
+fn workloads_and_reports_use_the_same_names() {
+    let requested = CHECKS.into_iter().filter_map(|def| Some((def.name, def.request?)));
+    for (name, check) in requested {
+        assert_eq!(name, check.as_str());
+    }
+}
+
+#[test]
 fn models_come_first_and_every_run_has_the_server_checks() {
     let checks = [Check::Available, Check::Model("lock"), Check::Durable, Check::Model("bank")];
     let names: Vec<&str> = selected(&checks).iter().map(|def| def.name).collect();
