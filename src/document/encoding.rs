@@ -1,4 +1,4 @@
-//! Texts as editors and shells save them: UTF-8, or UTF-16 that begins with its mark.
+//! Decodes a file: UTF-8, or UTF-16 with a byte order mark.
 
 use encoding_rs::Encoding;
 

@@ -1,7 +1,7 @@
-//! Characters that nobody sees, as web pages and word processors put them into a text.
+//! Invisible characters, which web pages and word processors put into a text.
 //!
-//! They may stand in comments and in texts; where something does not fit because of one, it is
-//! named, as the line itself looks right.
+//! They are allowed in comments and strings. An error that one causes names it, because the line looks
+//! right.
 
 use std::ops::Range;
 use std::sync::Arc;

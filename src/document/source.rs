@@ -1,4 +1,4 @@
-//! Texts that a person wrote, and places in them.
+//! Input texts, and positions in them.
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! From what the parser says to the tree.
+//! Builds the tree from the parser's output.
 
 use std::fmt;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! From a target to its driver and the cluster as drivers know it.
+//! Creates the driver of a target, and describes the cluster to it.
 
 pub mod password;
 mod tables;

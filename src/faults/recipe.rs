@@ -30,24 +30,23 @@ pub(crate) struct Configuration {
 }
 
 /// How a server is started. Three placeholders are left for the run to fill: `{data}` (the
-/// node's data folder), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
+/// node's data directory), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ServerSpec {
     /// Shell command that runs it in the foreground.
     pub start: String,
-    /// Shell command that is run here, if this is the first node, before any is started again when all
-    /// have ended.
+    /// A shell command that runs on the first node before any node restarts, if all were down.
     pub recover: Option<String>,
-    /// What else runs at the node, started before the server, in this order.
+    /// Other processes of the node. They start before the server, in this order.
     pub beside: Vec<Process>,
-    /// Whether processes that end by themselves are started again; else that ends the run.
+    /// Whether processes that exit by themselves are restarted. Otherwise an exit ends the run.
     pub restart: bool,
-    /// Texts that no line of its logs should have.
+    /// Patterns that no line of its logs may match.
     pub errors: Vec<String>,
     pub environment: BTreeMap<String, String>,
-    /// Files written into the node's data folder before it starts: relative path to content.
+    /// Files written into the node's data directory before it starts: relative path to content.
     pub files: BTreeMap<String, String>,
-    /// `None`: when clients have been answered.
+    /// `None`: it is ready when clients get a response.
     pub ready: Option<Ready>,
     /// How it leaves the cluster and joins it again, where a planned fault needs that.
     pub members: Option<Membership>,

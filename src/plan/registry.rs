@@ -1,4 +1,4 @@
-//! What a plan asks the rest of the program: targets, drivers, containers.
+//! The lookups that the planner needs: targets, drivers and containers.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

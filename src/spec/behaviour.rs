@@ -1,4 +1,4 @@
-//! What a run with cuts comes to, in a word: a verdict, or whether the data kept what was promised of it.
+//! The result of a run with partitions in one word: a CAP verdict, or whether an invariant held.
 
 use std::fmt;
 use std::str::FromStr;

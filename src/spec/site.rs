@@ -13,7 +13,7 @@ pub(crate) enum Site {
     Sandbox(ServerSpec),
     /// A process on this host that shares its addresses with other nodes.
     Local {
-        /// `None`: whoever listens at the node's address.
+        /// `None`: the process that listens on the node's address.
         process: Option<u32>,
     },
     /// In the network namespace of this process.
@@ -22,7 +22,7 @@ pub(crate) enum Site {
     Docker {
         container: String,
         process: u32,
-        /// Of its engine; `None`: where it usually is.
+        /// The socket of its engine. `None`: the default.
         socket: Option<PathBuf>,
     },
     /// On a host of its own.
@@ -30,7 +30,7 @@ pub(crate) enum Site {
 }
 
 impl Site {
-    /// Whether the cluster runs already, or has a check that says when it works.
+    /// Whether it belongs to an existing cluster, or has a readiness probe.
     pub fn tells_when_ready(&self) -> bool {
         !matches!(self, Site::Sandbox(ServerSpec { ready: None, .. }))
     }

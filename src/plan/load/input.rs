@@ -1,4 +1,4 @@
-//! The workload or the target that the command line names: found, parsed, and told from the other.
+//! Opens the workload or target that a request names, and applies `--attach`, `--compose` or `--node`.
 
 use std::ops::Range;
 

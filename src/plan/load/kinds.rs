@@ -1,5 +1,5 @@
-//! Whether a file or a name is a workload or a target: one that stands in the other's place gets
-//! one sentence, not a mistake for each of its fields.
+//! Distinguishes workloads from targets, so that one in the other's place gets a single error instead of
+//! one per field.
 
 use crate::document::{Kind as Value, Node};
 use crate::plan::registry::Registry;

@@ -1,4 +1,4 @@
-//! Whether links between the nodes of a cluster can be cut as it was asked for.
+//! Validates the shape of a partition against the nodes of a cluster.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,4 @@
-//! Who logs in at the database: `user`, `password` and `tls` at the top of a target file. Drivers find
-//! them in their own section.
+//! Moves `user`, `password` and `tls` from the top of a target file into the driver's section.
 
 use std::path::Path;
 use std::sync::Arc;

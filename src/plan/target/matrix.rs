@@ -1,6 +1,5 @@
-//! What is claimed of a target and what its design has to show: the fields `claim` and `matrix`
-//! of a target file. `splitbrain matrix` measures the rows and puts the claim beside them. A row has either
-//! a verdict that is expected in cuts, or a level of isolation that is promised.
+//! Reads `claim` and `matrix` of a target file. `splitbrain matrix` measures the rows and compares them
+//! with the claim. A row has either an expected CAP verdict or a promised isolation level.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;

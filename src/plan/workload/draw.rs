@@ -1,5 +1,6 @@
-//! Every random choice of a run's faults, made when the plan is made, so that `splitbrain plan` shows
-//! what the run does. What depends on who leads is drawn so that the run only has to look that up.
+//! Makes every random choice of a run's faults during planning, so that `splitbrain plan` shows what the
+//! run does. For choices that depend on the leader it draws an order, in which the run only has to look
+//! them up.
 
 use std::collections::BTreeSet;
 

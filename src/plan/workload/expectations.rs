@@ -1,4 +1,4 @@
-//! What a run is expected to come to: `expect` of a workload, and `--expect`, which adds to it.
+//! Reads `expect` of a workload, and `--expect`, which adds to it.
 
 use std::ops::Range;
 

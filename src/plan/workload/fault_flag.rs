@@ -1,4 +1,4 @@
-//! `--fault`: other faults in the place of those of the workload.
+//! `--fault`: replaces the faults of the workload.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! The target that a workload names itself, with its settings, and its control: the same where it passes.
+//! Reads a workload's own `target` and `set`, and its `control`: a configuration in which it passes.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! A recorded run as a plan: the same partitions, for as long as they lasted.
+//! Makes a run repeat the partitions of a recorded one, for as long as they lasted.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The figures of a run that can have a limit: one table. All are in `verdict.json`.
+//! The table of metrics that can have a limit. All are in `verdict.json`.
 
 use std::cmp::Ordering::{self, Greater, Less};
 

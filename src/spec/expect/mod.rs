@@ -1,9 +1,8 @@
-//! What a run is expected to come to: `--expect` and the field `expect` of a workload.
+//! The expectations of a run: `--expect` and the field `expect` of a workload. Verdicts are alternatives,
+//! and all limits must hold.
 //!
-//! Verdicts are alternatives; limits to what was measured have to hold, all of them, as well.
-//!
-//! - `figures`: the table of what can have a limit
-//! - `limit`: how a limit is written
+//! - `figures`: the table of metrics
+//! - `limit`: the syntax of a limit
 //! - `window`: when a latency is measured
 //! - `amount`: numbers with a unit, compared exactly
 

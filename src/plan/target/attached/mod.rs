@@ -1,8 +1,8 @@
-//! The file of a cluster that runs already (`access:`): from the tree of its YAML to a [`Recipe`]
-//! that starts nothing. The reference is `docs/attach.md`.
+//! Reads the target file of an existing cluster (`access:`) into a [`Recipe`] that starts nothing. The
+//! reference is `docs/attach.md`.
 //!
-//! `driver:` names a driver, or a built-in target, whose requests, settings and operations then
-//! count. Settings that a target's start depends on are left out: the cluster has been started.
+//! `driver:` names a driver, or a built-in target whose requests, settings and operations then apply.
+//! Settings that only affect the start of that target are left out.
 
 mod compose;
 mod flags;

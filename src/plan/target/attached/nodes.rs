@@ -1,4 +1,4 @@
-//! The map of nodes: who they are and where.
+//! Reads the `nodes` map of an existing cluster.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The driver of a target and its section, and what a target has of the built-in one that it names.
+//! Reads the driver of a target and its section, and inherits from a built-in target that it names.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! `--time`: how long all phases but the settling take together.
+//! `--time`: scales all phases except `settle` to a total length.
 
 use std::ops::Range;
 use std::time::Duration;
