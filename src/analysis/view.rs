@@ -197,7 +197,7 @@ fn verdict(
         false => details.into_iter().chain(stale).collect(),
     };
     let target = &recorded.plan.target;
-    let means = workload.data_type.implementation().describe_support(
+    let means = workload.data_type.describe_support(
         target.types.has(workload.data_type),
         target.operations.contains(&splitbrain_checkers::history::Function::Cas),
     );

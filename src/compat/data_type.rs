@@ -7,6 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::Function;
 
+use crate::spec::Check;
 use crate::workload::audit::registers;
 use crate::workload::{
     self, DataType, Keys, Objects, Properties, Table, Transaction, WorkloadType, describe_support,
@@ -91,6 +92,13 @@ fn properties_of(info: &DataType) -> Properties {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+    }
+}
+
+impl Check {
+    /// The checks of a data type with their names.
+    pub fn of(data_type: &DataType) -> Vec<(&'static str, Check)> {
+        Check::applicable(data_type, &properties_of(data_type))
     }
 }
 

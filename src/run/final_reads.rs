@@ -22,7 +22,7 @@ pub async fn final_reads(
     history: &Path,
     limit: Duration,
 ) -> Result<(), HarnessFault> {
-    let data_type = shared.workload.data_type.implementation();
+    let data_type = shared.workload.data_type;
     let nodes: Vec<&dyn SettleClient> = clients.iter().map(|node| node as _).collect();
     let settle = Settle {
         data_type,

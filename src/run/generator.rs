@@ -62,12 +62,12 @@ mod tests {
     use splitbrain_checkers::history::{Kind, Name, Value};
 
     use super::*;
-    use crate::workload::{Keys, REGISTER};
+    use crate::workload::{Keys, REGISTER, REGISTER_TYPE};
 
     fn workload() -> WorkloadSpec {
         WorkloadSpec {
             name: "test".into(),
-            data_type: &REGISTER,
+            data_type: &REGISTER_TYPE,
             promise: None,
             operations: [(Function::Read, 5), (Function::Write, 3), (Function::Cas, 2)].into(),
             keys: 3,

@@ -156,7 +156,7 @@ impl Run<'_> {
     /// Lets the data type create what the clients work on.
     async fn set_up(&self, cluster: &Cluster, prefix: &str) -> Result<Prepared, HarnessFault> {
         let RunSpec { workload, target, .. } = self.plan;
-        let data_type = workload.data_type.implementation();
+        let data_type = workload.data_type;
         let announce =
             |sweeper: Arc<Sweeper>| -> Announce { Arc::new(move |name| sweeper.hear(name)) };
         let setup = Setup {

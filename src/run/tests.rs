@@ -22,7 +22,7 @@ use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::final_reads::replicas::settle;
-use crate::workload::{Keys, Objects, REGISTER};
+use crate::workload::{Keys, Objects, REGISTER, REGISTER_TYPE};
 
 /// After this long something that has to happen will not happen any more.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -166,7 +166,7 @@ fn events(history: &Path) -> Vec<Json> {
 fn closed_loop() -> WorkloadSpec {
     WorkloadSpec {
         name: "test".into(),
-        data_type: &REGISTER,
+        data_type: &REGISTER_TYPE,
         promise: None,
         operations: [(Function::Read, 1), (Function::Write, 1)].into(),
         keys: 2,

@@ -4,7 +4,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::{Level, Model as Isolation};
 
-use crate::workload::DataType;
+use crate::workload::{DataType, Properties};
 
 /// The checks that a workload can ask for.
 pub const CHECKS: [(&str, &str); 4] = [
@@ -45,13 +45,16 @@ impl Check {
     ];
 
     /// The checks of a data type with their names.
-    pub fn of(data_type: &DataType) -> Vec<(&'static str, Check)> {
+    pub(crate) fn applicable(
+        data_type: &DataType,
+        properties: &Properties,
+    ) -> Vec<(&'static str, Check)> {
         let own = (!data_type.is_one_copy).then_some(data_type.model);
         let models = own.into_iter().chain(data_type.weaker.iter().copied());
         let applies = |check: &Check| match check {
             Check::Linearizable => data_type.is_one_copy,
             Check::Convergent => data_type.copies.is_some(),
-            Check::Durable => data_type.stores_data(),
+            Check::Durable => properties.stores_data,
             _ => true,
         };
         let common = Check::COMMON.into_iter().filter(|(_, check)| applies(check));

@@ -3,7 +3,6 @@
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Check, RunSpec, WorkloadSpec, expect};
-use crate::workload::REGISTER;
 
 /// The nemesis event that records the violation at which the run was stopped.
 pub(crate) const MARK: &str = "fail-fast";
@@ -27,7 +26,7 @@ pub(crate) fn enable(plan: &mut RunSpec) -> Result<(), String> {
 /// Why linearizability cannot be checked during the run, if it cannot.
 fn lack(workload: &WorkloadSpec) -> Option<String> {
     match workload.data_type {
-        other if other != &REGISTER => Some(format!("has type `{}`", other.name)),
+        other if !other.features().live_check => Some(format!("has type `{}`", other.name)),
         _ if !workload.checks.contains(&Check::Linearizable) => Some("does not check it".into()),
         _ if workload.clients == 0 => Some("has no clients".into()),
         _ => None,
@@ -64,7 +63,7 @@ mod tests {
     use super::*;
     use crate::analysis::{Outcome, synthetic};
     use crate::spec::expect::Expectation;
-    use crate::workload::TYPES;
+    use crate::workload::REGISTRY;
 
     #[test]
     fn it_is_armed_exactly_if_the_outcome_does_not_excuse_a_violation() {
@@ -85,7 +84,7 @@ mod tests {
             change(&mut plan);
             enable(&mut plan).unwrap_err()
         };
-        assert!(rejection(|plan| plan.workload.data_type = TYPES[1]).contains("has type `set`"));
+        assert!(rejection(|plan| plan.workload.data_type = REGISTRY[1]).contains("has type `set`"));
         assert!(rejection(|plan| plan.workload.checks.clear()).contains("does not check it"));
         assert!(rejection(|plan| plan.workload.clients = 0).contains("has no clients"));
     }

@@ -11,13 +11,13 @@ use super::expect::Expectation;
 use super::{Check, Partition, PhaseSpec};
 use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
 use crate::workload::sql::Script;
-use crate::workload::{DataType, REGISTER, Transaction};
+use crate::workload::{Transaction, WorkloadType};
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct WorkloadSpec {
     /// The file name without its extension.
     pub name: String,
-    pub data_type: &'static DataType,
+    pub data_type: &'static dyn WorkloadType,
     /// The invariant that the application relies on, in its own words: "no seat is sold twice".
     pub promise: Option<String>,
     /// The weight of each operation. At least one is positive.
@@ -60,7 +60,7 @@ impl WorkloadSpec {
     /// Isolates a random node instead of the leader, for a target that has none. A workload of plain
     /// registers is left alone: its CAP verdict depends on which node is isolated.
     pub fn isolate_any(&mut self) {
-        let applies = self.promise.is_some() || self.data_type != &REGISTER;
+        let applies = self.promise.is_some() || !self.data_type.features().is_generic_load;
         for phase in self.phases.iter_mut().filter(|_| applies) {
             phase.change_faults(|fault| {
                 if fault.shape() == Some(&Partition::IsolatePrimary) {

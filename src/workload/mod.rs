@@ -23,7 +23,6 @@ mod on_cas;
 pub(crate) mod padding;
 pub(crate) mod preload;
 mod priority_queue;
-#[allow(dead_code)]
 mod properties;
 mod queue;
 mod register;
@@ -38,8 +37,7 @@ mod stock;
 mod table;
 #[cfg(test)]
 mod tests;
-pub(crate) mod watch;
-#[allow(dead_code)]
+mod watch;
 mod workload_type;
 
 use std::fmt;
@@ -59,19 +57,21 @@ pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
 pub(crate) use objects::{RequestSource, WARM_UP_BASE};
-use on_cas::{Built, OnCas};
+use on_cas::Built;
+pub(crate) use on_cas::OnCas;
 #[cfg(test)]
 pub(crate) use on_cas::{Caller, Effect};
 pub(crate) use on_cas::{MISSING, encode, holds_object};
 pub(crate) use properties::{Features, Properties};
 pub use register::REGISTER;
+pub(crate) use register::REGISTER_TYPE;
 pub use registry::TYPES;
 pub(crate) use registry::{REGISTRY, find, with_info};
 pub use rehearse::rehearse;
 pub(crate) use steps::{first_reads, is_read_only_transaction, written_keys};
 pub(crate) use table::Table;
 pub(crate) use workload_type::{
-    DriverTest, KeyField, Problem, Weights, WorkloadType, describe_support,
+    DriverTest, FieldError, KeyField, Weights, WorkloadType, describe_support,
 };
 
 /// What most types have, so that each says only what is its own. An operation takes no value.

@@ -35,7 +35,7 @@ built_in![
     queue::QUEUE,
     priority_queue::PRIORITY_QUEUE,
     log::LOG,
-    watch::WATCH_TYPE,
+    watch::WATCH,
     lock::LOCK,
     ids::IDS,
     names::NAMES,
@@ -44,10 +44,10 @@ built_in![
     lists::LIST_APPEND,
     rw_registers::RW_REGISTER,
     causal::CAUSAL,
-    sql::SQL_TYPE,
+    sql::SQL,
 ];
 
 /// The built-in type with this name.
 pub fn find(name: &str) -> Option<&'static dyn WorkloadType> {
-    REGISTRY.iter().copied().find(|data_type| data_type.info().name == name)
+    REGISTRY.iter().copied().find(|data_type| data_type.name == name)
 }

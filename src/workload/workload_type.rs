@@ -27,7 +27,7 @@ pub type Weights = BTreeMap<Function, u32>;
 /// The behaviour of a data type. The provided methods suit objects that are stored under keys, which is
 /// all that a [`Table`](super::Table) needs.
 #[async_trait(?Send)]
-pub trait WorkloadType: Sync + RefUnwindSafe {
+pub(crate) trait WorkloadType: Sync + RefUnwindSafe {
     /// The name, the operations and the checkers.
     fn info(&self) -> &'static DataType;
 
@@ -43,7 +43,7 @@ pub trait WorkloadType: Sync + RefUnwindSafe {
     // Planning
 
     /// The errors in a workload's `keys` and `writes-per-key`.
-    fn validate(&self, _keys: usize, _writes_per_key: Option<u32>) -> Vec<Problem> {
+    fn validate(&self, _keys: usize, _writes_per_key: Option<u32>) -> Vec<FieldError> {
         Vec::new()
     }
 
@@ -171,7 +171,7 @@ pub trait WorkloadType: Sync + RefUnwindSafe {
 }
 
 /// An error in one field of a workload.
-pub struct Problem {
+pub struct FieldError {
     pub field: KeyField,
     pub message: &'static str,
     pub accepted: String,
@@ -205,11 +205,12 @@ pub fn describe_support(info: &DataType, is_native: bool, has_cas: bool) -> Opti
     })
 }
 
-impl Deref for DataType {
-    type Target = dyn WorkloadType;
+/// Most code needs only the description, as in `workload.data_type.name`.
+impl Deref for dyn WorkloadType {
+    type Target = DataType;
 
-    fn deref(&self) -> &Self::Target {
-        super::find(self.name).expect("a built-in type")
+    fn deref(&self) -> &DataType {
+        self.info()
     }
 }
 

@@ -14,7 +14,7 @@ use crate::faults::{FaultRecord, wipe};
 use crate::store::exits::{Exits, Reason};
 use crate::store::recovery::{Extent, Outage, Recovery, Service, Stall, Stalled};
 use crate::support::text;
-use crate::workload::DataType;
+use crate::workload::WorkloadType;
 
 pub(crate) static RECOVERS: CheckDef = CheckDef {
     name: "recovers",
@@ -56,7 +56,7 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
 fn check(
     recovery: &Recovery,
     damage: Option<Reason>,
-    data_type: &DataType,
+    data_type: &'static dyn WorkloadType,
     operations: &[Operation],
 ) -> Option<Finding> {
     let Failure { what, evidence, doubt, operations, violations } =
@@ -109,7 +109,7 @@ fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> 
     })
 }
 
-fn of_writes(recovery: &Recovery, data_type: &DataType) -> Option<Failure> {
+fn of_writes(recovery: &Recovery, data_type: &'static dyn WorkloadType) -> Option<Failure> {
     let writes = recovery.stalls.iter().filter_map(|stall| match &stall.subject {
         Stalled::Key(key) => Some((text::fit(key, 40), stall)),
         Stalled::Operation(f) => Some((format!("`{f}`"), stall)),

@@ -22,7 +22,7 @@ use crate::analysis::check::{self, Promises};
 use crate::analysis::*;
 use crate::sandbox::{LinkEvent, LinkState};
 use crate::spec::{Check, Clients, NodeSpec, PhaseSpec, RunSpec, ServerSpec, Site, TargetSpec};
-use crate::workload::REGISTER;
+use crate::workload::REGISTER_TYPE;
 
 /// What a short history shows, in place of what the invented one would.
 pub fn promises(stale: bool) -> Promises {
@@ -136,7 +136,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         durable_is_incidental: false,
         workload: crate::spec::WorkloadSpec {
             name: "register".to_string(),
-            data_type: &REGISTER,
+            data_type: &REGISTER_TYPE,
             promise: None,
             operations: BTreeMap::from([
                 (Function::Read, 5),

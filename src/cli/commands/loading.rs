@@ -149,7 +149,7 @@ fn section_mistakes(
         Ok(made) => {
             let mut types = encode_types(&native_types(&*made));
             let implied = REGISTRY.iter().filter(|data_type| data_type.is_implied_by(driver));
-            types.extend(implied.map(|data_type| data_type.info().name.to_string()));
+            types.extend(implied.map(|data_type| data_type.name.to_string()));
             Ok(Able { operations: made.operations(), types, primary: made.knows_primary() })
         }
         // Has been said of the field `driver`.

@@ -63,7 +63,7 @@ impl From<&Workload> for WorkloadSpec {
         } = workload.clone();
         WorkloadSpec {
             name,
-            data_type,
+            data_type: data_type.implementation(),
             promise,
             operations,
             keys,
@@ -114,7 +114,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
     (
         Workload {
             name,
-            data_type,
+            data_type: data_type.info(),
             promise,
             operations,
             keys,

@@ -18,7 +18,6 @@ use crate::plan::yaml::fields::Reader;
 use crate::spec::built_in::{AUDIT_PREFIX, WORKLOADS};
 use crate::spec::data::Data;
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
-use crate::workload::DataType;
 
 /// The default workload of `hunt`.
 const DEFAULT: &str = "hunt";
@@ -104,7 +103,7 @@ pub(crate) fn load_for_hunt(
 /// Whether the hunt draws the schedule of this workload. `built_in` is its name if it is built in.
 pub(crate) fn is_open(root: &Node, built_in: Option<&str>) -> bool {
     match built_in {
-        Some(name) => name == DEFAULT || DataType::find(name).is_some(),
+        Some(name) => name == DEFAULT || crate::workload::find(name).is_some(),
         None => matches!(root.kind, Kind::Map(_)) && root.entry("phases").is_none(),
     }
 }

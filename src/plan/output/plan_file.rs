@@ -10,7 +10,6 @@ use crate::document::source::{Place, Source};
 use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
 use crate::plan::workload::draw;
 use crate::spec::{PhaseSpec, RunSpec};
-use crate::workload::sql::SQL;
 
 const UNEDITED: &str = "a `plan.yaml` written by this or an earlier version of splitbrain";
 
@@ -76,7 +75,7 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         has_command: plan.command.is_some(),
     };
     let has_script = plan.workload.sql.as_ref().is_some_and(|script| script.is_complete());
-    if (*plan.workload.data_type == SQL) != has_script {
+    if crate::plan::workload::sql::has_script(plan.workload.data_type) != has_script {
         return Err(invalid_config(&"`type: sql` requires a transaction and an invariant"));
     }
     let mistakes: Vec<Mistake> = rules::problems(&plan.workload, Unclear::default(), &cluster)

@@ -13,9 +13,7 @@ use crate::spec::{
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
 use crate::support::text;
-use crate::workload::sql::{SQL, Script};
-use crate::workload::watch::{Role, WATCH};
-use crate::workload::{AUTO_WRITES_PER_KEY, HOLD};
+use crate::workload::HOLD;
 
 /// Column of values beside a label.
 const INDENT: usize = 14;
@@ -91,15 +89,7 @@ fn phases(page: &mut Page, workload: &WorkloadSpec, rules: &dyn Fn(&PhaseSpec) -
         };
         let mut what = match phase {
             PhaseSpec::Healthy { .. } => "healthy".to_string(),
-            PhaseSpec::Settle { .. } if *workload.data_type == SQL => {
-                "settle: final check of every invariant".to_string()
-            }
-            PhaseSpec::Settle { .. } if *workload.data_type == WATCH => {
-                "settle: watchers catch up with the last write".to_string()
-            }
-            PhaseSpec::Settle { .. } => {
-                "settle: final reads of every key until all nodes agree".to_string()
-            }
+            PhaseSpec::Settle { .. } => format!("settle: {}", workload.data_type.describe_settle()),
             PhaseSpec::Faults { .. } if phase.shapes().len() < phase.faults().len() => {
                 phase.faults_in_words()
             }
@@ -180,19 +170,9 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
         })
         .collect();
     line(page, "operations", &shares.join(", "));
-    let retire = match workload.writes_per_key {
-        Some(AUTO_WRITES_PER_KEY) => ", replaced around each fault".to_string(),
-        Some(writes) => format!(", replaced after {writes} writes"),
-        None => String::new(),
-    };
-    match &workload.sql {
-        Some(script) => sql(page, script),
-        None if *workload.data_type == WATCH => {
-            let prefixes = crate::support::text::count(workload.keys, "prefix", "prefixes");
-            let watchers = Role::ALL.len();
-            line(page, "keys", &format!("{prefixes} with {watchers} watchers each per node"));
-        }
-        None => line(page, "keys", &format!("{} active{retire}", workload.keys)),
+    let WorkloadSpec { data_type, keys, writes_per_key, sql, .. } = workload;
+    for (label, text) in data_type.describe_objects(*keys, *writes_per_key, sql.as_ref()) {
+        line(page, label, &text);
     }
     let data = workload.data;
     if let Some(size) = data.value_size {
@@ -216,15 +196,6 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
     if !expected.is_empty() {
         line(page, "expected", &expected.join(", "));
     }
-}
-
-fn sql(page: &mut Page, script: &Script) {
-    line(page, "setup", "in a new schema, where the server checks all SQL before the first fault");
-    let transactions =
-        script.transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
-    line(page, "transactions", &transactions.collect::<Vec<_>>().join(", "));
-    let invariants: Vec<&str> = script.invariants.iter().map(|it| &*it.name).collect();
-    line(page, "invariants", &invariants.join(", "));
 }
 
 /// What belongs to the cluster as a whole.

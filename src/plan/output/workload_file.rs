@@ -10,7 +10,6 @@ use crate::plan::workload::timing::EVENTS;
 use crate::spec::TargetRef;
 use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::duration::format as time;
-use crate::workload::sql::SQL;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The phases with the nodes that the seed drew by their names, so that they stay the same when others
@@ -73,7 +72,7 @@ pub fn workload_yaml(
             "transaction: {{ length: {least}..{most}, reads: {reads_percent}%, appends: {appends} }}\n"
         );
     }
-    if *workload.data_type != SQL {
+    if !workload.data_type.features().unsupported_fields.contains(&"keys") {
         text += &format!("keys: {}\n", workload.keys);
     }
     match workload.writes_per_key {

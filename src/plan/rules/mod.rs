@@ -20,14 +20,10 @@ pub use faults::instead_of_fault;
 use crate::spec::NativeTypes;
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::names::instead_of;
-use crate::workload::sql::SQL;
-use crate::workload::watch::WATCH;
-use crate::workload::{HOLD, REGISTER};
+use crate::workload::{FieldError, HOLD, KeyField};
 
 /// Nodes have the addresses 10.77.0.1, 10.77.0.2, ...
 pub const MOST_NODES: u64 = 100;
-/// The most `keys` of `type: watch`.
-const MOST_PREFIXES: usize = 50;
 
 /// Describes the phases that [`cap_phases`] selects.
 pub const CAP_PHASE: &str = "a phase with only partitions (without `port`, `clients` or timing \
@@ -184,13 +180,14 @@ fn numbers(workload: &WorkloadSpec, problems: &mut Problems) {
         let message = format!("`type: {}` does not support `hold`", workload.data_type.name);
         problems.add(Subject::Hold, message, "remove it: only `type: lock` does");
     }
-    if *workload.data_type == WATCH && workload.writes_per_key.is_some() {
-        let message = "`type: watch` does not support `writes-per-key`";
-        problems.add(Subject::WritesPerKey, message, "remove it");
-    }
-    if *workload.data_type == WATCH && workload.keys > MOST_PREFIXES {
-        let message = "too many `keys` for `type: watch`: each has two watchers at every node";
-        problems.add(Subject::Keys, message, format!("at most `{MOST_PREFIXES}`"));
+    for FieldError { field, message, accepted } in
+        workload.data_type.validate(workload.keys, workload.writes_per_key)
+    {
+        let subject = match field {
+            KeyField::Keys => Subject::Keys,
+            KeyField::WritesPerKey => Subject::WritesPerKey,
+        };
+        problems.add(subject, message, accepted);
     }
     if workload.timeout.is_zero() {
         let message = "`timeout` must not be zero";
@@ -211,38 +208,11 @@ fn operations(
     let Some(able) = &cluster.operations else { return };
     let data_type = workload.data_type;
     if !data_type.is_of_registers() {
-        let (who, kind) = (&cluster.description, data_type.name);
-        match data_type.on_cas {
-            _ if cluster.types.has(data_type) => restrictions(workload, cluster, problems),
-            None if *data_type == WATCH => {
-                let message = format!("{who} does not support `type: watch`");
-                let accepted = "a target with watches: etcd, reference, or an external driver with \
-                                `types: [watch]`";
-                problems.add(Subject::Type, message, accepted);
-            }
-            None if *data_type == SQL => {
-                let message = format!("{who} does not support `type: sql`");
-                let accepted =
-                    "a target with the driver postgres or mysql, such as postgres or mariadb";
-                problems.add(Subject::Type, message, accepted);
-            }
-            None => {
-                let message =
-                    format!("{who} does not support the transactions that `type: {kind}` requires");
-                problems.add(
-                    Subject::Type,
-                    message,
-                    "use `type: register`, or a target with transactions such as postgres",
-                );
-            }
-            Some(_) if data_type.can_be_built_on(able) => {}
-            Some(_) => {
-                let message = format!(
-                    "{who} supports neither `type: {kind}` nor the compare-and-set to emulate it"
-                );
-                let accepted = "use `type: register`, or a target with read, write and cas";
-                problems.add(Subject::Type, message, accepted);
-            }
+        if cluster.types.has(data_type) {
+            restrictions(workload, cluster, problems);
+        } else if !data_type.can_be_built_on(able) {
+            let (message, accepted) = data_type.unsupported_by(&cluster.description);
+            problems.add(Subject::Type, message, accepted);
         }
         return;
     }
@@ -335,9 +305,7 @@ fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
     let needed = workload.data_type.needed.iter();
     let missing: Vec<&str> =
         needed.filter(|name| weight(Function::from_name(name)) == 0).copied().collect();
-    // A register may be observed in two ways.
-    let is_register = workload.data_type == &REGISTER;
-    let observes = !is_register || weight(Function::Read) > 0 || weight(Function::Cas) > 0;
+    let observes = workload.data_type.is_observed_by(&workload.operations);
     for &check in &workload.checks {
         let mut needs = |met: bool, message: &str, accepted: &str| {
             if !met {

@@ -22,7 +22,7 @@ fn seconds(seconds: u64) -> Duration {
 #[test]
 fn the_workload_is_what_was_written() {
     let workload = good(WORKLOAD, TARGET, &[], None).workload;
-    assert_eq!((workload.name.as_str(), workload.data_type), ("w", &REGISTER));
+    assert_eq!((workload.name.as_str(), workload.data_type.info()), ("w", &REGISTER));
     let weights = [(Function::Read, 5), (Function::Write, 3), (Function::Cas, 2)];
     assert_eq!(workload.operations, BTreeMap::from(weights));
     assert_eq!((workload.keys, workload.writes_per_key, workload.clients), (10, Some(50), 3));

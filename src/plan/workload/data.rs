@@ -10,7 +10,7 @@ use crate::plan::yaml::values::size;
 use crate::spec::data::{Data, Preload, has_registers};
 use crate::spec::{TargetSpec, WorkloadSpec};
 use crate::support::{bytes, text};
-use crate::workload::TYPES;
+use crate::workload::REGISTRY;
 
 pub const VALUE_SIZE: Field = ("value-size", "4KiB", Shape::Text);
 pub const PRELOAD: Field =
@@ -122,7 +122,7 @@ fn padding_problem(workload: &WorkloadSpec, target: &TargetSpec) -> Option<(Stri
     let instead = "`preload: { keys: 1000, value-size: 4KiB }`";
     if !data_type.can_be_padded() {
         let types: Vec<&str> =
-            TYPES.iter().filter(|it| it.can_be_padded()).map(|it| it.name).collect();
+            REGISTRY.iter().filter(|it| it.can_be_padded()).map(|it| it.name).collect();
         let message = format!("`type: {name}` does not support `value-size`");
         return Some((message, format!("use {instead}, or one of the types {}", types.join(", "))));
     }

@@ -35,8 +35,7 @@ use crate::plan::yaml::values;
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, built_in, cap_phases};
 use crate::support::duration;
 use crate::support::names::instead_of;
-use crate::workload::watch::WATCH;
-use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER, TYPES, Transaction};
+use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
 use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
 
@@ -52,14 +51,12 @@ pub const MOST_WEIGHT: u32 = 1_000_000;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 const DEFAULT_KEYS: usize = 10;
 const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
-/// The `keys` of `type: watch`, each of which has its own watchers at every node.
-const DEFAULT_PREFIXES: usize = 2;
 /// The value of `writes-per-key` that retires keys around each fault.
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
 pub const FIELDS: [Field; 22] = [
-    ("type", "register", Shape::Word(|| TYPES.iter().map(|data_type| data_type.name).collect())),
+    ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
     ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
@@ -113,7 +110,7 @@ const WORKLOAD: Schema = Schema { what: "a workload", fields: &FIELDS };
 /// The checks of all data types.
 fn every_check() -> Vec<&'static str> {
     let mut checks: Vec<&str> = Vec::new();
-    for (name, _) in TYPES.iter().copied().flat_map(Check::of) {
+    for (name, _) in REGISTRY.iter().flat_map(|&it| Check::applicable(it, it.properties())) {
         if !checks.contains(&name) {
             checks.push(name);
         }
@@ -142,7 +139,7 @@ impl Draft {
         Draft {
             workload: WorkloadSpec {
                 name: name.to_string(),
-                data_type: &REGISTER,
+                data_type: &REGISTER_TYPE,
                 promise: None,
                 operations: BTreeMap::new(),
                 keys: DEFAULT_KEYS,
@@ -180,15 +177,13 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     let Some(fields) = reader.fields(root, &head, &WORKLOAD) else {
         return draft;
     };
-    let types: Vec<_> = TYPES.iter().map(|data_type| (data_type.name, *data_type)).collect();
+    let types: Vec<_> = REGISTRY.iter().map(|data_type| (data_type.name, *data_type)).collect();
     if let Some(entry) = fields.require("type")
         && let Some(data_type) = reader.word(&entry.value, "type", &types)
     {
         draft.workload.data_type = data_type;
         draft.put(Subject::Type, &entry.value.bytes);
-        if *data_type == WATCH {
-            draft.workload.keys = DEFAULT_PREFIXES;
-        }
+        draft.workload.keys = data_type.features().default_keys.unwrap_or(DEFAULT_KEYS);
     }
     if let Some(entry) = fields.get("promise") {
         draft.workload.promise = reader.text(&entry.value, "promise", fields.example("promise"));
@@ -224,9 +219,34 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
     draft.data = data::read(reader, &fields);
     draft.workload.data = draft.data.data;
+    reject_fields_of_other_types(reader, &fields, &draft);
     sql::read(reader, &fields, &mut draft);
     draft.own_targets = own_target::read(reader, &fields);
     draft
+}
+
+/// Rejects the common fields that the workload's type does not support, and the fields of other types.
+fn reject_fields_of_other_types(reader: &Reader, fields: &Fields, draft: &Draft) {
+    // If the type is unknown, that is the error.
+    if !draft.places.contains_key(&Subject::Type) {
+        return;
+    }
+    let data_type = draft.workload.data_type;
+    let reject = |name: &str, accepted: &str| {
+        if let Some(entry) = fields.get(name) {
+            let message = format!("`type: {}` does not support `{name}`", data_type.name);
+            reader.refuse(&entry.key_bytes, message, accepted);
+        }
+    };
+    let features = data_type.features();
+    features.unsupported_fields.iter().for_each(|name| reject(name, "remove it"));
+    for other in REGISTRY {
+        for name in
+            other.features().own_fields.iter().filter(|it| !features.own_fields.contains(it))
+        {
+            reject(name, &format!("use `type: {}`, or remove it", other.name));
+        }
+    }
 }
 
 fn operations(reader: &Reader, entry: &Entry, draft: &mut Draft) {
@@ -384,7 +404,8 @@ fn usual_checks(draft: &mut Draft) {
         Check::Durable => is_durable,
         Check::Isolation(_) => false,
     };
-    let checks = Check::of(data_type).into_iter().map(|(_, check)| check);
+    let checks =
+        Check::applicable(data_type, data_type.properties()).into_iter().map(|(_, check)| check);
     draft.workload.checks = checks.filter(is_usual).collect();
     draft.unclear.checks = draft.unclear.phases;
 }
@@ -402,7 +423,8 @@ fn checks(reader: &Reader, entry: &Entry, draft: &mut Draft) {
     };
     let mut seen = BTreeSet::new();
     let mut complete = true;
-    let known = Check::of(draft.workload.data_type);
+    let data_type = draft.workload.data_type;
+    let known = Check::applicable(data_type, data_type.properties());
     for item in items {
         let check = match &item.kind {
             Kind::Map(_) => isolation(reader, item, draft.workload.data_type),

@@ -127,7 +127,7 @@ impl Inputs {
             sql,
         } = workload;
         let fields = json!({
-            "data-type": data_type,
+            "data-type": data_type.name,
             "operations": operations,
             "keys": keys,
             "writes-per-key": writes_per_key,

@@ -102,7 +102,7 @@ impl NodeClients {
         let (mode, mode_receiver) = watch::channel(Mode::Paused);
         let (pace, pace_receiver) = watch::channel(Pace::default());
         let (commands, command_receiver) = mpsc::unbounded_channel();
-        let (name, data_type) = (node.name.clone(), shared.workload.data_type);
+        let (name, data_type) = (node.name.clone(), shared.workload.data_type.info());
         let told = Told { mode: mode_receiver, pace: pace_receiver, commands: command_receiver };
         let thread = std::thread::Builder::new()
             .name(format!("clients-{name}"))

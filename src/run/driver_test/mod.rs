@@ -101,11 +101,11 @@ impl Subject<'_> {
     async fn test_types(&self, writer: &Node, checks: &mut Vec<Check>) {
         for data_type in self.driver.types().into_iter().filter_map(workload::find) {
             let result = match data_type.driver_test() {
-                Some(test) => self.passes(data_type.info(), test, writer).await,
-                None if data_type.info().is_of_registers() => continue,
+                Some(test) => self.passes(data_type, test, writer).await,
+                None if data_type.is_of_registers() => continue,
                 None => self.keeps(data_type, writer).await,
             };
-            checks.push(result.unwrap_or_else(|wrong| wrong.check(data_type.info().name)));
+            checks.push(result.unwrap_or_else(|wrong| wrong.check(data_type.name)));
         }
         if self.driver.knows_primary() {
             checks.push(leads(self.driver, self.cluster).await);

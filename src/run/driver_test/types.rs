@@ -39,10 +39,9 @@ impl Subject<'_> {
     /// database's, as where transactions are isolated less.
     pub(super) async fn keeps(
         &self,
-        implementation: &'static dyn WorkloadType,
+        data_type: &'static dyn WorkloadType,
         node: &Node,
     ) -> Result<Check, Wrong> {
-        let data_type = implementation.info();
         let name = data_type.name;
         let count = if self.driver.has_keys(name) { 2 } else { 1 };
         let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, None);
@@ -50,7 +49,7 @@ impl Subject<'_> {
             let used = (data_type.parts)(key).into_iter().chain([key.clone()]);
             self.keys.borrow_mut().entry(Some(name)).or_default().extend(used);
         }
-        let objects = Objects::of(implementation, keys, &Transaction::default());
+        let objects = Objects::of(data_type, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
             let mut clients = Vec::new();
             for _ in 0..CLIENTS {

@@ -109,11 +109,11 @@ mod tests {
 
     use super::*;
     use crate::analysis::synthetic;
-    use crate::workload::DataType;
+    use crate::workload;
 
     /// `writes` are such as `cas a refused`.
     fn suspects(data_type: &str, writes: &str) -> Vec<Stalled> {
-        let data_type = DataType::find(data_type).unwrap();
+        let data_type = workload::find(data_type).unwrap();
         let operations = data_type.functions().map(|f| (f, 1)).collect();
         let workload =
             WorkloadSpec { data_type, operations, ..synthetic::consistent().plan.workload };

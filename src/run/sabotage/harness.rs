@@ -31,7 +31,7 @@ use crate::support::clock::Clock;
 use crate::support::progress::Progress;
 use crate::support::pulse::Heart;
 use crate::workload::setup::{Prepared, Setup};
-use crate::workload::{DataType, TYPES};
+use crate::workload::{DataType, TYPES, WorkloadType};
 
 /// The deadline for what is known to happen, and for what is known not to.
 const LONG: Duration = Duration::from_secs(600);
@@ -174,7 +174,7 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
 
 /// Replicas need time to agree, and watchers to catch up. Other final reads would only be retried until the
 /// deadline.
-fn settle_limit(data_type: &DataType, sabotage: Sabotage) -> Duration {
+fn settle_limit(data_type: &'static dyn WorkloadType, sabotage: Sabotage) -> Duration {
     match data_type {
         it if it.needs_settle() && sabotage == Sabotage::Nothing => LONG,
         it if it.copies.is_none() => Duration::ZERO,
@@ -211,7 +211,7 @@ async fn shared(
     let mut cluster = drivers::cluster(&plan.target);
     cluster.surroundings.timeout = workload.timeout;
     let setup = Setup {
-        data_type: data_type.implementation(),
+        data_type,
         keys: workload.keys,
         writes_per_key: workload.writes_per_key,
         transaction: &workload.transaction,

@@ -3,6 +3,7 @@
 
 mod feed;
 mod harness;
+mod new_type;
 mod store;
 
 use std::fs;

@@ -8,7 +8,7 @@ use splitbrain_checkers::log::LOG;
 use super::*;
 use crate::run::final_reads::final_reads;
 use crate::run::record::Entry;
-use crate::workload::DataType;
+use crate::workload;
 
 /// The response of the node with this index.
 type Script = Arc<Mutex<dyn FnMut(usize, &Request) -> Reply + Send>>;
@@ -64,7 +64,7 @@ struct Nodes {
 
 impl Nodes {
     fn start(name: &str, script: impl FnMut(usize, &Request) -> Reply + Send + 'static) -> Nodes {
-        let data_type = DataType::find(name).unwrap();
+        let data_type = workload::find(name).unwrap();
         let script = Arc::new(Mutex::new(script));
         let registers = Arc::new(Scripted { data_type: data_type.name, script, node: 0 });
         let (directory, clock) = (tempfile::tempdir().unwrap(), Clock::start());

@@ -35,7 +35,7 @@ use splitbrain_targets::driver::Request;
 
 use super::final_reads::settle_start;
 use super::on_cas::MISSING;
-use super::{DataType, steps};
+use super::{DataType, WorkloadType, steps};
 
 /// The operations on one key, each list in the order of invocation.
 #[derive(Debug, Clone, Default)]
@@ -130,7 +130,7 @@ fn keys(operation: &Operation) -> Vec<&Name> {
 }
 
 /// Audits one key, and completes the type's own audit with what all types share. `None` if it has none.
-pub fn audit(data_type: &DataType, trail: &Trail<'_>) -> Option<Audit> {
+pub fn audit(data_type: &'static dyn WorkloadType, trail: &Trail<'_>) -> Option<Audit> {
     let mut audit = data_type.audit(trail)?;
     if let Some(last) = &data_type.last
         && (!audit.is_complete || audit.lost > 0 || trail.finals.is_empty())

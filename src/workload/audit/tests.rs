@@ -12,7 +12,7 @@ fn audited(data_type: &str, lines: &str) -> Audit {
     }
     let (workload, finals) = history.operations.iter().partition(|it| it.invoke < Time(100));
     let trail = Trail { key: "k".into(), workload, finals };
-    let audit = audit(DataType::find(data_type).unwrap(), &trail).unwrap();
+    let audit = audit(crate::workload::find(data_type).unwrap(), &trail).unwrap();
     assert_eq!(audit.lost > 0, audit.counterexample.is_some(), "{lines}: {audit:?}");
     audit
 }
@@ -88,7 +88,7 @@ fn indeterminate_updates_can_hide_a_loss() {
 
 #[test]
 fn every_type_that_stores_data_is_audited() {
-    for data_type in crate::workload::TYPES.iter().filter(|it| it.name != "set") {
+    for data_type in crate::workload::REGISTRY.iter().copied().filter(|it| it.name != "set") {
         let audit = audit(data_type, &Trail::default());
         assert_eq!(audit.is_some(), data_type.stores_data(), "{}", data_type.name);
     }

@@ -27,7 +27,7 @@ impl Key<'_> {
     /// What this node is to be asked.
     fn requests(&self, data_type: &'static dyn WorkloadType, node: &Name) -> Vec<Request> {
         // Queues are drained at every node, as one node may hold values that the others lack.
-        if let Some(last) = data_type.info().last.as_ref().filter(|last| last.until_nothing) {
+        if let Some(last) = data_type.last.as_ref().filter(|last| last.until_nothing) {
             let found_empty = |it: &Operation| {
                 it.node.as_ref() == Some(node)
                     && it.outcome == Outcome::Ok
@@ -38,7 +38,7 @@ impl Key<'_> {
             }
         }
         let trail = Trail { finals: self.finals.iter().collect(), ..self.trail.clone() };
-        audit::audit(data_type.info(), &trail).map(|audit| audit.next).unwrap_or_default()
+        audit::audit(data_type, &trail).map(|audit| audit.next).unwrap_or_default()
     }
 }
 
@@ -49,7 +49,7 @@ pub async fn until_audited(
     history: &History,
     deadline: Instant,
 ) {
-    let trails = audit::trails(data_type.info(), history).into_iter();
+    let trails = audit::trails(data_type, history).into_iter();
     let mut keys: Vec<Key<'_>> = trails.map(|trail| Key { trail, finals: Vec::new() }).collect();
     let mut pause = Duration::ZERO;
     loop {

@@ -48,13 +48,12 @@ impl Settle<'_> {
     /// Reads every key until the reads are complete and miss nothing, or until the limit has passed.
     pub async fn read_keys(self) -> Result<(), HarnessFault> {
         let Settle { data_type, nodes, objects, limit, history, .. } = self;
-        let info = data_type.info();
-        if info.copies.is_some() {
-            let expected = match Expected::applies_to(info) && !self.checks_linearizability {
-                true => Expected::of(info, &history.await?),
+        if data_type.copies.is_some() {
+            let expected = match Expected::applies_to(data_type) && !self.checks_linearizability {
+                true => Expected::of(data_type, &history.await?),
                 false => Expected::default(),
             };
-            replicas::settle(nodes, info, &objects.keys(), &expected, limit).await;
+            replicas::settle(nodes, data_type, &objects.keys(), &expected, limit).await;
         } else if data_type.stores_data() {
             let history = history.await?;
             audited::until_audited(nodes, data_type, &history, Instant::now() + limit).await;

@@ -39,9 +39,7 @@ use schema::{SchemaDropper, schema_prefix};
 pub use script::Script;
 pub use statement::SqlMistake;
 
-pub use INFO as SQL;
-
-pub static INFO: DataType = DataType {
+static INFO: DataType = DataType {
     name: "sql",
     about: "your own SQL transactions and invariants; the built-in example finds write skew",
     workload: include_str!("../../../workloads/sql.yaml"),
@@ -52,7 +50,7 @@ pub static INFO: DataType = DataType {
     ..PLAIN
 };
 
-pub static SQL_TYPE: Sql = Sql { info: &INFO };
+pub static SQL: Sql = Sql { info: &INFO };
 
 #[derive(Clone, Copy)]
 pub struct Sql {

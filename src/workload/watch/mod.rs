@@ -21,13 +21,13 @@ use super::audit::{Audit, Trail};
 use super::final_reads::Settle;
 use super::sql::Script;
 use super::{
-    Asked, BackgroundProcess, DataType, DriverTest, Features, KeyField, Keys, Objects, PLAIN,
-    Problem, Properties, WorkloadType,
+    Asked, BackgroundProcess, DataType, DriverTest, Features, FieldError, KeyField, Keys, Objects,
+    PLAIN, Properties, WorkloadType,
 };
 use crate::support::error::HarnessFault;
 use crate::support::text;
 use process::WatcherProcess;
-pub use watcher::{Role, Watcher};
+use watcher::{Role, Watcher};
 
 /// The default and the maximum of `keys`. Each has its own watchers at every node.
 const DEFAULT_PREFIXES: usize = 2;
@@ -35,9 +35,7 @@ const MOST_PREFIXES: usize = 50;
 /// The keys under a prefix. With so few, deletes find both existing and missing keys.
 const NAMES: [&str; 4] = ["a", "b", "c", "d"];
 
-pub use INFO as WATCH;
-
-pub static INFO: DataType = DataType {
+static INFO: DataType = DataType {
     name: "watch",
     about: "subscriptions to key prefixes; finds missed, duplicated and reordered events",
     workload: include_str!("../../../workloads/watch.yaml"),
@@ -51,7 +49,7 @@ pub static INFO: DataType = DataType {
     ..PLAIN
 };
 
-pub static WATCH_TYPE: Watch = Watch { info: &INFO };
+pub static WATCH: Watch = Watch { info: &INFO };
 
 #[derive(Clone, Copy)]
 pub struct Watch {
@@ -91,13 +89,13 @@ impl WorkloadType for Watch {
         }
     }
 
-    fn validate(&self, keys: usize, writes_per_key: Option<u32>) -> Vec<Problem> {
-        let retirement = writes_per_key.map(|_| Problem {
+    fn validate(&self, keys: usize, writes_per_key: Option<u32>) -> Vec<FieldError> {
+        let retirement = writes_per_key.map(|_| FieldError {
             field: KeyField::WritesPerKey,
             message: "`type: watch` does not support `writes-per-key`",
             accepted: "remove it".into(),
         });
-        let too_many = (keys > MOST_PREFIXES).then(|| Problem {
+        let too_many = (keys > MOST_PREFIXES).then(|| FieldError {
             field: KeyField::Keys,
             message: "too many `keys` for `type: watch`: each has two watchers at every node",
             accepted: format!("at most `{MOST_PREFIXES}`"),

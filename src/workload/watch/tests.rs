@@ -102,7 +102,7 @@ impl Store {
 
 fn run(bug: Bug, seed: u64) -> Finding {
     let random = &mut ChaCha8Rng::seed_from_u64(seed);
-    let objects = Objects::of(&WATCH_TYPE, Keys::new("k", 1, None, None), &Default::default());
+    let objects = Objects::of(&WATCH, Keys::new("k", 1, None, None), &Default::default());
     let (log, existing, history) = Default::default();
     let mut store = Store { bug, log, existing, compacted: 0, positions: [None; 2], history };
     let mut watchers =

@@ -7,7 +7,7 @@ use super::Extent::{Cluster, Node, Refusal};
 use super::Service::{Reads, Ready, ReplicaReads, Writes};
 use super::*;
 use crate::store::exits::Excuse;
-use crate::workload::REGISTER;
+use crate::workload::REGISTER_TYPE;
 
 fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {
     let at = |seconds: u64| Time(seconds * 1_000_000_000);
@@ -38,7 +38,7 @@ fn the_counterexample_names_the_node_the_service_and_the_evidence() {
     let mut operations =
         notation::history("0 read 1 0..1 \n 0 read 1 2..3 \n 0 read 1 4..").operations;
     operations.iter_mut().for_each(|operation| operation.node = Some("n2".into()));
-    let finding = check(&hung, None, &REGISTER, &operations).unwrap();
+    let finding = check(&hung, None, &REGISTER_TYPE, &operations).unwrap();
     assert_eq!(finding.summary, "n2 stopped serving reads and writes and did not recover");
     let witness = finding.validity.witness().unwrap();
     assert_eq!(
@@ -52,7 +52,7 @@ fn the_counterexample_names_the_node_the_service_and_the_evidence() {
 #[test]
 fn the_widest_outage_is_named() {
     let named = |outages: &[(&str, Service, Extent)]| {
-        let finding = check(&recovery(outages), None, &REGISTER, &[]).unwrap();
+        let finding = check(&recovery(outages), None, &REGISTER_TYPE, &[]).unwrap();
         assert!(finding.validity.is_invalid(), "{finding:?}");
         finding.summary.replace(" and did not recover", "")
     };
@@ -62,7 +62,7 @@ fn the_widest_outage_is_named() {
     assert_eq!(named(&followers), "n2 and n3 stopped serving replica reads");
     let probe = [("n1", Writes, Refusal), ("n3", Ready, Node)];
     assert_eq!(named(&probe), "n3 stopped passing ready probes");
-    assert_eq!(check(&recovery(&[]), None, &REGISTER, &[]), None);
+    assert_eq!(check(&recovery(&[]), None, &REGISTER_TYPE, &[]), None);
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn an_outage_with_another_explanation_is_unknown() {
         (recovery(&[("n2", Writes, Refusal)]), None, "as a follower"),
         (hung.clone(), Some(Reason::Wipe), "an operator after a wipe"),
     ] {
-        let finding = check(&recovery, damage, &REGISTER, &[]).unwrap();
+        let finding = check(&recovery, damage, &REGISTER_TYPE, &[]).unwrap();
         let Validity::Unknown { reason } = finding.validity else { panic!("{explanation}") };
         assert!(reason.starts_with("n2 stopped serving writes. "), "{reason}");
         assert!(reason.contains(explanation), "{reason}");
@@ -100,7 +100,7 @@ fn only_faults_beyond_the_fault_model_are_damage() {
 fn a_violation_names_the_deadline_and_its_setting() {
     let deadline = Some(Duration::from_secs(31));
     let full = Recovery { healed: Time(0), deadline, ..recovery(&[("n1", Writes, Cluster)]) };
-    let finding = check(&full, None, &REGISTER, &[]).unwrap();
+    let finding = check(&full, None, &REGISTER_TYPE, &[]).unwrap();
     assert!(finding.summary.ends_with("did not recover within 31.0 s"), "{}", finding.summary);
     let sentence = &finding.validity.witness().unwrap().sentence;
     assert!(sentence.contains("without any fault") && sentence.contains("`ready.within`"));
@@ -113,7 +113,7 @@ fn a_failing_key_is_a_violation_unless_its_size_can_explain_it() {
     {
         let (subject, error) = (Stalled::Key("k3".into()), error.to_string());
         let stalls = vec![Stall { subject, since: Time(0), failures: 9, error }];
-        let data_type = DataType::find(data_type).unwrap();
+        let data_type = crate::workload::find(data_type).unwrap();
         let finding = check(&Recovery { stalls, ..recovery(&[]) }, None, data_type, &[]).unwrap();
         assert_eq!(finding.validity.is_invalid(), is_violated, "{finding:?}");
         assert!(finding.summary.starts_with("the cluster stopped serving some writes (k3)"));
@@ -126,6 +126,6 @@ fn a_record_of_the_first_format_opens() {
         "new_client_was_served": false, "outages": [{"node": "n1", "service": "writes",
         "last_served": 2, "since": 5, "asked": {"secs": 31, "nanos": 0}, "failures": 7,
         "error": "timed out", "extent": "node"}]}"#;
-    let finding = check(&serde_json::from_str(stored).unwrap(), None, &REGISTER, &[]).unwrap();
+    let finding = check(&serde_json::from_str(stored).unwrap(), None, &REGISTER_TYPE, &[]).unwrap();
     assert_eq!(finding.summary, "n1 stopped serving writes and did not recover");
 }

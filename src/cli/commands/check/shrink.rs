@@ -22,7 +22,6 @@ use splitbrain_checkers::format::{self, write_history};
 use splitbrain_checkers::history::{History, Operation, Time};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::shrink::{Shrunk, shrink_from};
-use splitbrain_checkers::watch::WATCH;
 
 use super::{Examined, examine, plume};
 use crate::cli::CheckArguments;
@@ -119,7 +118,7 @@ fn smallest(examined: &Examined, checker: &Checker, arguments: &CheckArguments) 
         let refuted = examined.as_ref().and_then(|examined| examined.finding.validity.witness());
         refuted.is_some_and(|refuted| reason(refuted) == reason(witness))
     };
-    let shorter = match checker.name == WATCH.name {
+    let shorter = match revisions::are_checked_by(checker) {
         true => revisions::only_of(&history, witness),
         false => elements::only_of(&history, &witness.operations),
     };

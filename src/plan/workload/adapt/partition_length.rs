@@ -6,11 +6,9 @@
 //! most three times its written length. If that cannot be enough, it keeps its written length and the run
 //! gets a [`warning`].
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
 use splitbrain_checkers::history::Function;
 
@@ -19,7 +17,6 @@ use crate::plan::workload::{MOST_WEIGHT, running_time};
 use crate::spec::expect::{self, Quantity};
 use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec, built_in, cap_phases};
 use crate::support::duration;
-use crate::workload::REGISTER;
 
 /// So many times as long as the workload says a cut may last.
 const STRETCH: u32 = 3;
@@ -37,7 +34,7 @@ const FEW: f64 = 50.0;
 /// How long a cut has to last so that each node surely gets enough operations of each class; `None`
 /// if no length suffices. In a closed loop, whose rate nobody knows, the least that it takes.
 pub fn needed(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<Duration> {
-    let judged = match (workload.rate, rarer_share(workload)) {
+    let judged = match (workload.rate, workload.data_type.rarer_share(&workload.operations)) {
         (_, 0.0) => return None,
         (None, _) => 0.0,
         (Some(rate), share) => expected() / (rate * workload.clients as f64 * share),
@@ -66,29 +63,6 @@ fn margins(workload: &WorkloadSpec, failover_allowance: Duration) -> Duration {
 fn expected() -> f64 {
     let least = ENOUGH_FOR_AVAILABLE as f64;
     least + 3.0 * least.sqrt()
-}
-
-/// The share of the rarer class among the operations. A cas is a write; but one on a key of which
-/// nothing was seen becomes a read. So without other writes all of them do, and without other reads
-/// there are a few reads, never enough.
-fn rarer_share(workload: &WorkloadSpec) -> f64 {
-    if workload.data_type != &REGISTER {
-        let mut weights: BTreeMap<Class, f64> = BTreeMap::new();
-        for (function, weight) in &workload.operations {
-            if let Some(class) = Class::of(function) {
-                *weights.entry(class).or_default() += f64::from(*weight);
-            }
-        }
-        let rarer = weights.values().copied().filter(|weight| *weight > 0.0).reduce(f64::min);
-        return rarer.unwrap_or(0.0) / weights.values().sum::<f64>().max(1.0);
-    }
-    let [read, write, cas] = [Function::Read, Function::Write, Function::Cas]
-        .map(|function| f64::from(workload.operations.get(&function).copied().unwrap_or(0)));
-    match (read > 0.0, write > 0.0, cas > 0.0) {
-        (true, true, _) => read.min(write + cas) / (read + write + cas),
-        (false, true, true) => 0.0,
-        _ => 1.0,
-    }
 }
 
 /// Whether a limit such as `available>=99%` is set.
@@ -245,7 +219,8 @@ pub fn advice(workload: &WorkloadSpec, number: usize, allowance: Duration) -> Ve
         ways.push(vec![Change::Length(whole(needed))]);
     }
     let judged = workload.phases[number].length().saturating_sub(margins(workload, allowance));
-    let operations = expected() / judged.as_secs_f64() / rarer_share(workload);
+    let operations =
+        expected() / judged.as_secs_f64() / workload.data_type.rarer_share(&workload.operations);
     if let Some(rate) = workload.rate
         && operations <= MOST_ADVISED
     {
@@ -271,7 +246,7 @@ fn all_at_once(workload: &WorkloadSpec, number: usize, allowance: Duration) -> V
         change.apply(workload, number);
         changes.push(change);
     };
-    if rarer_share(workload) < 0.1 {
+    if workload.data_type.rarer_share(&workload.operations) < 0.1 {
         let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
         let (reads, writes) =
             (weight(Function::Read), weight(Function::Write) + weight(Function::Cas));

@@ -15,7 +15,6 @@ use crate::plan::target::maelstrom::PROGRAM;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
 use crate::support::text;
-use crate::workload::REGISTER;
 
 /// The settings of the recipe that the planner acts on.
 const WORKLOAD: &str = "workload";
@@ -147,7 +146,7 @@ fn is_alone(request: &RunRequest, workload: &str) -> bool {
 pub(crate) fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
     let name = chosen(&request.set, WORKLOAD).filter(|name| is_maelstrom_workload(name));
     let Some(lender) = name.and_then(|name| super::read_built_in(name, 0)) else { return };
-    if workload.data_type != &REGISTER || is_maelstrom_workload(&workload.name) {
+    if !workload.data_type.features().is_generic_load || is_maelstrom_workload(&workload.name) {
         return;
     }
     let WorkloadSpec { name, phases, expect, checks, data, await_recovery, .. } = workload.clone();

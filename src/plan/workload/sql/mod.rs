@@ -10,12 +10,12 @@ use splitbrain_targets::sql::Dialect;
 
 use super::{Draft, MOST_WEIGHT};
 use crate::document::{Entry, Kind, Node};
-use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::{Check, PhaseSpec};
+use crate::workload::WorkloadType;
 use crate::workload::sql::script::{Invariant, Step, Text, Transaction};
-use crate::workload::sql::{Program, SQL, Script, is_name};
+use crate::workload::sql::{Program, Script, is_name};
 pub use written::written;
 
 pub const SETUP: Field =
@@ -51,30 +51,22 @@ const STATEMENT: Schema = Schema {
     ],
 };
 
-/// The fields of other types that have no meaning here.
-const UNSUPPORTED: [&str; 4] = ["keys", "writes-per-key", "transaction", "preload"];
+const SCRIPT_FIELDS: [&str; 3] = [SETUP.0, TRANSACTIONS.0, INVARIANTS.0];
 /// Of the `settle` phase that a workload without one gets.
 const FINAL_CHECKS_WITHIN: Duration = Duration::from_secs(10);
+
+/// Whether the type asks for the fields that [`read`] turns into a script.
+pub fn has_script(data_type: &dyn WorkloadType) -> bool {
+    SCRIPT_FIELDS.iter().all(|name| data_type.features().own_fields.contains(name))
+}
 
 /// Reads the SQL into `draft.workload.sql`. Call it after the phases and checks were read.
 pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     let data_type = draft.workload.data_type;
-    let is_sql = *data_type == SQL;
-    let own = [SETUP.0, TRANSACTIONS.0, INVARIANTS.0];
-    let (unsupported, accepted) = match is_sql {
-        true => (&UNSUPPORTED[..], "remove it"),
-        false => (&own[..], "use `type: sql`, or remove it"),
-    };
-    // If the type is unknown, that is the error.
-    let has_type = draft.places.contains_key(&Subject::Type);
-    for entry in unsupported.iter().filter_map(|name| fields.get(name)).filter(|_| has_type) {
-        let message = format!("`type: {}` does not support `{}`", data_type.name, entry.key);
-        reader.refuse(&entry.key_bytes, message, accepted);
-    }
-    if !is_sql {
+    if !has_script(data_type) {
         return;
     }
-    let [setup, transactions, invariants] = own.map(|name| fields.require(name));
+    let [setup, transactions, invariants] = SCRIPT_FIELDS.map(|name| fields.require(name));
     let setup = setup.and_then(|entry| reader.list(&entry.value, SETUP.0, SETUP.1));
     let setup = setup.unwrap_or_default().iter().filter_map(|node| sql(reader, node));
     let invariant = |entry: &Entry| {
@@ -93,7 +85,7 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     }
     if let Some(entry) = fields.get("check")
         && !draft.unclear.checks
-        && !draft.workload.checks.contains(&Check::Model(SQL.model))
+        && !draft.workload.checks.contains(&Check::Model(data_type.model))
     {
         let message = "the invariants would not be checked";
         reader.refuse(&entry.key_bytes, message, "add `invariants` to `check`");

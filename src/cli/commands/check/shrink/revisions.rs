@@ -1,10 +1,16 @@
 //! The revisions of a watch history that have no part in a violation. A `receive` of a thousand events would
 //! otherwise need a thousand writes that explain it.
 
+use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{History, Operation, Outcome, Value};
 
 use crate::compat::cli::messages::describes_revision;
+
+/// Whether its histories have the `receive` operations that [`only_of`] abridges.
+pub(super) fn are_checked_by(checker: &Checker) -> bool {
+    checker.functions.contains(&"receive")
+}
 
 /// The counterexample with only the revisions that its sentence describes, and the subscriptions and writes
 /// that may belong to them.
