@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::campaign::hunt::Case;
 use crate::cli::commands::loading::with_registry;
+use crate::plan::maelstrom::{names_workload, workload_setting};
 use crate::plan::{Registry, load_target_spec, workload_yaml};
 use crate::spec::{RunSpec, TargetRef, WorkloadSpec};
 
@@ -20,12 +21,17 @@ impl Clusters {
     pub fn of(plan: &RunSpec, is_drawn: bool) -> Clusters {
         let RunSpec { request, target, .. } = plan;
         let count = target.nodes.len();
-        let mut set = BTreeMap::from([(count, request.set.clone())]);
+        let mut given = request.set.clone();
+        // The name of a built-in workload selects a program's RPCs, but a written case has another name.
+        if target.is_maelstrom() && !names_workload(&given) {
+            given.extend(target.settings.get("workload").map(|name| workload_setting(name)));
+        }
+        let mut set = BTreeMap::from([(count, given.clone())]);
         let is_number = |(_, value): &(&String, &String)| value.parse() == Ok(count);
         for (name, _) in target.settings.iter().filter(is_number) {
             let is_other =
                 |set: &&String| set.split_once('=').is_none_or(|(other, _)| other.trim() != name);
-            let others: Vec<String> = request.set.iter().filter(is_other).cloned().collect();
+            let others: Vec<String> = given.iter().filter(is_other).cloned().collect();
             for fewer in 1..count {
                 let settings = [others.clone(), vec![format!("{name}={fewer}")]].concat();
                 let cluster = |registry: &Registry| {
@@ -78,5 +84,22 @@ mod tests {
         assert_eq!(reference.keys().copied().collect::<Vec<_>>(), [2, 3, 5]);
         assert_eq!(reference[&2], [bug, "n=2"]);
         assert_eq!(sizes("redis", &[]).into_keys().collect::<Vec<_>>(), [6]);
+    }
+
+    #[test]
+    fn a_case_of_a_maelstrom_program_keeps_its_rpcs() {
+        let load = |workload: &str, target: &str| {
+            let (workload, target) = (workload.into(), target.into());
+            let request = RunRequest { workload, target, ..RunRequest::default() };
+            with_registry(|registry| load_spec(&request, registry)).expect("it is valid")
+        };
+        for name in ["broadcast", "g-set", "lin-kv"] {
+            let plan = load(name, "maelstrom --node /bin/sh");
+            let case = Case::new(plan.workload.clone(), plan.target.node_names());
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, Clusters::of(&plan, false).written(&case, "")).unwrap();
+            let replayed = load(file.path().to_str().unwrap(), "");
+            assert_eq!(replayed.target.settings, plan.target.settings, "{name}");
+        }
     }
 }

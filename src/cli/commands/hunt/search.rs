@@ -14,6 +14,7 @@ use crate::campaign::hunt::{
     verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
+use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
 use crate::spec::{RunRequest, WorkloadSpec};
 use crate::store::RunFolder;
@@ -120,8 +121,9 @@ impl Search<'_> {
             Ok(summary) => summary,
             Err(said) => {
                 eprint!("{said}");
-                self.coverage
-                    .add_unknown(said.lines().next().unwrap_or("the run printed no result"));
+                let errors = run_errors(&said).unwrap_or_default();
+                let first = errors.lines().find(|line| !line.is_empty());
+                self.coverage.add_unknown(first.unwrap_or("the run printed no result"));
                 // One error says nothing about the next seed, but several in a row do.
                 tally.errors += 1;
                 return Ok((tally.errors > REPEATS).then_some(Exit::HarnessFault));
