@@ -15,9 +15,7 @@ use clap::CommandFactory;
 pub use crate::compat::cli::arguments::*;
 #[doc(hidden)]
 pub use crate::compat::cli::parser::Cli;
-pub use crate::compat::cli::parser::{
-    AnyCommand, BasicCommand, Command, CommandLine, TargetsCommand,
-};
+pub use crate::compat::cli::parser::*;
 use crate::output;
 use crate::support::duration;
 use crate::support::exit::Exit;

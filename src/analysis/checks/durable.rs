@@ -4,7 +4,7 @@
 //! The other types take them from their [`audit`].
 //!
 //! Finding no loss is not enough to pass. Where later operations can hide a loss, each fault needs
-//! evidence that data written before it survived; see [`hidden_by`].
+//! evidence that data written before it survived; see [`blind_spot`].
 
 #[cfg(test)]
 mod tests;
@@ -117,7 +117,7 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
     found.open = unread
         .or_else(|| (found.acknowledged == 0).then(|| "no write was acknowledged".into()))
         .or_else(|| untested(run))
-        .or_else(|| windows(run).find_map(|window| hidden_by(run, &window, &complete)));
+        .or_else(|| windows(run).find_map(|window| blind_spot(run, &window, &complete)));
     found
 }
 
@@ -265,7 +265,7 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
 /// overwritten, the workload's own reads count instead: none may have missed a write since the fault
 /// began, and some must have succeeded after it. If the fault can wipe the store, one of them must have
 /// returned a value from before its end, as an emptied store that was written again looks the same otherwise.
-fn hidden_by(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<String> {
+fn blind_spot(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<String> {
     let is_auto = run.plan.workload.writes_per_key == Some(AUTO_WRITES_PER_KEY);
     let advice = if is_auto { "" } else { " (set `writes-per-key: auto`)" };
     let misses = || audits.iter().flat_map(|audit| &audit.misses);

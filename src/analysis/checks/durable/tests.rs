@@ -139,7 +139,7 @@ fn a_queued_value_is_evidence_only_if_it_outlasts_a_wipe() {
         let window = Window { name: "kill", start, end, ends_nodes: true, can_wipe };
         let queued = vec![Span { acknowledged: Time(10), read: Time(dequeued) }];
         let audit = Audit { hidden_since: Some(Time(20)), queued, ..Audit::default() };
-        hidden_by(&run, &window, &[&audit]).is_some()
+        blind_spot(&run, &window, &[&audit]).is_some()
     };
     assert!(is_hidden(true, 41));
     assert!(!is_hidden(true, 60));
