@@ -65,7 +65,7 @@ impl HuntInput {
     }
 }
 
-/// Like [`load`](super::load()), but a workload file may omit `phases`. The phases of the default
+/// Like [`load_spec`](super::load_spec), but a workload file may omit `phases`. The phases of the default
 /// workload, and of the built-in ones that are named after a data type, are ignored.
 pub(crate) fn load_for_hunt(
     request: &RunRequest,

@@ -1,4 +1,4 @@
-//! `plan.yaml`: a plan as a file, to run the same again.
+//! Writes `plan.yaml`, and reads and validates it to repeat a run. `compat` defines the format.
 
 use std::fmt::Display;
 use std::path::Path;

@@ -1,7 +1,7 @@
-//! The rules that a workload has to keep, by itself and together with a target.
+//! Validates a workload, alone and against a cluster. Pure.
 //!
-//! Pure: a rule looks at values and says which part does not fit; where that part was written is
-//! for the caller to know. The same rules hold for a workload file and for a `plan.yaml`.
+//! A rule names the invalid part, and the caller knows where that was written. The same rules apply to a
+//! workload file and to `plan.yaml`.
 
 pub mod admin;
 mod command;
@@ -45,7 +45,7 @@ pub enum Subject {
     Phase(usize),
     /// The phase, and the position in [`PhaseSpec::faults`].
     Fault(usize, usize),
-    /// A fault, and the position in [`Partition::names`](super::Partition::names).
+    /// A fault, and the position in [`Partition::names`](crate::spec::Partition::names).
     Node(usize, usize, usize),
     /// A fault, and one of its options or timing fields.
     Option(usize, usize, String),

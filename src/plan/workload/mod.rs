@@ -1,7 +1,7 @@
-//! The workload file: from the tree of its YAML to a [`WorkloadSpec`] and the place of every part.
+//! Reads a workload file into a [`WorkloadSpec`], with the position of every part.
 //!
-//! Here is checked what a value looks like; whether the values make sense together and with the
-//! target is for the rules in [`fit`](super::fit).
+//! This checks the form of each value. [`rules`](crate::plan::rules) checks that they fit each other and
+//! the target.
 
 pub mod adapt;
 pub mod data;
