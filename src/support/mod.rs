@@ -15,4 +15,6 @@ pub(crate) mod netns;
 pub(crate) mod progress;
 pub(crate) mod pulse;
 pub mod screen;
+#[cfg(test)]
+mod structure;
 pub(crate) mod text;

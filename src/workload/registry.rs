@@ -49,5 +49,5 @@ built_in![
 
 /// The built-in type with this name.
 pub fn find(name: &str) -> Option<&'static dyn WorkloadType> {
-    REGISTRY.iter().copied().find(|data_type| data_type.name == name)
+    REGISTRY.iter().copied().find(|entry| entry.name == name)
 }

@@ -2,8 +2,8 @@
 
 use splitbrain_checkers::history::Name;
 
+use crate::faults::partition::shape::dealt;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
-use crate::plan::dealt;
 use crate::plan::workload::AUTO;
 use crate::plan::workload::sql;
 use crate::plan::workload::timing::EVENTS;
