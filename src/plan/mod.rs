@@ -29,11 +29,7 @@ mod tests;
 mod workload;
 mod yaml;
 
-pub use crate::compat::plan::{
-    Configuration, Need, NodeFault, NodePlan, Origin, Phase, Plan, Request, Server, Site, Target,
-    Workload, as_drawn, as_recorded, enough, expect, load, load_needs, load_target, login, printed,
-    stored, written,
-};
+pub use crate::compat::plan::*;
 #[doc(hidden)]
 pub use crate::compat::plan::{Moment, Turn, schedule};
 pub use crate::document::mistakes::{Mistake, Mistakes};

@@ -2,7 +2,7 @@
 
 use super::super::{plan_file, workload_yaml};
 use super::{TARGET, WORKLOAD, good, load_texts, with};
-use crate::spec::{Check, PhaseSpec, RunSpec};
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
 use crate::workload::sql::Script;
 use crate::workload::sql::script::{Generator, Text};
 
@@ -81,7 +81,9 @@ fn it_survives_the_stored_plan_and_a_written_workload() {
 
     let text = workload_yaml(&plan.workload, &"t.yaml".into(), &[], "");
     let again = good(&text, &target(), &[], None);
-    assert_eq!(again.workload, plan.workload);
+    // A script has the name and the line numbers of its file, so it is compared as text.
+    let without_sql = |plan: &RunSpec| WorkloadSpec { sql: None, ..plan.workload.clone() };
+    assert_eq!(without_sql(&again), without_sql(&plan));
     assert_eq!(workload_yaml(&again.workload, &"t.yaml".into(), &[], ""), text);
     assert_eq!(script(&again).transactions[0].parameters, script(&plan).transactions[0].parameters);
 }
