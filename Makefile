@@ -45,7 +45,7 @@ test test-all:
 
 # For tests, the workspace crates are compiled without optimisation and linted in the same pass.
 # A separate `cargo clippy` would compile everything again.
-LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__
+LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings
 QUICK := --workspace --release --locked --config tests/unoptimised.toml
 TEST = $(LINTED) SPLITBRAIN="$(CURDIR)/$(TESTED)" cargo test --all-features $(QUICK)
 
@@ -63,7 +63,7 @@ msrv:
 	scripts/check-msrv
 
 unit:
-	$(TEST) --lib --bins --examples
+	$(TEST) --lib --bins --examples --test compat
 	$(TEST) --doc
 
 # The oracles brute-force thousands of histories. They use the optimised checkers, at low priority so
