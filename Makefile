@@ -63,7 +63,7 @@ msrv:
 	scripts/check-msrv
 
 unit:
-	$(TEST) --lib --bins --examples --test compat
+	$(TEST) --lib --bins --examples
 	$(TEST) --doc
 
 # The oracles brute-force thousands of histories. They use the optimised checkers, at low priority so
@@ -84,9 +84,9 @@ tested: build
 whole: tested
 	$(TEST) --test whole -- --test-threads=1 $(SKIP) $(LONG)
 
-# Tests of single components: drivers against real servers, the sandbox and the fault injectors.
+# Tests of single components: the released API, drivers against real servers, the sandbox and the fault injectors.
 parts: tested
-	$(TEST) --no-fail-fast --test servers --test sandbox --test clock --test disk --test links -- --test-threads=1 $(SKIP) $(LONG)
+	$(TEST) --no-fail-fast --test compat --test servers --test sandbox --test clock --test disk --test links -- --test-threads=1 $(SKIP) $(LONG)
 
 # Tests of attached clusters create their own network namespaces, which requires root.
 AS_ROOT := $(if $(filter 0,$(shell id -u)),env,sudo -E)
