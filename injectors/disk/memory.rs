@@ -29,7 +29,8 @@ impl Memory {
         let mut result = Ok(());
         for _ in 0..TRIES {
             let room = statvfs(&self.folder)?;
-            let used = (room.blocks() - room.blocks_free()) * room.fragment_size();
+            // For tmpfs, a size of 0 means no limit, and that cannot be undone.
+            let used = (room.blocks() - room.blocks_free()).max(1) * room.fragment_size();
             result = self.resize(&format!("size={used}"));
             // It has grown meanwhile.
             if result != Err(Errno::EINVAL) {

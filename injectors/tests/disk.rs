@@ -260,6 +260,17 @@ fn a_full_disk_takes_what_needs_no_more_room() {
 }
 
 #[test]
+fn an_empty_disk_can_be_full() {
+    with_disk("an_empty_disk_can_be_full", |disk, folder| {
+        disk.begin(Trouble::Full).unwrap();
+        let error = fs::write(folder.join("new"), [3; 100_000]).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::StorageFull);
+        assert!(disk.end(Trouble::Full).unwrap() >= 1);
+        fs::write(folder.join("new"), [3; 100_000]).unwrap();
+    });
+}
+
+#[test]
 fn as_many_bits_flip_as_asked_where_something_is_written() {
     with_disk("as_many_bits_flip_as_asked_where_something_is_written", |disk, folder| {
         fs::create_dir(folder.join("wal")).unwrap();
