@@ -56,6 +56,14 @@ fn the_command_line_wins_over_the_control_and_that_over_the_rest() {
 }
 
 #[test]
+fn an_existing_cluster_of_the_same_target_gets_the_workloads_settings() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let target = format!("store --attach {}", listener.local_addr().unwrap());
+    runs(asked(OWN, &target, &[], false), "store", "serializable", "single");
+    runs(asked(OWN, &target, &["mode=single"], true), "store", "serializable", "single");
+}
+
+#[test]
 fn a_target_may_lie_beside_the_workload() {
     runs(asked("target: mine.yaml\n", "", &[], false), "mine", "linearizable", "quorum");
 }

@@ -6,6 +6,7 @@ use crate::document::Entry;
 use crate::plan::arguments::{Arguments, Named};
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
+use crate::spec::TargetRef;
 
 pub const CONTROL: Schema = Schema {
     what: "`control`",
@@ -94,8 +95,10 @@ impl OwnTargets {
 }
 
 impl Named {
+    /// A flag such as `--attach` supplies other nodes, but the target and its settings stay the same.
     fn is_of_another_than(&self, other: &Named) -> bool {
-        matches!((&self.target, &other.target), (Some((one, _)), Some((other, _))) if one != other)
+        let base = |named: &Named| Some(TargetRef::from(named.target.as_ref()?.0.as_str()).base);
+        base(self).zip(base(other)).is_some_and(|(one, other)| one != other)
     }
 
     /// The settings that count where `winner` says something, too: none if that is of another target.
