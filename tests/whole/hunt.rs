@@ -2,7 +2,11 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Output;
+use std::process::{Output, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 
 use crate::support::splitbrain;
 
@@ -40,6 +44,32 @@ fn planned_parts_get_all_options() {
     let second = "splitbrain hunt lock --target reference --for 30m --seed 1 --part 2/2 --exclude clock \
                   --exclude load --results out --keep-going --no-shrink";
     assert!(printed.lines().any(|line| line == second), "{printed}");
+}
+
+#[test]
+fn an_interrupted_hunt_reports_the_violation_of_its_active_run() {
+    let results = tempfile::tempdir().unwrap();
+    let workload = results.path().join("w.yaml");
+    fs::write(&workload, "type: register\nrate: 50/s\nphases: [healthy: 5m]").unwrap();
+    let mut hunt = splitbrain();
+    hunt.arg("hunt").arg(&workload).arg("--results").arg(results.path());
+    hunt.args("-t reference --set mode=single --set bug=stale-cache --seed 1".split(' '));
+    let hunt = hunt.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while history_bytes(results.path()) < 200_000 && Instant::now() < deadline {
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    kill(Pid::from_raw(hunt.id().try_into().unwrap()), Signal::SIGINT).unwrap();
+    let output = hunt.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
+    assert!(results.path().join("hunt/found.yaml").is_file(), "{}", said(&output));
+}
+
+/// The size of the largest history under a directory.
+fn history_bytes(directory: &Path) -> u64 {
+    let own = fs::metadata(directory.join("history.jsonl")).map_or(0, |file| file.len());
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    entries.map(|entry| history_bytes(&entry.path())).fold(own, u64::max)
 }
 
 #[test]

@@ -17,7 +17,7 @@ use crate::campaign::interrupt::Interrupt;
 use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
 use crate::spec::{RunRequest, WorkloadSpec};
-use crate::store::RunFolder;
+use crate::store::{RunFolder, SUMMARY, finished_runs};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::text;
@@ -102,6 +102,16 @@ impl Search<'_> {
         Ok(if is_complete { Exit::Valid } else { Exit::Unknown })
     }
 
+    /// The summary of the interrupted run with this seed, if it had already recorded a violation.
+    fn failed_before_interrupt(&self, seed: u64) -> Option<Summary> {
+        let runs = finished_runs(self.directory.path()).ok()?;
+        let mut summaries = runs
+            .iter()
+            .filter_map(|run| RunFolder::open(run).ok()?.read_json::<Summary>(SUMMARY).ok());
+        let summary = summaries.find(|summary| summary.scope.seed == seed)?;
+        summary.outcome.as_ref().is_some_and(|it| it.status == Status::Fail).then_some(summary)
+    }
+
     /// `Some` if the search cannot continue.
     fn run_seed(
         &mut self,
@@ -112,8 +122,8 @@ impl Search<'_> {
         let (request, stress) = self.request(seed)?;
         let (name, results) = (format!("seed {seed}"), self.directory.path().to_path_buf());
         let run = ChildRun { name, request, expect: Vec::new(), results };
-        let Some(outcome) = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten()
-        else {
+        let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
+        let Some(outcome) = outcome.or_else(|| self.failed_before_interrupt(seed).map(Ok)) else {
             return Ok(Some(Exit::Unknown));
         };
         tally.runs += 1;
