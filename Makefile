@@ -2,7 +2,7 @@
 
 BINARY := target/release/splitbrain
 
-.PHONY: demo build targets test test-all style lint msrv unit oracles tested parts whole attached bugs matrix bench fuzz clean
+.PHONY: demo build targets test test-all style lint msrv unit quick oracles tested parts whole attached bugs matrix bench fuzz clean
 
 demo: build
 	$(BINARY) demo
@@ -65,6 +65,10 @@ msrv:
 unit:
 	$(TEST) --lib --bins --examples
 	$(TEST) --doc
+
+# The unit tests of src/, after an edit. `make quick ONLY=schedule` runs those with that name.
+quick:
+	cargo test --lib --release --locked $(FEATURES) --config tests/incremental.toml -- --quiet $(ONLY)
 
 # The oracles brute-force thousands of histories. They use the optimised checkers, at low priority so
 # that they do not disturb cluster tests.
