@@ -37,7 +37,10 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
     };
     if let Some(system) = systems.iter().find(|system| system.is_empty()) {
         let name = &system.name;
-        return refuse(format!("{name} has no `matrix:` section, so there is nothing to measure"));
+        return refuse(format!(
+            "{name} has no `matrix:` section, so there is nothing to measure. With `--attach`, \
+             `--compose` or `--node`, a built-in target's section does not apply: use a target file"
+        ));
     }
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
         return refuse(format!("--collect: {} is not a directory", folder.display()));

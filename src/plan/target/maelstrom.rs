@@ -22,7 +22,11 @@ pub(crate) fn use_program(
     recipe: &mut Recipe,
 ) -> Option<String> {
     let Some(values) = recipe.settings.get_mut(PROGRAM).filter(|_| recipe.driver == NAME) else {
-        line.refuse(bytes, "this target does not run Maelstrom programs", "remove `--target`");
+        let advice = match recipe.driver == NAME {
+            true => "add `settings: { program: [none] }` to it, and use `{program}` in `start`",
+            false => "remove `--target`",
+        };
+        line.refuse(bytes, "this target does not run Maelstrom programs", advice);
         return None;
     };
     let found = executable(program);
