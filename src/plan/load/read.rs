@@ -88,7 +88,7 @@ pub fn files<'a>(
 
     let mut request = request.clone();
     let own = workload.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
-    let own = own.unwrap_or_default();
+    let mut own = own.unwrap_or_default();
     let target = match (&own.target, &workload) {
         (Some((written, bytes)), Some(Read { reader, .. })) if !names_target => {
             request.target = own_target(written, &request.workload, is_built_in, registry);
@@ -97,9 +97,13 @@ pub fn files<'a>(
         }
         _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
     };
+    let recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
+    if let Some(recipe) = recipe.as_ref().filter(|_| names_target) {
+        // The cluster that the command line names was started with settings of its own.
+        own.omit_settings(&recipe.value.1.decided_at_start);
+    }
     request.set.extend(own.set.iter().map(|(set, _)| set.clone()));
     request.control = false;
-    let recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
 
     let driver = recipe.as_ref().map(|read| read.value.1.driver.clone()).unwrap_or_default();
     let context = Context { registry, arguments, line, request, seed, is_built_in, driver };

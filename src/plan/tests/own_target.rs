@@ -59,8 +59,11 @@ fn the_command_line_wins_over_the_control_and_that_over_the_rest() {
 fn an_existing_cluster_of_the_same_target_gets_the_workloads_settings() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let target = format!("store --attach {}", listener.local_addr().unwrap());
-    runs(asked(OWN, &target, &[], false), "store", "serializable", "single");
-    runs(asked(OWN, &target, &["mode=single"], true), "store", "serializable", "single");
+    for control in [false, true] {
+        // `mode` applies only to the recipe's start-up.
+        let settings = asked(OWN, &target, &[], control).unwrap().target.settings;
+        assert_eq!(settings, [("read".into(), "serializable".into())].into());
+    }
 }
 
 #[test]

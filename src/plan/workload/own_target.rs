@@ -95,6 +95,10 @@ impl OwnTargets {
 }
 
 impl Named {
+    pub fn omit_settings(&mut self, names: &[String]) {
+        self.set.retain(|(set, _)| !names.iter().any(|omitted| omitted == name(set)));
+    }
+
     /// A flag such as `--attach` supplies other nodes, but the target and its settings stay the same.
     fn is_of_another_than(&self, other: &Named) -> bool {
         let base = |named: &Named| Some(TargetRef::from(named.target.as_ref()?.0.as_str()).base);
