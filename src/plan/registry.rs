@@ -36,13 +36,13 @@ pub type FindContainer<'a> =
 pub type CheckSection<'a> = dyn Fn(&str, &serde_json::Value, &BTreeMap<String, String>) -> Result<Able, Vec<SectionMistake>>
     + 'a;
 
-/// What a driver can do with a section that fits.
+/// The capabilities of a driver with a valid section.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Able {
     pub operations: Vec<Function>,
-    /// The data types that it has by its own means, beside registers.
+    /// The data types that it supports natively, in addition to registers.
     pub types: Vec<String>,
-    /// Whether it can tell who leads.
+    /// Whether it can find the leader.
     pub primary: bool,
 }
 

@@ -16,10 +16,10 @@ pub(crate) struct Need {
     pub from: Origin,
 }
 
-/// Where it comes from.
+/// The source from which a program is installed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// A package of Debian.
+    /// A Debian package.
     Debian(String),
     Go(GoModule),
     Maven(MavenArtifacts),

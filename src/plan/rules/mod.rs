@@ -96,7 +96,7 @@ pub struct Cluster {
     pub description: String,
     pub nodes: Option<Vec<Name>>,
     pub operations: Option<Vec<Function>>,
-    /// The data types that it has by its own means, beside registers.
+    /// The data types that it supports natively, in addition to registers.
     pub types: NativeTypes,
     pub failover_allowance: Option<Duration>,
     /// The recipe says that no node leads.

@@ -88,7 +88,7 @@ pub struct Recipe {
     pub folder: Option<PathBuf>,
     /// The file; `None` if it is built in.
     pub file: Option<PathBuf>,
-    /// The data types that the driver has by its own means, beside registers.
+    /// The data types that the driver supports natively, in addition to registers.
     pub(crate) types: NativeTypes,
     /// The driver's own section.
     pub section: Option<Entry>,

@@ -29,7 +29,7 @@ const INVENTED: Value = Value::Int(777_777);
 #[derive(Debug, Clone, Default)]
 struct Rows {
     values: BTreeMap<Name, Value>,
-    /// In milliseconds. It stands still until the clients have stopped.
+    /// In milliseconds. The clock does not advance until the clients have stopped.
     now: i64,
 }
 
