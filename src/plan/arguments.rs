@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::document::source::Source;
-use crate::spec::RunRequest;
+use crate::spec::{RunRequest, TargetRef};
 
 /// The command line as a source of its own, with the place of every argument.
 pub struct Arguments {
@@ -33,8 +33,8 @@ impl Arguments {
             start..text.len()
         };
         let workload = push("", &request.workload);
-        let target = (!request.target.is_empty()).then(|| request.target.to_string());
-        let target = target.map(|text| (text.clone(), push("--target ", &text)));
+        let target = (!request.target.is_empty()).then(|| request.target.clone());
+        let target = target.map(|it| (it, push("--target ", &request.target.to_string())));
         let set = request.set.iter().map(|value| (value.clone(), push("--set ", value))).collect();
         let control = request.control.then(|| push("", "--control"));
         let time = request.time.as_ref().map(|time| (time.clone(), push("--time ", time)));
@@ -64,8 +64,7 @@ impl Arguments {
 /// A target and its settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Named {
-    /// As `--target` has it.
-    pub target: Option<(String, Range<usize>)>,
+    pub(crate) target: Option<(TargetRef, Range<usize>)>,
     /// As each `--set` has them: `NAME=VALUE`.
     pub set: Vec<(String, Range<usize>)>,
 }

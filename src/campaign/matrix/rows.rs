@@ -7,7 +7,7 @@ use splitbrain_targets::is_left_out;
 
 use super::{Isolated, Pacelc, Row, Standing, System, Uncut, settings};
 use crate::plan::{Able, Mistakes, Registry, load_labelled_matrix, load_spec};
-use crate::spec::{RunRequest, RunSpec};
+use crate::spec::{RunRequest, RunSpec, TargetRef};
 
 /// The systems of these targets (names or files), or, without any, of every built-in one that says
 /// what is to be measured. `missing` says what a plan needs that is not on this machine.
@@ -15,7 +15,7 @@ use crate::spec::{RunRequest, RunSpec};
 /// # Errors
 /// All that does not fit in the first target that does not.
 pub fn systems(
-    targets: &[String],
+    targets: &[TargetRef],
     registry: &Registry,
     missing: impl Fn(&RunSpec) -> Vec<String>,
 ) -> Result<Vec<System>, Mistakes> {
@@ -26,13 +26,13 @@ pub fn systems(
     };
     let registry = Registry { check_section: &check_section, ..*registry };
     let named = !targets.is_empty();
-    let names: Vec<String> = match named {
+    let targets: Vec<TargetRef> = match named {
         true => targets.to_vec(),
-        false => registry.targets.iter().map(|(name, _)| name.to_string()).collect(),
+        false => registry.targets.iter().map(|&(name, _)| name.into()).collect(),
     };
     let mut systems = Vec::new();
-    for target in names {
-        let (measured, labels) = load_labelled_matrix(&target.as_str().into(), &registry)?;
+    for target in targets {
+        let (measured, labels) = load_labelled_matrix(&target, &registry)?;
         let varied = |of_isolation: bool| -> BTreeSet<String> {
             let rows = measured.rows.iter().filter(|row| row.promised.is_some() == of_isolation);
             rows.flat_map(|row| row.settings.keys().cloned()).collect()
@@ -45,7 +45,7 @@ pub fn systems(
         for (row, row_labels) in measured.rows.into_iter().zip(labels.rows) {
             let request = RunRequest {
                 workload: row.workload.clone(),
-                target: target.as_str().into(),
+                target: target.clone(),
                 set: row.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
                 ..RunRequest::default()
             };

@@ -39,7 +39,8 @@ fn measured(target: &str, named: &[String]) -> Vec<System> {
         },
         find_container: &|_, _| Err("none".into()),
     };
-    systems(named, &registry, |_| Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+    let named: Vec<_> = named.iter().map(|name| name.as_str().into()).collect();
+    systems(&named, &registry, |_| Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::campaign::matrix::report::{self, Positions};
 use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
 use crate::cli::{MatrixArguments, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::matrix;
-use crate::spec::RunSpec;
+use crate::spec::{RunSpec, TargetRef};
 use crate::store::write_atomically;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
@@ -27,7 +27,7 @@ const POSITIONS: &str = "maps.json";
 
 pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit {
     let targets = match target.select_all(&arguments.targets, TargetUse::Matrix) {
-        Ok(targets) => targets.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        Ok(targets) => targets,
         Err(error) => return refuse(error),
     };
     let found = with_registry(|registry| systems(&targets, registry, missing));
@@ -90,8 +90,10 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
 /// Whether it is a built-in target that no machine can start: it lends its requests to clusters that
 /// run already.
 fn is_lent(plan: &RunSpec) -> bool {
+    let TargetRef { base, source } = &plan.request.target;
     plan.target.is_attached()
-        && splitbrain_targets::target(&plan.request.target.to_string()).is_some()
+        && source.flag().is_none()
+        && splitbrain_targets::target(base).is_some()
 }
 
 /// What keeps a plan from being run on this machine.

@@ -111,11 +111,20 @@ pub fn files<'a>(
 }
 
 /// The target that a workload names. A path is relative to the workload's file.
-fn own_target(written: &str, workload: &str, is_built_in: bool, registry: &Registry) -> TargetRef {
-    let target = TargetRef::from(written);
-    match is_built_in || registry.knows(&target) {
-        true => target,
-        false => TargetRef::from(&*Path::new(workload).with_file_name(written).to_string_lossy()),
+fn own_target(
+    target: &TargetRef,
+    workload: &str,
+    is_built_in: bool,
+    registry: &Registry,
+) -> TargetRef {
+    if is_built_in || registry.knows(target) {
+        return target.clone();
+    }
+    // A file name may contain what looks like a flag.
+    let whole = Path::new(workload).with_file_name(target.to_string());
+    match whole.is_file() {
+        true => TargetRef::default().at(&whole),
+        false => target.at(&Path::new(workload).with_file_name(&target.base)),
     }
 }
 

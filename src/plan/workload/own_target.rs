@@ -47,7 +47,7 @@ pub fn read(reader: &Reader, fields: &Fields) -> OwnTargets {
 fn one(reader: &Reader, fields: &Fields) -> Named {
     let target = fields.get("target").and_then(|entry| {
         let written = reader.text(&entry.value, "target", fields.example("target"))?;
-        Some((written, entry.value.bytes.clone()))
+        Some((TargetRef::from(written), entry.value.bytes.clone()))
     });
     let entries = fields
         .get("set")
@@ -101,8 +101,8 @@ impl Named {
 
     /// A flag such as `--attach` supplies other nodes, but the target and its settings stay the same.
     fn is_of_another_than(&self, other: &Named) -> bool {
-        let base = |named: &Named| Some(TargetRef::from(named.target.as_ref()?.0.as_str()).base);
-        base(self).zip(base(other)).is_some_and(|(one, other)| one != other)
+        let both = self.target.as_ref().zip(other.target.as_ref());
+        both.is_some_and(|((one, _), (other, _))| one.base != other.base)
     }
 
     /// The settings that count where `winner` says something, too: none if that is of another target.
