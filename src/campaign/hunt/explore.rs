@@ -105,10 +105,10 @@ impl<'a> Explorer<'a> {
                 rejection = "a hunt for `durable` alone requires a fault that stops nodes".into();
                 continue;
             }
-            let data = self.load(space, &mut workload, random);
+            self.load(space, &mut workload, random);
             let nodes = space.plan.target.node_names();
             match space.rejection(&workload) {
-                None => return Ok(Case { workload, nodes, stress, data }),
+                None => return Ok(Case { workload, nodes, stress }),
                 Some(why) => rejection = why,
             }
         }
@@ -178,12 +178,7 @@ impl<'a> Explorer<'a> {
     }
 
     /// Varies what the user left open.
-    fn load(
-        &mut self,
-        space: &SearchSpace,
-        workload: &mut WorkloadSpec,
-        random: &mut Random,
-    ) -> Data {
+    fn load(&mut self, space: &SearchSpace, workload: &mut WorkloadSpec, random: &mut Random) {
         let (fixed, target, data_type) = (space.fixed, &space.plan.target, workload.data_type);
         let mut pick = |name: &str, values: &[usize]| {
             let describe = |value: &usize| (format!("{name} {value}"), 1);
@@ -217,18 +212,20 @@ impl<'a> Explorer<'a> {
             let each = total / (workload.clients * target.nodes.len()) as f64;
             workload.rate = Some(each.round().max(1.0));
         }
-        let mut data = workload.data;
+        let data = workload.data;
         let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
         let total = workload.rate.unwrap_or(0.0) * (workload.clients * target.nodes.len()) as f64;
         let size = if total * size as f64 > MOST_BYTES { size.min(KIB) } else { size };
         let padded = Data { value_size: Some(size), ..data };
         if data.value_size.is_none() && size > 0 && self.pace == 1.0 && space.supports(padded) {
-            data = padded;
+            workload.data = padded;
         }
         let preload =
             [None, None, Some((500, 16)), Some((64, 32 * KIB))][pick("preload", &[0, 1, 2, 3])];
         let preload = preload.map(|(keys, size)| Preload { keys, value_size: Some(size) });
-        let preloaded = Data { preload, ..data };
-        if data.preload.is_none() && space.supports(preloaded) { preloaded } else { data }
+        let preloaded = Data { preload, ..workload.data };
+        if data.preload.is_none() && space.supports(preloaded) {
+            workload.data = preloaded;
+        }
     }
 }

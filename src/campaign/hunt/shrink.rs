@@ -21,12 +21,11 @@ pub struct Case {
     pub nodes: Vec<Name>,
     /// `NAME=VALUE` of the stress settings that the seed drew.
     pub stress: Vec<String>,
-    pub data: Data,
 }
 
 impl Case {
     pub fn new(workload: WorkloadSpec, nodes: Vec<Name>) -> Case {
-        Case { workload, nodes, stress: Vec::new(), data: Data::default() }
+        Case { workload, nodes, stress: Vec::new() }
     }
 
     /// The number of fault phases.
@@ -142,7 +141,7 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
             add(&|case| without_some(&mut case.workload.phases[number], faults.clone()));
         }
     }
-    add(&|case| case.data = Data::default());
+    add(&|case| case.workload.data = Data::default());
     (0..case.stress.len()).for_each(|setting| add(&|case| drop(case.stress.remove(setting))));
     for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
         add(&|case| *case = with_nodes(case, *size));

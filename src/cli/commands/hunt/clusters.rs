@@ -58,8 +58,8 @@ impl Clusters {
     pub fn written(&self, case: &Case, about: &str) -> String {
         let set = self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress);
         let set: Vec<String> = set.cloned().collect();
-        let (data, await_recovery) = (case.data, self.await_recovery);
-        let workload = WorkloadSpec { data, await_recovery, ..case.workload.clone() };
+        let workload =
+            WorkloadSpec { await_recovery: self.await_recovery, ..case.workload.clone() };
         workload_yaml(&workload, &self.target, &set, about)
     }
 }

@@ -166,7 +166,7 @@ impl Search<'_> {
         let nodes = run.plan.target.node_names();
         let phases = name_drawn_nodes(&run.plan.workload.phases, &nodes);
         let workload = WorkloadSpec { phases, ..run.plan.workload.clone() };
-        let case = Case { stress, data: run.plan.workload.data, ..Case::new(workload, nodes) };
+        let case = Case { stress, ..Case::new(workload, nodes) };
         let has_failed = !failures.is_empty();
         let mut is_new = false;
         for failure in failures {

@@ -68,7 +68,10 @@ fn every_drawn_case_loads_as_a_workload_file() {
             let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
             let plan = with_registry(|registry| load_spec(&request, registry)).expect(&text);
             assert_eq!(plan.workload.faults().count(), case.workload.faults().count(), "{text}");
-            assert!(plan.workload.await_recovery && plan.workload.data == case.data, "{text}");
+            assert!(
+                plan.workload.await_recovery && plan.workload.data == case.workload.data,
+                "{text}"
+            );
         }
     }
 }
@@ -90,8 +93,8 @@ fn seeds_draw_different_subsets_and_together_reach_everything() {
     assert!(triggers.filter(|it| matches!(it.event, TriggerEvent::File { .. })).count() > 3);
     let distinct = |of: fn(&Case) -> String| all.iter().map(of).collect::<BTreeSet<_>>().len();
     assert!(distinct(|case| format!("{:?}", case.workload.rate)) > 2);
-    assert_eq!(distinct(|case| format!("{:?}", case.data.value_size)), 3);
-    assert_eq!(distinct(|case| format!("{:?}", case.data.preload)), 3);
+    assert_eq!(distinct(|case| format!("{:?}", case.workload.data.value_size)), 3);
+    assert_eq!(distinct(|case| format!("{:?}", case.workload.data.preload)), 3);
 }
 
 #[test]
@@ -107,7 +110,8 @@ fn what_the_user_chose_does_not_vary() {
     assert!(stress("snapshot-count=default").all(|it| !it.starts_with("snapshot-count=")));
 
     let own = file("type: register\nkeys: 7\nrate: 9/s\nvalue-size: 100B\ncheck: [durable]\n");
-    for Case { workload, data, .. } in cases(path(&own), "etcd", "", 12) {
+    for Case { workload, .. } in cases(path(&own), "etcd", "", 12) {
+        let data = workload.data;
         assert_eq!((workload.keys, workload.rate, data.value_size), (7, Some(9.0), Some(100)));
         assert!(workload.checks == [Check::Durable] && workload.ends_nodes());
     }
