@@ -26,28 +26,26 @@ pub(crate) static CRASH_FREE: CheckDef = CheckDef {
 };
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
-    let (target, Processes { exits, logs, .. }) =
-        (&context.recorded.plan.target, context.processes);
-    let finding = check(target, exits, logs)?;
-    let line = exits.crashes().next().and_then(|exit| panic_line(target, exit, logs));
-    let quoted = line.map(|(log, quote)| Quoted { log, quote });
+    let Processes { exits, logs, .. } = context.processes;
+    let (finding, quoted) = check(&context.recorded.plan.target, exits, logs)?;
     Some(CheckResult { quoted, ..CheckResult::new(def, finding) })
 }
 
-fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding> {
+/// The finding, and the log line that explains the first crash.
+fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<(Finding, Option<Quoted>)> {
     let violations = exits.crashes().count();
+    let quoted = exits.crashes().next().and_then(|first| panic_line(target, first, logs));
     let (summary, validity) = match exits.crashes().next() {
         Some(first) => {
             let more = match violations - 1 {
                 0 => String::new(),
                 more => format!(", and {}", text::count(more, "more crash", "more crashes")),
             };
-            let quote = panic_line(target, first, logs);
             // A line that the recipe knows has explained the crash already.
-            let is_explained = quote.as_ref().is_some_and(|(log, it)| log.is_error(&it.text));
+            let is_explained = quoted.as_ref().is_some_and(|it| it.log.is_error(&it.quote.text));
             let hint = target.first_id_hint(&first.node).filter(|_| violations == 1);
             let hint = hint.filter(|_| !is_explained).map(|hint| format!(". {hint}"));
-            let (sentence, hint) = (sentence(first, quote), hint.unwrap_or_default());
+            let (sentence, hint) = (sentence(first, quoted.as_ref()), hint.unwrap_or_default());
             let witness =
                 Witness { sentence, operations: Vec::new(), arrows: Vec::new(), instead: None };
             (format!("{first}{more}{hint}"), Validity::Invalid { witness: Box::new(witness) })
@@ -58,23 +56,23 @@ fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<Finding> {
             (unclear.to_string(), Validity::Unknown { reason: unclear.to_string() })
         }
     };
-    Some(CRASH_FREE.finding(validity, summary, violations))
+    Some((CRASH_FREE.finding(validity, summary, violations), quoted))
 }
 
 /// The line that explains an exit, and its log.
-fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<(LogFile, Quote)> {
+fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<Quoted> {
     let is_its = |log: &LogFile| log.node == exit.node && log.process == exit.process;
     let log = LogFile::all(target).into_iter().find(is_its)?;
     let quote = logs.panic_line(&log, &exit.log)?;
-    Some((log, quote))
+    Some(Quoted { log, quote })
 }
 
 /// The quote comes early, because a terminal shows only the start of a long sentence.
-fn sentence(exit: &Exit, quote: Option<(LogFile, Quote)>) -> String {
+fn sentence(exit: &Exit, quoted: Option<&Quoted>) -> String {
     let what = exit.failed_restart().unwrap_or_else(|| "crashed".into());
     let head = format!("{} {what} at {} ({})", exit.subject(), exit.time, exit.status);
-    match quote {
-        Some((log, Quote { number, text, .. })) => {
+    match quoted {
+        Some(Quoted { log, quote: Quote { number, text, .. } }) => {
             let path = Path::new("nodes").join(log.path());
             format!("{head}: \"{text}\" ({}, line {number})", path.display())
         }
@@ -98,6 +96,7 @@ mod tests {
         append(folder.path(), "n2/log", 4_000, &format!("panic: log too short\n{trace}"));
         let exits = Exits { exits, ..Exits::default() };
         check(&synthetic::consistent().plan.target, &exits, &open(folder.path()))
+            .map(|(finding, _)| finding)
     }
 
     fn exit(cause: Cause) -> Exit {
