@@ -1,9 +1,10 @@
 //! A complete, validated description of one run.
 
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use super::command::UserCommand;
-use super::{Check, RunRequest, TargetSpec, WorkloadSpec, built_in, quoted};
+use super::{Check, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
 use crate::sandbox::hosts::Hosts;
 
 /// Everything that is needed to execute a run, and to repeat it.
@@ -55,6 +56,16 @@ impl RunSpec {
         let nodes: Vec<_> = self.target.nodes.iter().map(|it| (it.name.clone(), it.ip)).collect();
         let hosts = Hosts::new(&nodes, self.names_clients());
         if self.command.is_some() { hosts.with_command_host() } else { hosts }
+    }
+
+    /// The requested target, valid in any directory. `resolve` makes the path of a target file absolute.
+    pub fn absolute_target<'a>(
+        &'a self,
+        resolve: fn(&'a String) -> io::Result<PathBuf>,
+    ) -> TargetRef {
+        let target = &self.request.target;
+        let file = self.target.folder.as_ref().and_then(|_| resolve(&target.base).ok());
+        file.map_or(target.clone(), |file| target.at(&file))
     }
 
     /// The command line that repeats the run from any directory. Files may change, so a run that used

@@ -143,16 +143,14 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
     Ok(input)
 }
 
-fn subject(RunSpec { request, target, .. }: &RunSpec) -> Subject {
+fn subject(plan: &RunSpec) -> Subject {
+    let RunSpec { request, target, .. } = plan;
     let defaults =
         with_registry(|registry| Ok(load_target_spec(&request.target, &[], registry).ok()));
     let defaults = defaults.ok().flatten().map(|target| target.settings).unwrap_or_default();
     let mut settings = target.settings.clone();
     settings.retain(|name, value| defaults.get(name) != Some(value));
-    let file =
-        target.folder.as_ref().and_then(|_| Path::new(&request.target.base).canonicalize().ok());
-    let target = file.map_or(request.target.clone(), |file| request.target.at(&file));
-    Subject { target: target.to_string(), settings }
+    Subject { target: plan.absolute_target(std::fs::canonicalize).to_string(), settings }
 }
 
 fn with_stress(mut request: RunRequest, stress: &[String]) -> Option<SearchSpace> {

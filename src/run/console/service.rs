@@ -195,9 +195,7 @@ impl<'a> Service<'a> {
         folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;
         plan.workload.phases = plan::name_drawn_nodes(&plan.workload.phases, &self.session.nodes);
         // A target file is named relative to the workload's directory.
-        let target = &plan.request.target;
-        let file = plan.target.folder.as_ref().and(std::path::absolute(&target.base).ok());
-        let target = file.map_or(target.clone(), |file| target.at(&file));
+        let target = plan.absolute_target(std::path::absolute);
         plan.workload.expect.clear();
         let about =
             "The faults of a `splitbrain up` session. Replay them with `splitbrain run FILE`.";

@@ -44,9 +44,7 @@ impl Clusters {
             }
         }
         let await_recovery = is_drawn || plan.workload.await_recovery;
-        let file = target.folder.as_ref().and(std::path::absolute(&request.target.base).ok());
-        let target = file.map_or(request.target.clone(), |file| request.target.at(&file));
-        Clusters { target, set, await_recovery }
+        Clusters { target: plan.absolute_target(std::path::absolute), set, await_recovery }
     }
 
     /// The numbers of nodes, ascending.
