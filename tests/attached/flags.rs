@@ -15,27 +15,36 @@ use crate::support::{ask, need, post};
 
 /// Runs command lines in a directory of its own, with `splitbrain` in the PATH.
 pub struct Shell {
-    /// The arguments of `nsenter` before the shell.
-    enter: Vec<String>,
+    /// The program that runs the shell in other namespaces, and its arguments.
+    launcher: Vec<String>,
     directory: tempfile::TempDir,
 }
 
 impl Shell {
+    /// `enter` are arguments of `nsenter`.
     pub fn new(enter: Vec<String>) -> Shell {
+        Shell::through(["nsenter".into()].into_iter().chain(enter).collect())
+    }
+
+    pub fn through(launcher: Vec<String>) -> Shell {
         let directory = tempfile::tempdir().unwrap();
         let binary = fs::canonicalize(shared::binary()).unwrap();
         symlink(binary, directory.path().join("splitbrain")).unwrap();
-        Shell { enter, directory }
+        Shell { launcher, directory }
     }
 
     fn of(namespace: &Namespace) -> Shell {
         Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
     }
 
-    fn output(&self, script: &str) -> Output {
+    pub fn write(&self, file: &str, content: &str) {
+        fs::write(self.directory.path().join(file), content).unwrap();
+    }
+
+    pub fn output(&self, script: &str) -> Output {
         let script = format!("cd \"$0\"; PATH=$0:$PATH; {script}");
-        let mut command = Command::new("nsenter");
-        command.args(&self.enter).args(["timeout", "280", "sh", "-ec", &script]);
+        let mut command = Command::new(&self.launcher[0]);
+        command.args(&self.launcher[1..]).args(["timeout", "280", "sh", "-ec", &script]);
         command.arg(self.directory.path()).stdin(Stdio::null()).output().unwrap()
     }
 
@@ -61,8 +70,8 @@ impl Shell {
     }
 
     pub fn run(&self, workload: &str, target: &str) -> Run {
-        fs::write(self.directory.path().join("w.yaml"), workload).unwrap();
-        let output = self.output(&format!("splitbrain run w.yaml {target} --json"));
+        self.write("w.yaml", workload);
+        let output = self.output(&format!("splitbrain run w.yaml --json {target}"));
         Run::of(&output, &self.directory.path().join("results"))
     }
 

@@ -6,7 +6,9 @@
 mod access;
 mod bypasses;
 mod command;
+mod compose;
 mod databases;
+mod docker;
 mod endings;
 mod flags;
 mod foreign;
