@@ -43,7 +43,7 @@ pub fn regions(data: &RunData) -> Vec<Region> {
     let until = fault.heal_commanded - data.plan.workload.timeout;
     let asked = |operation: &&Operation| (fault.began..until).contains(&operation.due());
     let mut regions = Vec::new();
-    for (place, node) in data.plan.target.node_names().iter().enumerate() {
+    for (place, node) in data.plan.target.nodes.database_names().iter().enumerate() {
         let region = placed.of(place).unwrap_or_default();
         for f in [Function::Read, Function::Write, Function::Cas] {
             let of =

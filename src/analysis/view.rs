@@ -60,7 +60,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
 fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
     let Recorded { plan, partitions, faults, reading, .. } = recorded;
     let linearizable = judged.finding(Role::LINEARIZABILITY);
-    let nodes = plan.target.node_names();
+    let nodes = plan.target.nodes.database_names();
     let told = || cost::cost(&reading.history, faults, &nodes, linearizable, plan.seed);
     partitions.is_empty().then(told).flatten()
 }
@@ -81,7 +81,7 @@ fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
         sysctl: plan.target.sysctl.clone(),
         workload: plan.workload.name.clone(),
         faults: faults(plan),
-        clients: plan.workload.clients * plan.target.nodes.len(),
+        clients: plan.workload.clients * plan.target.nodes.database().len(),
         seed: plan.seed,
         date: date(&record.started),
         zero: wall_clock::zero(folder, record, recorded.reading.history.end),

@@ -47,7 +47,7 @@ impl<'a> Sandboxed<'a> {
     ) -> Result<Sandboxed<'a>, HarnessFault> {
         let target = &plan.target;
         let addresses: Vec<_> =
-            target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
+            target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
         let network = Network::create_with(inside, &addresses, &target.sysctl, plan.hosts())
             .map_err(failed)?;
         let needs = plan.workload.needs();
@@ -70,7 +70,7 @@ impl Backend for Sandboxed<'_> {
         let timestamper =
             Timestamper::start(&folder.nodes(), &LogFile::all(target), &folder.log_times(), clock);
         self.timestamper = Some(timestamper.map_err(HarnessFault::unwritten)?);
-        if target.nodes.iter().all(|node| node.site.tells_when_ready()) {
+        if target.nodes.all().iter().all(|node| node.site.tells_when_ready()) {
             self.monitor.cluster_is_ready();
         }
         let mut log = LinkLog::create(&folder.links()).map_err(HarnessFault::unwritten)?;

@@ -134,9 +134,9 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     cluster.surroundings.timeout = ONE_KEY;
     let cluster = &cluster;
     let beside = plan.target.clients == Clients::Beside;
-    let places = plan.target.nodes.iter().map(|node| beside.then_some(&node.site));
+    let places = plan.target.nodes.database().iter().map(|node| beside.then_some(&node.site));
     let nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
-    let deleter = plan.workload.data_type.deleter(driver, &plan.target.driver);
+    let deleter = plan.workload.data_type.deleter(driver, plan.target.driver_name());
     let tables = match deleter.is_some() || driver.tables().is_empty() {
         true => None,
         false => Some(at_any(&nodes, |node| NewTables::find(&**driver, cluster, node))),

@@ -1,5 +1,6 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
+mod null;
 pub mod password;
 mod tables;
 
@@ -12,16 +13,16 @@ use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 pub use self::tables::NewTables;
 use crate::spec::{NodeSpec, TargetSpec};
 
-/// The target's driver, made for its settings.
+/// The target's driver, made for its settings. A target without one gets a null driver.
 ///
 /// # Errors
 /// If there is no such driver, it does not take the settings, or its login is not to be had.
 pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
-    let section = password::recall(&target.driver, &target.driver_config)?;
+    let Some(name) = &target.driver else { return Ok(Arc::new(null::NullDriver)) };
+    let section = password::recall(name, &target.driver_config)?;
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
-    splitbrain_targets::make_driver(&target.driver, &section, &settings)
-        .map_err(|error| error.to_string())
+    splitbrain_targets::make_driver(name, &section, &settings).map_err(|error| error.to_string())
 }
 
 /// How long nodes have to say which version they are of.
@@ -58,7 +59,7 @@ pub fn check(target: &TargetSpec) -> Result<(), String> {
     checked.unwrap_or(Ok(()))
 }
 
-/// The cluster without a partition, with a connection limit if it is attached. Nodes count from 1.
+/// The database nodes without a partition, with a connection limit if it is attached. Nodes count from 1.
 pub fn cluster(target: &TargetSpec) -> Cluster {
     let node = |(index, plan): (usize, &NodeSpec)| Node {
         name: plan.name.clone(),
@@ -66,7 +67,7 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
         ip: plan.ip,
         port: plan.port,
     };
-    let nodes = (1..).zip(&target.nodes).map(node).collect();
+    let nodes = (1..).zip(target.nodes.database()).map(node).collect();
     let mut cluster = Cluster::new(nodes, target.settings.clone());
     if let Some(folder) = &target.folder {
         cluster.surroundings.folder = folder.clone();

@@ -34,6 +34,7 @@ mod server;
 mod spec;
 mod stop;
 mod stutter;
+mod topology;
 mod trigger;
 pub(crate) mod wipe;
 
@@ -65,6 +66,7 @@ pub use restart::Reconfiguration;
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
+pub(crate) use topology::{NodeRole, Service, Topology, node_names};
 pub(crate) use trigger::{Edge, Firing, TriggerRecord};
 pub use trigger::{Trigger, TriggerEvent};
 

@@ -58,7 +58,7 @@ pub(crate) use target::attached::ignored_containers;
 pub(crate) use target::matrix::RowLabels;
 pub use target::matrix::{Claim, Promise, Row};
 pub(crate) use target::{login as login_fields, program};
-pub(crate) use workload::adapt::{adds_durable, partition_length};
+pub(crate) use workload::adapt::partition_length;
 pub(crate) use workload::expectations::add_expectations;
 pub(crate) use workload::maelstrom;
 pub use workload::partition::CUTS;

@@ -187,7 +187,7 @@ fn clock(zero: &str) -> Option<i64> {
 
 /// The plan's nodes, then whatever other node the history names.
 fn nodes(data: &RunData) -> Vec<Name> {
-    let mut nodes = data.plan.target.node_names();
+    let mut nodes = data.plan.target.nodes.all_names();
     for name in data.history.operations.iter().filter_map(|operation| operation.node.as_ref()) {
         if !nodes.contains(name) {
             nodes.push(name.clone());

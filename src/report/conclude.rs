@@ -32,7 +32,7 @@ pub fn conclude_keeping(
 ) -> anyhow::Result<Conclusion> {
     let (mut data, summary) = judge_run(folder, plan)?;
     if let Some(node_data) = node_data.filter(|_| data.outcome.status == Status::Fail) {
-        match node_data.keep(&data.plan.target.node_names(), folder) {
+        match node_data.keep(&data.plan.target.nodes.all_names(), folder) {
             Ok(kept) => data.diagnosis.kept = kept,
             Err(error) => say(format!("splitbrain: cannot keep the nodes' data: {error}")),
         }

@@ -138,7 +138,7 @@ mod tests {
         let mut data = synthetic::stale_reads();
         data.links
             .retain(|event| event.link == LinkState::Down || event.time < data.partitions[0].began);
-        let Strips { strips, quiet, all } = strips(&data, &data.plan.target.node_names());
+        let Strips { strips, quiet, all } = strips(&data, &data.plan.target.nodes.all_names());
         assert_eq!((quiet, all), (0, 6));
         let cut = strips.iter().find(|strip| strip.name == "n1 → n2").unwrap();
         assert_eq!(cut.down.last().unwrap().1, data.history.end.as_secs_f64());
@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn of_many_links_those_cut_together_share_a_strip() {
         let data = synthetic::Invented { nodes: 9, rate: 1.0, seconds: 28, stale: true }.run();
-        let Strips { strips, quiet, all } = strips(&data, &data.plan.target.node_names());
+        let Strips { strips, quiet, all } = strips(&data, &data.plan.target.nodes.all_names());
         assert_eq!(all, 72);
         let drawn: usize = strips.iter().map(|strip| strip.links.len()).sum();
         assert_eq!(drawn + quiet, 72);

@@ -61,11 +61,11 @@ impl LeaderSampler {
         clock: Clock,
     ) -> io::Result<LeaderSampler> {
         let target = &plan.target;
-        let nodes = target.node_names();
+        let nodes = target.nodes.database_names();
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         // An external driver need not implement `primary` unless the workload uses it.
         let driver = drivers::driver(target).ok().filter(|driver| {
-            driver.knows_primary() && (has_primary || target.driver != "external")
+            driver.knows_primary() && (has_primary || !target.has_driver("external"))
         });
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
         let mut cluster = drivers::cluster(target);
@@ -81,7 +81,7 @@ impl LeaderSampler {
             true => ATTACHED,
             false => SANDBOX,
         };
-        let (singly, folder) = (ASK_SINGLY.contains(&target.driver.as_str()), folder.clone());
+        let (singly, folder) = (ASK_SINGLY.contains(&target.driver_name()), folder.clone());
         let (stop, stopped) = oneshot::channel();
         let work = move || {
             let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {

@@ -74,7 +74,7 @@ pub(crate) async fn run_with(
     let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };
     progress.show(&Update {
-        phase: format!("{verb} {} nodes", plan.target.nodes.len()),
+        phase: format!("{verb} {} nodes", plan.target.nodes.all().len()),
         ..Update::default()
     });
     let sweeper = match inside.is_none() && driver.deletes() {

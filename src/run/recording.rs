@@ -54,7 +54,7 @@ fn try_to_record(
     logging::start(&folder.log(), verbose)?;
     let plan = folder.spec()?;
     if let Some(inside) = inside {
-        Running::of(inside, plan.target.node_names())?.write(folder.path())?;
+        Running::of(inside, plan.target.nodes.all_names())?.write(folder.path())?;
         inside.link_paths(plan.target.folder.as_deref())?;
         if plan.workload.needs().clock {
             inside.start_clocks()?;

@@ -49,7 +49,7 @@ impl<'a> Schedule<'a> {
         (number, phase): (usize, &PhaseSpec),
         stop: &'a watch::Receiver<bool>,
     ) -> Schedule<'a> {
-        let faults = phase.faults();
+        let faults = phase.faults().to_vec();
         let state = watch::Sender::new(State {
             opening: faults.iter().filter(|fault| opens(fault)).count(),
             bounded: faults.iter().filter(|fault| fault.has_own_end()).count(),

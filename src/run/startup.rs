@@ -78,7 +78,7 @@ impl Run<'_> {
         let observed = Arc::clone(&shared);
         self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
         let mut clients = Vec::new();
-        for (node, plan) in shared.cluster.nodes.iter().zip(&plan.target.nodes) {
+        for (node, plan) in shared.cluster.nodes.iter().zip(plan.target.nodes.database()) {
             clients.push(
                 NodeClients::spawn(shared.clone(), node.clone(), backend.client_entry(plan))
                     .map_err(no_thread)?,
@@ -167,7 +167,7 @@ impl Run<'_> {
             hold: workload.hold,
             script: workload.sql.as_ref(),
             database: self.driver.clone(),
-            driver: &target.driver,
+            driver: target.driver_name(),
             cluster,
             is_native: target.types.has(workload.data_type),
             is_attached: target.is_attached(),
@@ -210,7 +210,9 @@ impl Run<'_> {
         // The settings for a store with a single register, which this write would overwrite.
         let may_ignore_keys =
             target.warm_up.is_zero() && workload.keys == 1 && workload.data_type.is_of_registers();
-        if may_ignore_keys || target.nodes.iter().all(|node| node.site.tells_when_ready()) {
+        if may_ignore_keys
+            || target.nodes.database().iter().all(|node| node.site.tells_when_ready())
+        {
             return Ok(());
         }
         let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));

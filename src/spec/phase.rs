@@ -62,11 +62,10 @@ impl PhaseSpec {
         matches!(self, PhaseSpec::Settle { .. })
     }
 
-    /// A copy of its faults.
-    pub fn faults(&self) -> Vec<FaultSpec> {
+    pub fn faults(&self) -> &[FaultSpec] {
         match self {
-            PhaseSpec::Faults { faults, .. } => faults.clone(),
-            _ => Vec::new(),
+            PhaseSpec::Faults { faults, .. } => faults,
+            _ => &[],
         }
     }
 
@@ -79,7 +78,7 @@ impl PhaseSpec {
     }
 
     pub fn change_faults(&mut self, change: impl FnMut(&mut FaultSpec)) {
-        let mut faults = self.faults();
+        let mut faults = self.faults().to_vec();
         faults.iter_mut().for_each(change);
         self.set_faults(faults);
     }

@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::command::UserCommand;
-use super::{Check, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
+use super::{RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
 use crate::sandbox::hosts::Hosts;
 
 /// Everything that is needed to execute a run, and to repeat it.
@@ -20,21 +20,18 @@ pub(crate) struct RunSpec {
     pub command: Option<UserCommand>,
     /// `--fail-fast`.
     pub fail_fast: bool,
-    /// Whether the workload gets `durable` only for being built in: its file does not list the check, and
-    /// its faults are its own. It follows from the request.
-    pub durable_is_incidental: bool,
 }
 
 impl RunSpec {
     /// Whether any fault names the clients as one end of a link.
     pub fn names_clients(&self) -> bool {
-        let nodes = self.target.node_names();
+        let nodes = self.target.nodes.all_names();
         self.workload.faults().any(|fault| fault.names_clients(&nodes))
     }
 
     /// Whether a fault selects the leader or a follower, so that the run must find the leader.
     pub fn needs_leader(&self) -> bool {
-        let nodes = self.target.node_names();
+        let nodes = self.target.nodes.all_names();
         self.workload.faults().any(|fault| fault.needs_primary(&nodes))
     }
 
@@ -44,16 +41,10 @@ impl RunSpec {
         name.starts_with(built_in::AUDIT_PREFIX) && built_in::text(name).is_some()
     }
 
-    /// Whether the run is about durability, so that `durable` must be decided: it is the only check, or a
-    /// fault ends nodes and the check is not incidental.
-    pub fn tests_durability(&self) -> bool {
-        self.workload.checks == [Check::Durable]
-            || self.workload.ends_nodes() && !self.durable_is_incidental
-    }
-
     /// The hosts of its sandbox.
     pub fn hosts(&self) -> Hosts {
-        let nodes: Vec<_> = self.target.nodes.iter().map(|it| (it.name.clone(), it.ip)).collect();
+        let nodes: Vec<_> =
+            self.target.nodes.all().iter().map(|it| (it.name.clone(), it.ip)).collect();
         let hosts = Hosts::new(&nodes, self.names_clients());
         if self.command.is_some() { hosts.with_command_host() } else { hosts }
     }

@@ -1,14 +1,16 @@
 //! The cluster under test and its nodes.
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Function, Name};
+use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
-use super::{Clients, NativeTypes, Need, Site, admin};
+use super::{Clients, NativeTypes, Need, Nodes, Site, admin};
+
+/// Stands for a missing driver in `plan.yaml` and in output.
+pub(crate) const NO_DRIVER: &str = "none";
 
 /// A recipe with its settings applied, and every placeholder filled in that is known before the run.
 /// `{self}` and `{tools}` remain, also in `version` and `prepare`.
@@ -20,12 +22,13 @@ pub(crate) struct TargetSpec {
     pub name: String,
     /// The directory of its file, where relative paths in the driver's section start. `None`: built in.
     pub folder: Option<PathBuf>,
-    pub driver: String,
+    /// `None` exactly if there is no database node.
+    pub driver: Option<String>,
     /// The driver's section of the target file (`http:` for `driver: http`), or null.
     pub driver_config: serde_json::Value,
     /// `primary: false` with an external driver, which then need not implement `primary`.
     pub no_primary: bool,
-    pub nodes: Vec<NodeSpec>,
+    pub nodes: Nodes,
     /// Whether each node of the sandbox has a second address.
     pub second_ip: bool,
     /// Where the clients of each node run.
@@ -58,16 +61,20 @@ pub(crate) struct TargetSpec {
 }
 
 impl TargetSpec {
-    /// The names of the nodes, in their order.
-    pub fn node_names(&self) -> Vec<Name> {
-        self.nodes.iter().map(|node| node.name.clone()).collect()
+    /// The driver's name, or [`NO_DRIVER`].
+    pub fn driver_name(&self) -> &str {
+        self.driver.as_deref().unwrap_or(NO_DRIVER)
+    }
+
+    pub fn has_driver(&self, name: &str) -> bool {
+        self.driver.as_deref() == Some(name)
     }
 
     /// Removes the membership commands, and the programs that only they and admin operations need.
     pub fn forget_members(&mut self) {
         let has_admin = !self.admin.is_empty();
         self.needs.retain(|need| has_admin || !need.only_for_members);
-        for node in &mut self.nodes {
+        for node in self.nodes.all_mut() {
             if let Site::Sandbox(server) = &mut node.site {
                 server.members = None;
             }
@@ -76,50 +83,30 @@ impl TargetSpec {
 
     /// Whether it is an existing cluster, which the run neither starts nor stops.
     pub fn is_attached(&self) -> bool {
-        self.nodes.iter().any(|node| !matches!(node.site, Site::Sandbox(_)))
+        self.nodes.all().iter().any(|node| !matches!(node.site, Site::Sandbox(_)))
     }
 
     /// Whether the nodes are reached by ssh.
     pub fn is_remote(&self) -> bool {
-        self.nodes.iter().any(|node| node.site.is_remote())
+        self.nodes.all().iter().any(|node| node.site.is_remote())
     }
 
     /// Whether the nodes are processes of this host that share its addresses.
     pub fn is_local(&self) -> bool {
-        self.nodes.iter().any(|node| matches!(node.site, Site::Local { .. }))
+        self.nodes.all().iter().any(|node| matches!(node.site, Site::Local { .. }))
     }
 
     /// Whether its nodes are a Maelstrom program.
     pub fn is_maelstrom(&self) -> bool {
-        self.driver == maelstrom::NAME
+        self.has_driver(maelstrom::NAME)
     }
 
     /// Advice for a crash of this node alone. A Maelstrom program that uses the number in its ID as an
     /// index fails only on the last node if it expects the IDs to start at n0.
     pub fn first_id_hint(&self, node: &str) -> Option<&'static str> {
-        let is_last = self.nodes.last().is_some_and(|last| &*last.name == node);
+        let is_last = self.nodes.database().last().is_some_and(|last| &*last.name == node);
         let starts_at_one = self.settings.get("first-id").is_some_and(|id| id == "n1");
         (self.is_maelstrom() && is_last && starts_at_one)
             .then_some("Use `--set first-id=n0` if the program expects node IDs to start at n0")
-    }
-}
-
-/// One node, with everything that can differ between the nodes of a cluster.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct NodeSpec {
-    pub name: Name,
-    pub ip: Ipv4Addr,
-    /// Where clients connect. `None`: the database's default port.
-    pub port: Option<u16>,
-    pub site: Site,
-}
-
-impl NodeSpec {
-    /// `IP` or `IP:PORT`.
-    pub fn address(&self) -> String {
-        match self.port {
-            Some(port) => format!("{}:{port}", self.ip),
-            None => self.ip.to_string(),
-        }
     }
 }

@@ -71,13 +71,13 @@ impl WorkloadSpec {
     }
 
     /// The faults of all phases.
-    pub fn faults(&self) -> impl Iterator<Item = FaultSpec> {
+    pub fn faults(&self) -> impl Iterator<Item = &FaultSpec> {
         self.phases.iter().flat_map(PhaseSpec::faults)
     }
 
     /// The `when` and `until` of all faults.
-    pub fn triggers(&self) -> impl Iterator<Item = Trigger> {
-        self.faults().flat_map(|fault| fault.timing.when.into_iter().chain(fault.timing.until))
+    pub fn triggers(&self) -> impl Iterator<Item = &Trigger> {
+        self.faults().flat_map(|fault| fault.timing.when.iter().chain(&fault.timing.until))
     }
 
     /// The first operation of this class that it uses. Each type lists its plainest operations first, such

@@ -31,5 +31,5 @@ pub fn compare_replicas(plan: &RunSpec, history: &History) -> Option<(Convergenc
     });
     let data = plan.workload.data_type.copies?;
     let settings = convergence::Settings { limit, data, ..Default::default() };
-    Some(convergence::check(history, &plan.target.node_names(), &settings))
+    Some(convergence::check(history, &plan.target.nodes.database_names(), &settings))
 }

@@ -228,7 +228,7 @@ struct Window<'r> {
 
 /// Each node fault by itself, then the windows that contain a partition.
 fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
-    let nodes = run.plan.target.nodes.len();
+    let nodes = run.plan.target.nodes.database().len();
     let faults = run.faults;
     let ends_nodes = |fault: &FaultRecord| {
         faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended)

@@ -121,8 +121,10 @@ mod tests {
     /// Checks n1, which has an agent, and a disk error from 1 s to 2 s.
     fn checked(errors: &[&str], writes: &[(&str, u64, &str)]) -> Option<Finding> {
         let mut target = synthetic::stale_reads().plan.target;
-        target.nodes.truncate(1);
-        let Site::Sandbox(server) = &mut target.nodes[0].site else { panic!("no server") };
+        target.nodes = target.nodes.all()[..1].iter().cloned().collect();
+        let Site::Sandbox(server) = &mut target.nodes.all_mut()[0].site else {
+            panic!("no server")
+        };
         server.errors = errors.iter().map(|error| (*error).to_string()).collect();
         server.beside = vec![Process { name: "agent".into(), start: String::new() }];
         let folder = tempfile::tempdir().unwrap();

@@ -98,7 +98,7 @@ pub fn obstacle(target: &TargetSpec) -> Option<String> {
     if target.is_attached() {
         return Some("`cost` is not supported on an existing cluster".into());
     }
-    let is_alone = target.nodes.len() < 2;
+    let is_alone = target.nodes.database().len() < 2;
     is_alone.then(|| format!("{} has only one node, so there are no links to delay", target.name))
 }
 

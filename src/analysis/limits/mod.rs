@@ -113,7 +113,7 @@ mod tests {
 
     fn with_real_windows() -> RunData {
         let mut run = synthetic::consistent();
-        let (nodes, settings) = (run.plan.target.node_names(), Default::default());
+        let (nodes, settings) = (run.plan.target.nodes.database_names(), Default::default());
         run.availability = availability::check(&run.history, &run.partitions, &nodes, &settings).0;
         run
     }

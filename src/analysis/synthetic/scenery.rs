@@ -111,6 +111,8 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
     let node = |(i, name): (usize, &Name)| NodeSpec {
         name: name.clone(),
         ip: Ipv4Addr::new(10, 77, 0, i as u8 + 1),
+        role: crate::spec::NodeRole::Database,
+        service: None,
         port: None,
         site: Site::Sandbox(ServerSpec {
             start: "etcd".to_string(),
@@ -133,7 +135,6 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         seed: 42,
         command: None,
         fail_fast: false,
-        durable_is_incidental: false,
         workload: crate::spec::WorkloadSpec {
             name: "register".to_string(),
             data_type: &REGISTER_TYPE,
@@ -166,7 +167,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         target: TargetSpec {
             name: "etcd".to_string(),
             folder: None,
-            driver: "etcd".to_string(),
+            driver: Some("etcd".to_string()),
             driver_config: serde_json::Value::Null,
             nodes: nodes.iter().enumerate().map(node).collect(),
             clients: Clients::Beside,

@@ -232,12 +232,12 @@ mod tests {
         let own = format!("10.0.0.{number}");
         let addresses = more.iter().chain([&&*own]).map(|ip| ip.parse().unwrap()).collect();
         Addressed {
-            plan: NodeSpec {
-                name: format!("n{number}").into(),
-                ip: own.parse().unwrap(),
-                port: Some(2379),
-                site: Site::Namespace { process: 1 },
-            },
+            plan: NodeSpec::database(
+                format!("n{number}").into(),
+                own.parse().unwrap(),
+                Some(2379),
+                Site::Namespace { process: 1 },
+            ),
             addresses,
             families: vec![Family::Ipv4, Family::Ipv6],
             login: None,

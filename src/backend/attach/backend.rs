@@ -44,7 +44,7 @@ impl<'a> Attached<'a> {
 impl Backend for Attached<'_> {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
         self.folder.become_latest().map_err(HarnessFault::unwritten)?;
-        let recorder = Recorder::new(&self.plan.target.nodes, self.folder);
+        let recorder = Recorder::new(self.plan.target.nodes.all(), self.folder);
         Ok(Handles {
             capabilities: Capabilities::attached(self.plan.target.is_remote()),
             servers: self.cluster.find_servers(self.plan).await.map_err(failed)?,

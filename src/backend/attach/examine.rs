@@ -35,7 +35,7 @@ pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, S
     let cluster = drivers::cluster(target);
     let local = target.is_local();
     let mut checks = Vec::new();
-    for (machine, node) in open_machines(target).await.into_iter().zip(&target.nodes) {
+    for (machine, node) in open_machines(target).await.into_iter().zip(target.nodes.database()) {
         match machine {
             Ok(machine) => checks.extend(of_a_machine(&machine, &node.name, local).await),
             Err(error) => checks.push(unreached(&node.name, &error)),

@@ -282,12 +282,12 @@ mod tests {
             Member {
                 server: Server { name: name.clone(), processes, ports },
                 group: Group { folder: format!("/sys/fs/cgroup/{path}"), path },
-                plan: NodeSpec {
+                plan: NodeSpec::database(
                     name,
-                    ip: [127, 0, 0, 1].into(),
-                    port: Some(7000 + number),
-                    site: Site::Local { process: None },
-                },
+                    [127, 0, 0, 1].into(),
+                    Some(7000 + number),
+                    Site::Local { process: None },
+                ),
             }
         };
         let members = vec![member(1, &[7001, 17001]), member(2, &[7002])];

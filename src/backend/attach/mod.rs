@@ -110,7 +110,7 @@ pub struct AttachedCluster {
 pub(crate) async fn open_machines(
     target: &TargetSpec,
 ) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
-    let nodes = &target.nodes[..if target.is_local() { 1 } else { target.nodes.len() }];
+    let nodes = &target.nodes.all()[..if target.is_local() { 1 } else { target.nodes.all().len() }];
     join_all(nodes.iter().map(machine)).await
 }
 
@@ -159,13 +159,13 @@ impl AttachedCluster {
             Some(error) => Err(error),
             None => make_firewall(&plan.target, &keepers).await,
         };
-        let nodes = plan.target.nodes.iter().zip(keepers.iter()).filter(|_| made.is_ok());
+        let nodes = plan.target.nodes.all().iter().zip(keepers.iter()).filter(|_| made.is_ok());
         let mut portless = join_all(nodes.map(|(node, keeper)| Portless::of(node, keeper))).await;
         // Local processes share one keeper.
-        portless.resize(plan.target.nodes.len(), None);
+        portless.resize(plan.target.nodes.all().len(), None);
         match made {
             Ok(firewall) => Ok(AttachedCluster {
-                nodes: plan.target.nodes.clone(),
+                nodes: plan.target.nodes.all().to_vec(),
                 supervisors,
                 portless,
                 beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
@@ -300,7 +300,7 @@ async fn supervisors(
 /// One reason for each node that the plan may signal but that would not be restarted. Empty if a machine
 /// cannot be reached. Changes nothing.
 pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
-    if plan.target.nodes.iter().all(|node| signals(plan, node).is_empty()) {
+    if plan.target.nodes.all().iter().all(|node| signals(plan, node).is_empty()) {
         return Vec::new();
     }
     let machines: Result<Vec<_>, _> = open_machines(&plan.target).await.into_iter().collect();
@@ -315,7 +315,7 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
 /// # Errors
 /// [`KeeperError::Unattended`] if a server would not be restarted, or why a machine cannot be reached.
 pub(crate) async fn signalled(plan: &RunSpec) -> Result<Vec<String>, KeeperError> {
-    let nodes = &plan.target.nodes;
+    let nodes = plan.target.nodes.all();
     if nodes.iter().all(|node| signals(plan, node).is_empty()) {
         return Ok(Vec::new());
     }
@@ -330,7 +330,8 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
     let target = &plan.target;
     // Other hosts are asked only if a fault may hit their processes.
     let is_wanted = !target.is_remote() || plan.workload.faults().any(|it| it.shape().is_none());
-    if !is_wanted || target.nodes.iter().any(|node| matches!(node.site, Site::Docker { .. })) {
+    if !is_wanted || target.nodes.all().iter().any(|node| matches!(node.site, Site::Docker { .. }))
+    {
         return BTreeMap::new();
     }
     let machines = open_machines(target).await;
@@ -348,7 +349,7 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
         };
         Some((node.name.clone(), format!("{program}, process {process}")))
     };
-    let nodes = target.nodes.iter().zip(machines.iter().cycle());
+    let nodes = target.nodes.all().iter().zip(machines.iter().cycle());
     join_all(nodes.map(|(node, machine)| program(node, machine)))
         .await
         .into_iter()
@@ -358,8 +359,8 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
 
 /// The signals that the plan's faults may send to a node through its supervisor.
 fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
-    let cluster = plan.target.node_names();
-    plan.workload.faults().filter_map(|fault| ends(&fault, &node.name, &cluster)).collect()
+    let cluster = plan.target.nodes.all_names();
+    plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &cluster)).collect()
 }
 
 /// The signal by which a fault may end the processes of that node.
@@ -379,8 +380,8 @@ async fn make_firewall(
     keepers: &Arc<Vec<Keeper>>,
 ) -> Result<Firewall, KeeperError> {
     let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
-        (true, [keeper]) => Box::new(LocalFilter::new(&target.nodes, keeper).await?),
-        _ => Box::new(AddressFilter::new(&target.nodes, keepers).await?),
+        (true, [keeper]) => Box::new(LocalFilter::new(target.nodes.all(), keeper).await?),
+        _ => Box::new(AddressFilter::new(target.nodes.all(), keepers).await?),
     };
     let firewall = Firewall::new(Arc::clone(keepers), filter);
     firewall.set_up().await?;

@@ -68,7 +68,7 @@ impl Preflight<'_> {
         }
         let sockets = keeper::sockets(&LocalMachine::new()).await;
         let sockets = sockets.map_err(|error| format!("\n  {error}"))?;
-        let found = processes::find(&target.nodes, &sockets, &processes::parents());
+        let found = processes::find(target.nodes.database(), &sockets, &processes::parents());
         found.map(drop).map_err(|error| format!("\n  {error}"))
     }
 
@@ -82,7 +82,7 @@ impl Preflight<'_> {
     }
 
     async fn has_leader(&self) -> Result<(), String> {
-        let nodes = self.plan.target.node_names();
+        let nodes = self.plan.target.nodes.database_names();
         if !self.plan.workload.faults().any(|fault| fault.has_roles(&nodes)) {
             return Ok(());
         }

@@ -200,7 +200,7 @@ mod tests {
 
     fn node(name: &str, port: u16, process: Option<u32>) -> NodeSpec {
         let site = Site::Local { process };
-        NodeSpec { name: name.into(), ip: [127, 0, 0, 1].into(), port: Some(port), site }
+        NodeSpec::database(name.into(), [127, 0, 0, 1].into(), Some(port), site)
     }
 
     fn listening(port: u16, program: &str, process: u32) -> String {

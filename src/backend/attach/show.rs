@@ -36,7 +36,7 @@ pub(crate) fn link_commands(target: &TargetSpec) -> String {
 
 fn listed(target: &TargetSpec, local: bool, rules: &[Rules]) -> String {
     let mut text = String::new();
-    for (rules, node) in rules.iter().zip(&target.nodes) {
+    for (rules, node) in rules.iter().zip(target.nodes.all()) {
         let at = if local { "this host" } else { &node.name };
         text += &format!("{at} iptables-restore --noflush\n");
         for line in rules.ipv4.lines() {
@@ -49,8 +49,8 @@ fn listed(target: &TargetSpec, local: bool, rules: &[Rules]) -> String {
 /// How links will be told apart, as far as it can be said now.
 fn sketch(target: &TargetSpec) -> (Box<dyn Filter>, bool) {
     match target.is_local() {
-        true => (Box::new(LocalFilter::sketch(&target.nodes)), true),
-        false => (Box::new(AddressFilter::sketch(&target.nodes)), false),
+        true => (Box::new(LocalFilter::sketch(target.nodes.all())), true),
+        false => (Box::new(AddressFilter::sketch(target.nodes.all())), false),
     }
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn root_commands(target: &TargetSpec) -> String {
          heal`\n\
          uses heal, places and forget, and `splitbrain doctor` uses look.\n";
     let lines: BTreeSet<String> =
-        target.nodes.iter().map(|node| access::site_command(&node.site, &WORDS)).collect();
+        target.nodes.all().iter().map(|node| access::site_command(&node.site, &WORDS)).collect();
     lines.iter().for_each(|line| text += &format!("  {line}\n"));
     for (what, program) in [("KEEPER, the node agent, is", PROGRAM), ("`pause` uses", HOLD)] {
         text += &format!("{what} this program:\n");

@@ -57,7 +57,7 @@ pub async fn find_all(
     machines: &[Arc<dyn Machine>],
     signals: impl Fn(&NodeSpec) -> Vec<Signal>,
 ) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
-    let nodes = &target.nodes;
+    let nodes = target.nodes.all();
     if nodes.iter().all(|node| signals(node).is_empty()) {
         return Ok(vec![None; nodes.len()]);
     }

@@ -152,7 +152,7 @@ async fn disk(name: &Name, number: u64, reporting: &Reporting) -> Result<NodeDis
 
 /// The nodes that a run starts.
 fn servers(target: &TargetSpec) -> impl Iterator<Item = (&NodeSpec, &ServerSpec)> {
-    target.nodes.iter().filter_map(|node| match &node.site {
+    target.nodes.all().iter().filter_map(|node| match &node.site {
         Site::Sandbox(server) => Some((node, server)),
         _ => None,
     })

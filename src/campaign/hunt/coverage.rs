@@ -101,7 +101,7 @@ impl Coverage {
         for (name, value) in &target.settings {
             self.settings.entry(name.clone()).or_default().insert(value.clone());
         }
-        let clients = (workload.clients * target.nodes.len()) as f64;
+        let clients = (workload.clients * target.nodes.database().len()) as f64;
         self.rates.extend(workload.rate.map(|rate| (rate * clients).round() as u64));
         self.keys.insert(workload.keys);
         let data = workload.data;

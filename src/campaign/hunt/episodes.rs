@@ -142,7 +142,7 @@ impl Episodes<'_> {
         let describe =
             |(phase, count): &(PhaseSpec, usize)| (phase.faults_in_words(), *count as u32);
         let (mut phase, count) = self.novelty.choose(&starts, describe, self.random)?.clone();
-        let faults = phase.faults();
+        let faults = phase.faults().to_vec();
         let limit = match faults.iter().any(|fault| !fault.timing.rolling.is_zero()) {
             true => phase.length(),
             false => phase.length().min(self.space.failover_allowance() + 2 * SECOND),
@@ -296,7 +296,7 @@ impl Episodes<'_> {
         let latency = ["10ms", "20ms", "50ms"].choose(self.random)?;
         let mut slow = parse_fault(&format!("disk: {{ node: all, slow: {latency} }}"))?;
         slow.timing.fixed_roles = phase.has_fixed_roles();
-        let mut faults = phase.faults();
+        let mut faults = phase.faults().to_vec();
         faults.iter_mut().for_each(|fault| fault.timing.from += SECOND / 2);
         faults.push(slow);
         Some(PhaseSpec::of_faults(faults, phase.length() + SECOND / 2))

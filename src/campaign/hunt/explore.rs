@@ -106,7 +106,7 @@ impl<'a> Explorer<'a> {
                 continue;
             }
             self.load(space, &mut workload, random);
-            let nodes = space.plan.target.node_names();
+            let nodes = space.plan.target.nodes.database_names();
             match space.rejection(&workload) {
                 None => return Ok(Case { workload, nodes, stress }),
                 Some(why) => rejection = why,
@@ -187,7 +187,8 @@ impl<'a> Explorer<'a> {
         if !target.types.is_keyless(data_type) {
             if !fixed.keys && data_type.is_of_registers() {
                 // Few keys expose stale reads, and many keep a lost write from being overwritten.
-                let is_durability = workload.checks == [Check::Durable] || target.nodes.len() == 1;
+                let is_durability =
+                    workload.checks == [Check::Durable] || target.nodes.database().len() == 1;
                 workload.keys =
                     pick("keys", if is_durability { &[10, 50] } else { &[1, 2, 4, 20] });
             }
@@ -204,17 +205,18 @@ impl<'a> Explorer<'a> {
             weights.for_each(|(_, weight)| *weight *= 2);
         }
         if !fixed.clients {
-            workload.clients = pick("clients", &[3, 5]).max(8 / target.nodes.len());
+            workload.clients = pick("clients", &[3, 5]).max(8 / target.nodes.database().len());
         }
         // `clients` without `rate` asks for no limit.
         if !fixed.rate && !fixed.clients {
             let total = RATES[pick("rate", &[0, 1, 2, 3])] * self.pace;
-            let each = total / (workload.clients * target.nodes.len()) as f64;
+            let each = total / (workload.clients * target.nodes.database().len()) as f64;
             workload.rate = Some(each.round().max(1.0));
         }
         let data = workload.data;
         let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
-        let total = workload.rate.unwrap_or(0.0) * (workload.clients * target.nodes.len()) as f64;
+        let total = workload.rate.unwrap_or(0.0)
+            * (workload.clients * target.nodes.database().len()) as f64;
         let size = if total * size as f64 > MOST_BYTES { size.min(KIB) } else { size };
         let padded = Data { value_size: Some(size), ..data };
         if data.value_size.is_none() && size > 0 && self.pace == 1.0 && space.supports(padded) {

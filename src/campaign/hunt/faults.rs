@@ -149,7 +149,7 @@ pub struct Variant {
 impl Variant {
     /// `None` if the target has no value for one of its parameters.
     pub fn draw(self, space: &SearchSpace, random: &mut Random) -> Option<FaultSpec> {
-        let nodes = space.plan.target.node_names();
+        let nodes = space.plan.target.nodes.database_names();
         let nodes: Vec<&str> = nodes.iter().map(|node| node.as_str()).collect();
         self.filled(&nodes, &space.admin_operations(), random)
     }

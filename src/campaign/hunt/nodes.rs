@@ -36,11 +36,11 @@ pub fn with_nodes(case: &Case, count: usize) -> Case {
 }
 
 /// The nodes that a fault singles out.
-fn named(fault: FaultSpec) -> Vec<Name> {
-    match fault.target {
-        FaultTarget::Nodes(Choice::Nodes(nodes)) => nodes,
+fn named(fault: &FaultSpec) -> Vec<Name> {
+    match &fault.target {
+        FaultTarget::Nodes(Choice::Nodes(nodes)) => nodes.clone(),
         FaultTarget::Nodes(_) => Vec::new(),
-        FaultTarget::Links(shape) => cut_off(&shape).into_iter().cloned().collect(),
+        FaultTarget::Links(shape) => cut_off(shape).into_iter().cloned().collect(),
     }
 }
 

@@ -162,7 +162,7 @@ pub fn without(workload: &mut WorkloadSpec, faults: &[usize]) {
 }
 
 fn without_some(phase: &mut PhaseSpec, positions: Range<usize>) {
-    let mut faults = phase.faults();
+    let mut faults = phase.faults().to_vec();
     faults.drain(positions);
     set_remaining(phase, faults);
 }

@@ -129,14 +129,14 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
         let mut target =
             TargetSpec { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
         // A recipe may have got a setting for its number of nodes since, and they are compared themselves.
-        let count = target.nodes.len();
+        let count = target.nodes.all().len();
         target.settings.retain(|_, value| value.parse() != Ok(count));
         // The default of any other new setting matters only if it changes the nodes or the driver's section.
         target.settings.retain(|name, _| run.target.settings.contains_key(name) || is_chosen(name));
         if let Some(section) = target.driver_config.as_object_mut() {
             section.remove("version");
         }
-        for node in &mut target.nodes {
+        for node in target.nodes.all_mut() {
             if let Site::Sandbox(server) = &mut node.site {
                 server.errors.clear();
                 server.files.retain(|path, _| !path.starts_with("admin/"));
@@ -181,7 +181,7 @@ mod tests {
         let old = include_str!("../../plan/tests/stored/reference/plan.yaml");
         let plan = |errors: &[&str], file: &str| {
             let mut plan = plan_file::parse("plan", old).unwrap();
-            let Site::Sandbox(server) = &mut plan.target.nodes[0].site else {
+            let Site::Sandbox(server) = &mut plan.target.nodes.all_mut()[0].site else {
                 panic!("the reference store runs in the sandbox")
             };
             server.errors = errors.iter().map(ToString::to_string).collect();

@@ -50,7 +50,8 @@ impl Uncut {
             }
             None => load_spec(&request, registry).map_err(|mistakes| mistakes.to_string()),
         };
-        let has_copies = !is_one_copy && (row.target.is_attached() || row.target.nodes.len() > 1);
+        let has_copies =
+            !is_one_copy && (row.target.is_attached() || row.target.nodes.database().len() > 1);
         Uncut { plan, has_copies, runs: Vec::new(), failure: None }
     }
 

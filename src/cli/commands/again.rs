@@ -114,7 +114,7 @@ fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
 fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
     let RunRequest { target, set, .. } = &plan.request;
     let now = with_registry(|registry| load_target_spec(target, set, registry))?;
-    let (before, names) = (plan.target.node_names(), now.node_names());
+    let (before, names) = (plan.target.nodes.all_names(), now.nodes.all_names());
     if before != names {
         return Err(refuse(format!(
             "cannot reproduce the run: {target} now has the nodes {}, but the run had {}",

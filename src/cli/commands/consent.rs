@@ -38,7 +38,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     // On an error, the run is rejected before its first fault.
     let signalled = runtime.block_on(attach::signalled(plan)).unwrap_or_default();
     say(announcement(plan, faults, &programs, &signalled));
-    let mut nodes: Vec<String> = plan.target.nodes.iter().map(NodeSpec::address).collect();
+    let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
     let agreed = agreed();
@@ -79,14 +79,15 @@ fn announcement(
         }
         _ => format!("{} {}", node.name, node.address()),
     };
-    let nodes: Vec<String> = target.nodes.iter().map(node).collect();
-    let container = target.nodes.iter().find(|node| matches!(node.site, Site::Docker { .. }));
+    let nodes: Vec<String> = target.nodes.all().iter().map(node).collect();
+    let container = target.nodes.all().iter().find(|node| matches!(node.site, Site::Docker { .. }));
     let socket = container.and_then(|node| engine::socket(node.site.engine_socket()).ok());
     let ignored = ignored_containers(plan);
     let ignored = (!ignored.is_empty()).then(|| format!("containers {}", ignored.join(", ")));
     let partitions = per_phase(plan, |fault| {
         fault.shape()?;
-        let is_known = !fault.has_roles(&target.node_names()) && fault.timing == Timing::default();
+        let is_known =
+            !fault.has_roles(&target.nodes.all_names()) && fault.timing == Timing::default();
         let cut = outlook::likely_cut(target, fault).ok().filter(|_| is_known);
         Some(cut.map_or_else(|| fault.to_string(), |cut| cut.name))
     });

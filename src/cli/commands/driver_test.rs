@@ -111,7 +111,7 @@ async fn checks(
     };
     inside.link_paths(target.folder.as_deref()).map_err(|error| error.to_string())?;
     let addresses: Vec<(Name, _)> =
-        target.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect();
+        target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
     let network = Network::create(inside, &addresses, &target.sysctl);
     let network = network.map_err(|error| error.to_string())?.into();
     let (faults, mut faulted) = mpsc::unbounded_channel();

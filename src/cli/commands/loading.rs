@@ -200,7 +200,7 @@ pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, Exit> {
 /// Creates the cgroups for memory pressure, if the plan has any.
 pub(super) fn memory_groups(plan: &RunSpec) -> Result<Option<MemoryGroups>, String> {
     let needs = plan.workload.needs();
-    let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.node_names()));
+    let groups = needs.memory.then(|| MemoryGroups::make(&plan.target.nodes.all_names()));
     groups.transpose().map_err(|reason| {
         format!(
             "memory pressure requires cgroups, which splitbrain cannot create here: \

@@ -104,7 +104,7 @@ fn missing(plan: &RunSpec) -> Vec<String> {
             "requires an existing cluster (a target file with `driver: {name}` and its nodes)"
         )];
     }
-    let driver = &plan.target.driver;
+    let driver = plan.target.driver_name();
     let needs = missing_programs(&plan.target).into_iter();
     let mut missing: Vec<String> =
         needs.map(|need| format!("{} is missing: {}", need.program, need.from)).collect();

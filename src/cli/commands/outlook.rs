@@ -81,8 +81,8 @@ fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
 
 /// The partition of a phase, if it does not split the cluster into separate sides.
 pub fn without_sides(plan: &RunSpec, phase: &PhaseSpec) -> Option<Cut> {
-    let nodes = plan.target.node_names();
-    let partitions = phase.faults().into_iter().filter(|fault| fault.is_cap_partition(&nodes));
+    let nodes = plan.target.nodes.database_names();
+    let partitions = phase.faults().iter().filter(|fault| fault.is_cap_partition(&nodes));
     let cuts = partitions.map(|fault| likely_cut(&plan.target, &fault));
     let cut = union(&cuts.collect::<Result<Vec<Cut>, _>>().ok()?);
     (!cut.links.is_empty() && !are_apart(&nodes, &cut.links)).then_some(cut)
@@ -90,7 +90,7 @@ pub fn without_sides(plan: &RunSpec, phase: &PhaseSpec) -> Option<Cut> {
 
 /// The links that a partition blocks. If they depend on the leader, a leader is assumed.
 pub fn likely_cut(target: &TargetSpec, partition: &FaultSpec) -> Result<Cut, CutError> {
-    let names = target.node_names();
+    let names = target.nodes.database_names();
     // Of a replica this is the second that was drawn, so that the first is isolated.
     let primary = partition.drawn.last().or(names.first()).cloned();
     let resolved = partition.resolve(&names, &Roles { primary, ..Roles::default() }, 0)?;

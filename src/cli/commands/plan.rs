@@ -43,7 +43,7 @@ pub(crate) fn execute(
 
 /// The rules of a phase, partition by partition.
 fn exact_rules(plan: &RunSpec, phase: &PhaseSpec) -> String {
-    let partitions = phase.faults().into_iter().filter(|fault| fault.shape().is_some());
+    let partitions = phase.faults().iter().filter(|fault| fault.shape().is_some());
     let rules = partitions.map(|fault| rules_of(plan, &fault));
     let note = outlook::without_sides(plan, phase)
         .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
@@ -57,7 +57,7 @@ fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),
     };
-    let nodes = plan.target.node_names();
+    let nodes = plan.target.nodes.all_names();
     let blocked = match Block::new(&cut, &partition.options, &nodes, Ticket(1)) {
         Ok(block) => Ruleset(vec![block]),
         Err(error) => return format!("{}\n", error.message),
@@ -67,7 +67,7 @@ fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
             format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
         }
         _ if partition.has_roles(&nodes) => {
-            let leader = partition.drawn.last().unwrap_or(&plan.target.nodes[0].name);
+            let leader = partition.drawn.last().unwrap_or(&plan.target.nodes.all()[0].name);
             format!("depends on the leader at that time; if it is {leader}:\n")
         }
         _ => format!("{}:\n", cut.name),

@@ -125,7 +125,7 @@ pub(super) fn play(
                     settings.verbose,
                 );
                 // If this fails, the supervisor reports it when it needs the data.
-                let _ = node_data.as_ref().map(|data| data.share(&plan.target.node_names()));
+                let _ = node_data.as_ref().map(|data| data.share(&plan.target.nodes.all_names()));
                 std::process::exit(exit as i32);
             }
             Ok(Side::Outside { exit_code }) => exit_code,

@@ -70,7 +70,7 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
     let mut examples = Vec::from_iter(has_links.then(|| "link: { delay: 1ms }".to_string()));
     examples.push("member: { remove: one }".into());
     // Client hosts would break an external driver that connects to 127.0.0.1.
-    if has_links && plan.target.driver != "external" {
+    if has_links && !plan.target.has_driver("external") {
         examples.push("link: { delay: 1ms, to: clients }".into());
     }
     if !plan.target.is_attached() {

@@ -1,22 +1,29 @@
 //! Conversions between a [`Plan`] and a `RunSpec`. Each names every field, so that a new field of the spec
 //! does not compile until it is stored.
 
-use super::extras::{Extras, driver_section};
+use splitbrain_checkers::history::Name;
+
+use super::extras::{Extras, NodeExtras, driver_section};
 use super::native_types::{decode_types, encode_types};
 use super::phase::{to_phases, to_specs};
 use super::{NodePlan, Plan, Target, Workload};
-use crate::plan::adds_durable;
-use crate::spec::{NodeSpec, RunRequest, RunSpec, TargetSpec, WorkloadSpec};
+use crate::spec::{NO_DRIVER, NodeRole, NodeSpec, RunSpec, TargetSpec, WorkloadSpec};
 
 /// Malformed extras count as absent. Reading `plan.yaml` rejects them before.
 impl From<&Plan> for RunSpec {
     fn from(Plan { request, seed, workload, target }: &Plan) -> RunSpec {
-        let Extras { fail_fast, await_recovery, command, data, sql, admin: _, no_primary: _ } =
-            Extras::of(target).unwrap_or_default();
-        let request = RunRequest::from(request);
+        let Extras {
+            fail_fast,
+            await_recovery,
+            command,
+            data,
+            sql,
+            admin: _,
+            no_primary: _,
+            services: _,
+        } = Extras::of(target).unwrap_or_default();
         RunSpec {
-            durable_is_incidental: adds_durable(&request, *seed),
-            request,
+            request: request.into(),
             seed: *seed,
             workload: WorkloadSpec { data, await_recovery, sql, ..workload.into() },
             target: target.into(),
@@ -28,15 +35,7 @@ impl From<&Plan> for RunSpec {
 
 impl From<&RunSpec> for Plan {
     fn from(spec: &RunSpec) -> Plan {
-        let RunSpec {
-            request,
-            seed,
-            workload,
-            target,
-            command,
-            fail_fast,
-            durable_is_incidental: _,
-        } = spec;
+        let RunSpec { request, seed, workload, target, command, fail_fast } = spec;
         let (workload, extras) = split_workload(workload);
         let extras = Extras { command: command.clone(), fail_fast: *fail_fast, ..extras };
         Plan { request: request.into(), seed: *seed, workload, target: target_with(target, extras) }
@@ -134,7 +133,11 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
 
 impl From<&Target> for TargetSpec {
     fn from(target: &Target) -> TargetSpec {
-        let Extras { admin, no_primary, .. } = Extras::of(target).unwrap_or_default();
+        let Extras { admin, no_primary, services, .. } = Extras::of(target).unwrap_or_default();
+        let node = |node: &NodePlan| match services.get(&node.name).cloned() {
+            Some(NodeExtras { role, service }) => NodeSpec { role, service, ..node.into() },
+            None => node.into(),
+        };
         let Target {
             name,
             folder,
@@ -158,7 +161,7 @@ impl From<&Target> for TargetSpec {
         TargetSpec {
             name,
             folder,
-            driver,
+            driver: Some(driver).filter(|driver| driver != NO_DRIVER),
             second_ip,
             clients,
             settings,
@@ -171,7 +174,7 @@ impl From<&Target> for TargetSpec {
             warm_up,
             sysctl,
             driver_config: driver_section(target),
-            nodes: nodes.iter().map(Into::into).collect(),
+            nodes: nodes.iter().map(node).collect(),
             types: decode_types(&types),
             needs: needs.iter().map(Into::into).collect(),
             admin,
@@ -209,10 +212,11 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         admin,
         no_primary,
     } = spec.clone();
+    let services = nodes.all().iter().filter_map(node_extras).collect();
     Target {
         name,
         folder,
-        driver,
+        driver: driver.unwrap_or_else(|| NO_DRIVER.into()),
         second_ip,
         clients,
         settings,
@@ -224,21 +228,26 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         failover_allowance,
         warm_up,
         sysctl,
-        driver_config: Extras { admin, no_primary, ..extras }.stored_with(driver_config),
-        nodes: nodes.iter().map(Into::into).collect(),
+        driver_config: Extras { admin, no_primary, services, ..extras }.stored_with(driver_config),
+        nodes: nodes.all().iter().map(Into::into).collect(),
         types: encode_types(&types),
         needs: needs.iter().map(Into::into).collect(),
     }
 }
 
+fn node_extras(NodeSpec { name, role, service, .. }: &NodeSpec) -> Option<(Name, NodeExtras)> {
+    let is_plain = *role == NodeRole::Database && service.is_none();
+    (!is_plain).then(|| (name.clone(), NodeExtras { role: *role, service: service.clone() }))
+}
+
 impl From<&NodePlan> for NodeSpec {
     fn from(NodePlan { name, ip, port, site }: &NodePlan) -> NodeSpec {
-        NodeSpec { name: name.clone(), ip: *ip, port: *port, site: site.into() }
+        NodeSpec::database(name.clone(), *ip, *port, site.into())
     }
 }
 
 impl From<&NodeSpec> for NodePlan {
-    fn from(NodeSpec { name, ip, port, site }: &NodeSpec) -> NodePlan {
+    fn from(NodeSpec { name, ip, port, site, role: _, service: _ }: &NodeSpec) -> NodePlan {
         NodePlan { name: name.clone(), ip: *ip, port: *port, site: site.into() }
     }
 }

@@ -1,14 +1,18 @@
 //! The parts of a `RunSpec` for which a [`Plan`](super::Plan) has no field. `Target::driver_config` is
 //! free-form and holds them under a reserved key.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use splitbrain_checkers::history::Name;
 
 use super::Target;
 use super::model::is_default;
 use crate::spec::admin::Commands;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
+use crate::spec::{NodeRole, Service};
 use crate::workload::sql::Script;
 
 const KEY: &str = "$splitbrain";
@@ -31,6 +35,18 @@ pub(super) struct Extras {
     pub sql: Option<Script>,
     #[serde(skip_serializing_if = "is_default")]
     pub no_primary: bool,
+    /// By node name. A node without an entry is a database node without a service.
+    #[serde(skip_serializing_if = "is_default")]
+    pub services: BTreeMap<Name, NodeExtras>,
+}
+
+/// The role and service of a node.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NodeExtras {
+    pub role: NodeRole,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub service: Option<Service>,
 }
 
 impl Extras {

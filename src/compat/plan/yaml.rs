@@ -24,7 +24,7 @@ pub(crate) fn decode(text: &str) -> Result<RunSpec, DecodeError> {
 
 /// The list of a stored phase that holds the fault at `position`, and the fault's position in it.
 pub(crate) fn fault_path(phase: &PhaseSpec, position: usize) -> (&'static str, usize) {
-    let partitions = phase.faults().into_iter().take_while(is_plain_partition).count();
+    let partitions = phase.faults().iter().take_while(|it| is_plain_partition(it)).count();
     match position.checked_sub(partitions) {
         Some(position) => ("nodes", position),
         None => ("partitions", position),

@@ -12,7 +12,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     let leaderless = is_built_in && cluster.no_primary;
     let is_audit = is_built_in && context.request.workload.starts_with(AUDIT_PREFIX);
     if is_audit && leaderless && arguments.fault.is_empty() {
-        audit::rotate_leader(&mut draft.workload, cluster.nodes.as_deref().unwrap_or_default());
+        audit::rotate_leader(&mut draft.workload, cluster.selectable().unwrap_or_default());
     }
     adapt::to_target(draft, cluster, is_built_in);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
@@ -39,7 +39,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
 fn set_lengths(context: &Context, draft: &mut Draft, cluster: &Cluster) {
     let written = draft.workload.phases.clone();
     let allowance = cluster.failover_allowance;
-    if let Some(nodes) = cluster.nodes.as_ref().filter(|_| cluster.attached) {
+    if let Some(nodes) = cluster.database().filter(|it| cluster.attached && !it.is_empty()) {
         default_rate::set_for_attached(&mut draft.workload, nodes.len(), allowance);
     }
     if let Some((time, bytes)) = &context.arguments.time {

@@ -4,7 +4,6 @@ use super::read::{Configured, Inputs};
 use super::{Context, Loaded};
 use crate::document::mistakes::Mistakes;
 use crate::plan::rules::admin;
-use crate::plan::workload::adapt::adds_durable;
 use crate::plan::workload::draw;
 use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
@@ -28,15 +27,7 @@ pub fn resolve(
     if !workload.needs().members && written.is_none() {
         target.forget_members();
     }
-    draw::draw(&mut workload.phases, &target.node_names(), seed);
-    let plan = RunSpec {
-        durable_is_incidental: adds_durable(&request, seed),
-        request,
-        seed,
-        workload,
-        target,
-        command,
-        fail_fast: false,
-    };
+    draw::draw(&mut workload.phases, target.nodes.topology().selectable(), seed);
+    let plan = RunSpec { request, seed, workload, target, command, fail_fast: false };
     Ok(Loaded { plan, cluster, recipe, written })
 }

@@ -159,7 +159,7 @@ impl SearchSpace {
         workload.phases.splice(1..1, phases.iter().cloned());
         admin::fill_in_nodes(&mut workload, &self.cluster);
         if self.cluster.no_primary {
-            let nodes = self.plan.target.node_names();
+            let nodes = self.plan.target.nodes.database_names();
             let leader = &nodes[leader % nodes.len()];
             workload.phases.iter_mut().for_each(|it| adapt::without_leader(it, leader, &nodes));
         }

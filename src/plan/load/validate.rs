@@ -44,7 +44,11 @@ pub fn validate(
     }
     if let Some((recipe, target)) = recipe.zip(configured.target.as_ref()) {
         draft.data.check(reader, &draft.workload, target, recipe.max_value_size(target));
-        draft.workload.sql.iter().for_each(|script| sql::check(reader, script, &target.driver));
+        draft
+            .workload
+            .sql
+            .iter()
+            .for_each(|script| sql::check(reader, script, target.driver_name()));
     }
 }
 

@@ -56,7 +56,7 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         DecodeError::DriverConfig(error) => invalid_config(&error),
     })?;
     let target = &plan.target;
-    let nodes = target.node_names();
+    let nodes = target.nodes.topology();
     let cluster = Cluster {
         description: target.name.clone(),
         nodes: Some(nodes.clone()),
@@ -86,8 +86,8 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         return Err(Mistakes::new(mistakes));
     }
     // A plan of splitbrain 0.1 may have nothing drawn.
-    draw::draw(&mut plan.workload.phases, &nodes, plan.seed);
-    match draw::misdrawn(&plan.workload.phases, &nodes) {
+    draw::draw(&mut plan.workload.phases, nodes.selectable(), plan.seed);
+    match draw::misdrawn(&plan.workload.phases, nodes.selectable()) {
         None => Ok(plan),
         Some((phase, count)) => {
             let steps = ["workload", "phases", &phase.to_string(), "faults", "drawn"];

@@ -52,7 +52,7 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     let mut page = Page { text: String::new(), columns };
     let (workload, target) = (&plan.workload, &plan.target);
     line(&mut page, "workload", &workload.name);
-    line(&mut page, "target", &format!("{} (driver {})", target.name, target.driver));
+    line(&mut page, "target", &format!("{} (driver {})", target.name, target.driver_name()));
     for (name, value) in &target.settings {
         line(&mut page, "", &format!("--set {name}={value}"));
     }
@@ -70,7 +70,7 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     }
     page.gap();
     cluster(&mut page, target);
-    for node in &target.nodes {
+    for node in target.nodes.all() {
         page.gap();
         node_lines(&mut page, node);
     }
@@ -138,11 +138,13 @@ fn may_end_early(phase: &PhaseSpec) -> bool {
 
 /// Clients, rates, operations, keys and checks.
 fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
-    let nodes = target.nodes.len();
+    let nodes = target.nodes.all().len();
     let all = workload.clients * nodes;
     let number = workload.clients;
     let where_they_are = match target.clients {
-        Clients::Beside if workload.faults().any(|it| it.names_clients(&target.node_names())) => {
+        Clients::Beside
+            if workload.faults().any(|it| it.names_clients(&target.nodes.all_names())) =>
+        {
             format!("{number} per node, {all} in total, on a separate host for each node")
         }
         Clients::Beside => {
@@ -204,7 +206,7 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     line(
         page,
         "cluster",
-        &format!("{} nodes, supported operations: {}", target.nodes.len(), able.join(", ")),
+        &format!("{} nodes, supported operations: {}", target.nodes.all().len(), able.join(", ")),
     );
     line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
     line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));

@@ -34,7 +34,7 @@ fn operation_of(fault: &FaultSpec) -> Option<String> {
 
 /// The operations that a workload uses.
 pub fn used(workload: &WorkloadSpec) -> Vec<String> {
-    workload.faults().filter_map(|fault| operation_of(&fault)).collect()
+    workload.faults().filter_map(operation_of).collect()
 }
 
 /// Gives each `admin` fault without `node` the recipe's default, or else the leader if there is one.
@@ -55,7 +55,7 @@ pub fn fill_in_nodes(workload: &mut WorkloadSpec, cluster: &Cluster) {
 /// The `admin` faults that the target does not support.
 pub fn problems(workload: &WorkloadSpec, cluster: &Cluster) -> Vec<Problem> {
     // An existing cluster rejects `admin` as a whole.
-    let Some(nodes) = cluster.nodes.as_ref().filter(|_| !cluster.attached) else {
+    let Some(nodes) = cluster.database().filter(|_| !cluster.attached) else {
         return Vec::new();
     };
     let mut problems = Vec::new();

@@ -25,7 +25,7 @@ pub fn problems(
         Expectation::Verdict(kind) => return without_cuts(*kind, workload),
     };
     let mut problems = Vec::new();
-    if let Some(nodes) = &cluster.nodes {
+    if let Some(nodes) = cluster.database() {
         for node in limit.part.nodes.iter().filter(|node| !nodes.contains(node)) {
             let windows = LatencyWindow::ALL.into_iter().filter(|_| limit.figure.is_latency());
             let known = (nodes.iter().map(Name::as_ref))

@@ -16,7 +16,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         true => Capabilities::attached(cluster.remote),
         false => Capabilities::SANDBOX,
     };
-    if let Some(message) = backend.rejection(fault, cluster.nodes.as_deref().unwrap_or_default()) {
+    if let Some(message) = backend.rejection(fault, cluster.selectable().unwrap_or_default()) {
         let accepted =
             "use `partition`, `pause` or `kill` on nodes, or a target that splitbrain starts";
         return problems.add(subject, message, accepted);
@@ -48,7 +48,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         );
         problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
     }
-    if cluster.no_primary && fault.has_roles(cluster.nodes.as_deref().unwrap_or_default()) {
+    if cluster.no_primary && fault.has_roles(cluster.selectable().unwrap_or_default()) {
         let key = if fault.shape().is_some() { "isolate" } else { name };
         problems.add(
             subject.clone(),
@@ -60,7 +60,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         );
     }
     if let Some(names) = &cluster.nodes {
-        nodes::check(place, fault, names, cluster.no_primary, problems);
+        nodes::check(place, fault, names.all(), cluster.no_primary, problems);
     }
 }
 

@@ -18,7 +18,7 @@ use splitbrain_checkers::history::{Function, Name};
 pub use faults::instead_of_fault;
 
 use crate::spec::NativeTypes;
-use crate::spec::{Check, PhaseSpec, WorkloadSpec, cap_phases};
+use crate::spec::{Check, PhaseSpec, Topology, WorkloadSpec, cap_phases};
 use crate::support::names::instead_of;
 use crate::workload::{FieldError, HOLD, KeyField};
 
@@ -94,7 +94,7 @@ pub struct Unclear {
 pub struct Cluster {
     /// Name and settings, for a sentence: `etcd (read: serializable)`.
     pub description: String,
-    pub nodes: Option<Vec<Name>>,
+    pub(crate) nodes: Option<Topology>,
     pub operations: Option<Vec<Function>>,
     /// The data types that it supports natively, in addition to registers.
     pub types: NativeTypes,
@@ -117,6 +117,17 @@ pub struct Cluster {
     pub remote: bool,
     /// The user's command runs against it.
     pub has_command: bool,
+}
+
+impl Cluster {
+    pub fn database(&self) -> Option<&[Name]> {
+        self.nodes.as_ref().map(Topology::database)
+    }
+
+    /// See [`Topology::selectable`].
+    pub fn selectable(&self) -> Option<&[Name]> {
+        self.nodes.as_ref().map(Topology::selectable)
+    }
 }
 
 /// A broken rule.

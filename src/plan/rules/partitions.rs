@@ -80,7 +80,7 @@ pub(super) fn check(
 /// What cuts off several nodes together, of which `isolate` takes one.
 pub fn instead_of_isolating(several: &[Name], cluster: &Cluster) -> String {
     let three = || (1..=3).map(|number| Name::from(format!("n{number}"))).collect();
-    let nodes = cluster.nodes.clone().unwrap_or_else(three);
+    let nodes = cluster.nodes.as_ref().map_or_else(three, |nodes| nodes.all().to_vec());
     let (cut_off, others): (Vec<&str>, Vec<&str>) = nodes
         .iter()
         .map(|node| &**node)

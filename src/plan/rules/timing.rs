@@ -23,7 +23,8 @@ pub fn check(
         let accepted = "use several partitions with `from` and `for`";
         problems.add(field("rolling"), "`partition` does not support `rolling`", accepted);
     }
-    if let (FaultTarget::Nodes(Choice::Nodes(words)), Some(nodes)) = (&fault.target, &cluster.nodes)
+    if let (FaultTarget::Nodes(Choice::Nodes(words)), Some(nodes)) =
+        (&fault.target, cluster.selectable())
         && !timing.rolling.is_zero()
         && words.iter().any(|word| is_role(word, nodes))
         && !words.iter().all(|word| is_role(word, nodes))
@@ -72,7 +73,7 @@ pub fn check(
 
 /// The earliest time at which the last turn of a fault can start.
 fn last_start(fault: &FaultSpec, phase: Duration, cluster: &Cluster) -> Option<Duration> {
-    let drawn = FaultSpec { drawn: cluster.nodes.clone()?, ..fault.clone() };
+    let drawn = FaultSpec { drawn: cluster.selectable()?.to_vec(), ..fault.clone() };
     let delay = fault.timing.when.as_ref().map_or(Duration::ZERO, |when| when.plus);
     drawn.turns(phase).last().map(|turn| turn.from + delay)
 }
@@ -89,7 +90,7 @@ fn unobservable(
     cluster: &Cluster,
 ) -> Option<(String, &'static str)> {
     const USE_OFFSETS: &str = "use `from` and `for` instead";
-    let is_single = cluster.nodes.as_ref().is_some_and(|nodes| nodes.len() < 2);
+    let is_single = cluster.database().is_some_and(|nodes| nodes.len() < 2);
     let mut operations = workload.operations.iter().filter(|(_, weight)| **weight > 0);
     let only_reads = operations.clone().next().is_some()
         && operations.all(|(function, _)| Class::of(function) == Some(Class::Read));

@@ -21,7 +21,8 @@ use crate::plan::yaml::fields::Reader;
 use crate::sandbox::{HostPath, second_ip_of};
 use crate::spec::admin::Commands;
 use crate::spec::{
-    Clients, Need, NodeSpec, Process, Ready, ReadyProbe, ServerSpec, Site, TargetSpec,
+    Clients, Need, NodeSpec, Nodes, Process, Ready, ReadyProbe, ServerSpec, Site, TargetSpec,
+    Topology,
 };
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
@@ -144,7 +145,7 @@ impl Recipe {
 
     /// The placeholders of each node of a target that was resolved from this recipe.
     pub(crate) fn placeholders(&self, target: &TargetSpec) -> Vec<BTreeMap<String, String>> {
-        let count = target.nodes.len();
+        let count = target.nodes.database().len();
         let values = self.cluster_values(&target.settings, count);
         (1..=count).map(|index| node_values(index, &values)).collect()
     }
@@ -191,10 +192,8 @@ impl Recipe {
         Cluster {
             description: self.describe(name, settings),
             nodes: match &self.attached {
-                Some(attached) => {
-                    Some(attached.nodes.iter().map(|node| node.name.clone()).collect())
-                }
-                None => layer.nodes.map(|count| (1..=count).map(node_name).collect()),
+                Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
+                None => layer.nodes.map(|count| Topology::of_database((1..=count).map(node_name))),
             },
             operations: layer.operations,
             types: self.types.clone(),
@@ -259,12 +258,7 @@ impl Recipe {
                     files: fill_all(&layer.files, &values),
                     ready: layer.ready.as_ref().map(|probe| ready(probe, &values)),
                 };
-                NodeSpec {
-                    name: node_name(index),
-                    ip: address(index),
-                    port: None,
-                    site: Site::Sandbox(server),
-                }
+                NodeSpec::database(node_name(index), address(index), None, Site::Sandbox(server))
             })
             .collect();
         let fill = |template: &Option<Template>| {
@@ -273,7 +267,7 @@ impl Recipe {
         Some(TargetSpec {
             name: name.to_string(),
             folder: self.folder.clone(),
-            driver: self.driver.clone(),
+            driver: self.driver(),
             driver_config: self.driver_config(),
             no_primary: false,
             admin: Commands::new(),
@@ -339,6 +333,10 @@ impl Recipe {
         self.needs.iter().chain(entries.flat_map(|entry| &entry.needs)).cloned().collect()
     }
 
+    fn driver(&self) -> Option<String> {
+        Some(self.driver.clone()).filter(|driver| !driver.is_empty())
+    }
+
     /// The driver's section as the plan stores it.
     fn driver_config(&self) -> serde_json::Value {
         let mut config = password::without_password(self.section(), self.file.as_ref());
@@ -361,11 +359,11 @@ impl Recipe {
         Some(TargetSpec {
             name: name.to_string(),
             folder: self.folder.clone(),
-            driver: self.driver.clone(),
+            driver: self.driver(),
             driver_config: self.driver_config(),
             no_primary: false,
             admin: Commands::new(),
-            nodes: attached.nodes.clone(),
+            nodes: Nodes::new(attached.nodes.clone()),
             second_ip: false,
             clients: attached.clients,
             operations: layer.operations.clone()?,

@@ -36,7 +36,7 @@ fn good(text: &str) -> TargetSpec {
 fn a_built_in_target_lends_what_starts_nothing() {
     let target = good(LOCAL);
     assert!(target.is_attached());
-    assert_eq!((&*target.name, &*target.driver), ("mine", "http"));
+    assert_eq!((&*target.name, target.driver_name()), ("mine", "http"));
     assert_eq!(target.clients, Clients::Outside);
     assert_eq!(target.operations.len(), 3);
     assert_eq!(target.failover_allowance.as_secs(), 2);
@@ -44,9 +44,9 @@ fn a_built_in_target_lends_what_starts_nothing() {
     // `mode` is what `when` asks for, so it counts when a cluster starts.
     assert_eq!(target.settings.keys().collect::<Vec<_>>(), ["read"]);
     let nodes: Vec<(Ipv4Addr, Option<u16>)> =
-        target.nodes.iter().map(|node| (node.ip, node.port)).collect();
+        target.nodes.all().iter().map(|node| (node.ip, node.port)).collect();
     assert_eq!(nodes, [7001, 7002].map(|port| (Ipv4Addr::LOCALHOST, Some(port))));
-    assert!(target.nodes.iter().all(|node| node.site == Site::Local { process: None }));
+    assert!(target.nodes.all().iter().all(|node| node.site == Site::Local { process: None }));
     let own = good(&(LOCAL.to_string() + "failover-allowance: 9s\noperations: [read, write]\n"));
     assert_eq!((own.failover_allowance.as_secs(), own.operations.len()), (9, 2));
 }
@@ -104,7 +104,7 @@ fn a_target_that_runs_already_lends_its_requests_to_another_cluster() {
     std::fs::write(&path, mine).unwrap();
     let target = load_target_spec(&path.to_str().unwrap().into(), &[], &registry(&targets));
     let target = target.unwrap_or_else(|mistakes| panic!("{mistakes}"));
-    assert_eq!((&*target.driver, target.nodes[0].port), ("http", Some(7009)));
+    assert_eq!((target.driver_name(), target.nodes.all()[0].port), ("http", Some(7009)));
     assert_eq!(target.driver_config["read"]["method"], "GET");
     let refused = load_recipe_needs(&"theirs".into(), &registry(&targets)).unwrap_err().to_string();
     assert!(refused.contains("cannot install `theirs`"), "{refused}");
@@ -129,14 +129,20 @@ fn processes_and_containers_are_where_their_file_says() {
         .replace("localhost:7002", &format!("{{ address: 10.0.0.2:80, process: {own} }}"));
     let target = good(&namespace);
     assert_eq!(target.clients, Clients::Beside);
-    assert_eq!(target.nodes[1].site, Site::Namespace { process: own });
+    assert_eq!(target.nodes.all()[1].site, Site::Namespace { process: own });
     let docker = with(LOCAL, "access: local", "access: docker")
         .replace("127.0.0.1:7001", "store-1:80")
         .replace("localhost:7002", "{ container: store-2, port: 81, ip: 10.0.0.9 }");
     let target = good(&docker);
     let site = Site::Docker { container: "store-1".into(), process: 71, socket: None };
-    assert_eq!((target.nodes[0].ip, &target.nodes[0].site), ([172, 18, 0, 2].into(), &site));
-    assert_eq!((target.nodes[1].ip, target.nodes[1].port), ([10, 0, 0, 9].into(), Some(81)));
+    assert_eq!(
+        (target.nodes.all()[0].ip, &target.nodes.all()[0].site),
+        ([172, 18, 0, 2].into(), &site)
+    );
+    assert_eq!(
+        (target.nodes.all()[1].ip, target.nodes.all()[1].port),
+        ([10, 0, 0, 9].into(), Some(81))
+    );
 }
 
 #[test]
@@ -156,8 +162,8 @@ fn a_host_of_its_own_overrides_what_all_have() {
     };
     let second =
         SshHost { host: "db2".into(), user: Some("root".into()), sudo: false, ..first.clone() };
-    assert_eq!(target.nodes[0].site, Site::Ssh(first));
-    assert_eq!(target.nodes[1].site, Site::Ssh(second));
+    assert_eq!(target.nodes.all()[0].site, Site::Ssh(first));
+    assert_eq!(target.nodes.all()[1].site, Site::Ssh(second));
 }
 
 /// A part, its replacement, line, column, and parts of the message and of what is accepted.

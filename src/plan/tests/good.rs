@@ -57,7 +57,7 @@ fn every_fault_plans_as_its_example_has_it() {
         let written = format!("{}: {}", fault.name, fault.example);
         let workload = with(&workload, "partition: { isolate: one }", &written);
         let plan = good(&workload, &target, &[], None);
-        let [planned] = &plan.workload.phases[1].faults()[..] else { panic!("{written}") };
+        let [planned] = plan.workload.phases[1].faults() else { panic!("{written}") };
         assert_eq!(planned.fault, fault.name);
     }
 }
@@ -73,19 +73,23 @@ fn members_are_named_by_what_is_done_to_them() {
     ] {
         let fault = format!("member: {written}");
         let plan = good(&with(&workload, "partition: { isolate: one }", &fault), TARGET, &[], None);
-        let [planned] = &plan.workload.phases[1].faults()[..] else { panic!("{written}") };
+        let [planned] = plan.workload.phases[1].faults() else { panic!("{written}") };
         assert_eq!(
             (&planned.target, planned.options.to_string()),
             (&FaultTarget::Nodes(nodes), told.into())
         );
-        let Some(Membership { remove, add, start }) = &server(&plan.target.nodes[2]).members else {
+        let Some(Membership { remove, add, start }) = &server(&plan.target.nodes.all()[2]).members
+        else {
             panic!("the recipe has `members`")
         };
         assert_eq!((&**remove, add), ("store remove n3 --at {at}", &None));
-        assert_eq!(*start, format!("rm {{data}}/db; {}", server(&plan.target.nodes[2]).start));
+        assert_eq!(
+            *start,
+            format!("rm {{data}}/db; {}", server(&plan.target.nodes.all()[2]).start)
+        );
     }
     let plan = good(WORKLOAD, TARGET, &[], None);
-    assert_eq!(server(&plan.target.nodes[2]).members, None, "no fault needs them");
+    assert_eq!(server(&plan.target.nodes.all()[2]).members, None, "no fault needs them");
 }
 
 #[test]
@@ -306,10 +310,10 @@ start:",
 fn a_plan_that_is_written_is_read_back_equal() {
     let plan = difficult();
     assert_eq!(plan.target.sysctl["net.ipv4.tcp_retries2"], "4");
-    assert_eq!(server(&plan.target.nodes[0]).environment["NUMBER"], "1.10");
+    assert_eq!(server(&plan.target.nodes.all()[0]).environment["NUMBER"], "1.10");
     let conf = "one 10.77.0.1\n\n  two: {x}\n\ttab\n";
-    assert_eq!(server(&plan.target.nodes[0]).files["conf/a.conf"], conf);
-    assert_eq!(server(&plan.target.nodes[0]).files["b.json"], "{\"a\": \"{self}\"}");
+    assert_eq!(server(&plan.target.nodes.all()[0]).files["conf/a.conf"], conf);
+    assert_eq!(server(&plan.target.nodes.all()[0]).files["b.json"], "{\"a\": \"{self}\"}");
     let yaml = plan_file::to_yaml(&plan).expect("a plan is YAML");
     assert!(yaml.contains("timeout: 1s\n") && yaml.contains("limit: 10s\n"), "{yaml}");
     let again =
@@ -386,7 +390,7 @@ n3            10.77.0.3
 #[test]
 fn any_text_survives_being_written_and_read() {
     let mut plan = difficult();
-    plan.target.nodes.truncate(1);
+    plan.target.nodes = plan.target.nodes.all()[..1].iter().cloned().collect();
     plan.workload.phases = vec![PhaseSpec::Healthy { length: seconds(1) }];
     plan.workload.checks = vec![Check::Linearizable];
     let mut random = ChaCha8Rng::seed_from_u64(1);
@@ -400,7 +404,9 @@ fn any_text_survives_being_written_and_read() {
                 _ => 'a',
             })
             .collect();
-        let Site::Sandbox(server) = &mut plan.target.nodes[0].site else { panic!("a sandbox") };
+        let Site::Sandbox(server) = &mut plan.target.nodes.all_mut()[0].site else {
+            panic!("a sandbox")
+        };
         server.start = text.clone();
         server.files = BTreeMap::from([(text.clone(), text.clone())]);
         server.ready.as_mut().unwrap().contains = text.clone();

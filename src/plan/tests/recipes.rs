@@ -27,22 +27,22 @@ fn what_runs_beside_a_server_is_started_in_the_order_of_the_file() {
     let target = good(WORKLOAD, &target, &[], None).target;
     let process = |name: &str, start: &str| Process { name: name.into(), start: start.into() };
     let expected = [process("proxy", "exec proxy 10.77.0.2"), process("agent", "exec agent n2")];
-    assert_eq!(server(&target.nodes[1]).beside, expected);
-    assert!(server(&target.nodes[1]).restart && target.in_turn);
-    assert_eq!(server(&target.nodes[1]).errors, ["panic:"]);
+    assert_eq!(server(&target.nodes.all()[1]).beside, expected);
+    assert!(server(&target.nodes.all()[1]).restart && target.in_turn);
+    assert_eq!(server(&target.nodes.all()[1]).errors, ["panic:"]);
     let alone = good(WORKLOAD, TARGET, &[], None).target;
-    assert!(!server(&alone.nodes[1]).restart && !alone.in_turn);
+    assert!(!server(&alone.nodes.all()[1]).restart && !alone.in_turn);
 }
 
 #[test]
 fn the_target_has_its_placeholders_filled_in() {
     let target = good(WORKLOAD, TARGET, &["read=serializable"], None).target;
-    assert_eq!((target.name.as_str(), target.driver.as_str()), ("t", "http"));
+    assert_eq!((target.name.as_str(), target.driver_name()), ("t", "http"));
     assert_eq!(target.driver_config, serde_json::json!({ "read": { "method": "GET" } }));
     assert_eq!(target.settings["read"], "serializable");
     assert_eq!(target.settings["mode"], "quorum");
     assert_eq!(target.failover_allowance, Duration::from_secs(2));
-    let node = &target.nodes[1];
+    let node = &target.nodes.all()[1];
     assert_eq!((&*node.name, node.ip.to_string().as_str()), ("n2", "10.77.0.2"));
     let start = "exec store --data {data} --peers n1=10.77.0.1,n2=10.77.0.2,n3=10.77.0.3";
     assert_eq!(server(node).start, start);
@@ -61,7 +61,7 @@ fn settings_change_what_when_says_and_later_entries_win() {
     );
     let nodes = |set: &[&str]| {
         let target = good(workload, &target, set, None).target;
-        (target.nodes.len(), server(&target.nodes[0]).start.clone())
+        (target.nodes.all().len(), server(&target.nodes.all()[0]).start.clone())
     };
     let usual = |peers: &str| format!("exec store --data {{data}} --peers {peers}");
     assert_eq!(nodes(&["mode=single"]), (1, usual("n1=10.77.0.1")));
@@ -148,7 +148,7 @@ fn every_recipe_of_the_repository_loads() {
                 let settings = recipe.choose([(&line, &[(format!("{name}={value}"), 0..0)][..])]);
                 assert_eq!(settings[name], *value);
                 let target = recipe.resolve("target", settings).expect("complete");
-                assert!(!target.nodes.is_empty());
+                assert!(!target.nodes.all().is_empty());
             }
         }
     }
@@ -162,7 +162,7 @@ fn a_target_can_have_the_driver_and_the_requests_of_another() {
         RunRequest { workload: "register".into(), target: "other".into(), ..RunRequest::default() };
     let plan = load_spec(&request, &registry(&[("store", TARGET), ("other", &other)]));
     let target = plan.unwrap_or_else(|mistakes| panic!("{mistakes}")).target;
-    assert_eq!((target.name.as_str(), target.driver.as_str()), ("other", "http"));
+    assert_eq!((target.name.as_str(), target.driver_name()), ("other", "http"));
     assert_eq!(target.driver_config["read"]["method"], "GET");
 }
 
@@ -194,7 +194,7 @@ fn rqlite_gets_the_heartbeat_flag_of_its_version() {
         // Written by the shell: a file that this process has open for writing cannot be executed.
         let script = format!(
             "printf %s \"$1\" >\"$0\"; chmod +x \"$0\"; PATH=${{0%/*}}:$PATH; {}",
-            server(&target.nodes[0]).start
+            server(&target.nodes.all()[0]).start
         );
         let mut shell = std::process::Command::new("sh");
         let output = shell.args(["-c", &script]).arg(program).arg(stand_in).output().expect("sh");

@@ -25,7 +25,7 @@ fn read([plan, partitions]: [&str; 2]) -> (RunSpec, Vec<partition::Partition>) {
 /// What each phase that cuts has drawn, with its lengths.
 fn cuts(plan: &RunSpec) -> Vec<(Vec<Vec<Name>>, Duration, Duration)> {
     let cut = |phase: &PhaseSpec| {
-        let drawn = phase.faults().into_iter().map(|fault| fault.drawn).collect();
+        let drawn = phase.faults().iter().map(|fault| fault.drawn.clone()).collect();
         (drawn, phase.length(), phase.longest())
     };
     plan.workload.phases.iter().filter(|phase| phase.is_fault()).map(cut).collect()
@@ -88,7 +88,7 @@ fn the_plan_names_what_was_drawn() {
     let yaml = plan_file::to_yaml(&plan()).expect("YAML");
     assert!(yaml.contains("drawn:\n"), "{yaml}");
     let phase = &plan().workload.phases[1];
-    let [fault] = &phase.faults()[..] else { panic!("one") };
+    let [fault] = phase.faults() else { panic!("one") };
     assert_eq!((fault.shape(), fault.drawn.len()), (Some(&Partition::IsolateReplica), 2));
 }
 

@@ -43,7 +43,7 @@ fn a_partition_has_its_own_timing() {
         "{ faults: [{ partition: minority, from: 2s, for: 3s }], for: 8s }",
         "{ partition: minority, from: 2s, after: 3s, for: 8s }",
     ] {
-        let fault = &plan(phase).workload.phases[1].faults()[0];
+        let fault = &plan(phase).workload.phases[1].faults()[0].clone();
         assert_eq!((fault.timing.from, fault.timing.lasts), (seconds(2), seconds(3)));
         assert_eq!(fault.drawn.len(), 1);
     }
@@ -64,7 +64,7 @@ fn triggers_and_fixed_roles_are_planned() {
          { partition: { one-way: { from: primary, to: replicas } }, until: new-leader }], \
          roles: fixed, for: 8s }",
     );
-    let [kill, partition] = &plan.workload.phases[1].faults()[..] else { panic!("two faults") };
+    let [kill, partition] = plan.workload.phases[1].faults() else { panic!("two faults") };
     let event = TriggerEvent::Log { pattern: "a: b".into(), node: Some("primary".into()) };
     assert_eq!(kill.timing.when, Some(Trigger { event, plus: Duration::from_secs(1) }));
     assert_eq!(partition.timing.until.as_ref().unwrap().event, TriggerEvent::NewLeader);

@@ -79,7 +79,7 @@ pub fn add_expectations(plan: &mut RunSpec, written: &[String]) -> Result<(), Mi
     let target = &plan.target;
     let cluster = Cluster {
         description: target.name.clone(),
-        nodes: Some(target.node_names()),
+        nodes: Some(target.nodes.topology()),
         ..Cluster::default()
     };
     add(&line, &places, &mut plan.workload, Unclear::default(), &cluster);

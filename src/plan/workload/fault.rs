@@ -70,8 +70,8 @@ fn is_partition(kind: &Fault) -> bool {
 /// A phase of these faults, and the faults in the order of [`PhaseSpec::faults`].
 pub fn phase_of(mut read: Vec<Read>, length: Duration) -> (PhaseSpec, Vec<Read>) {
     let phase = PhaseSpec::of_faults(read.iter().map(|read| read.spec.clone()), length);
-    let take = |spec: FaultSpec| Some(read.remove(read.iter().position(|it| it.spec == spec)?));
-    let ordered = phase.faults().into_iter().filter_map(take).collect();
+    let take = |spec: &FaultSpec| Some(read.remove(read.iter().position(|it| it.spec == *spec)?));
+    let ordered = phase.faults().iter().filter_map(take).collect();
     (phase, ordered)
 }
 

@@ -62,7 +62,7 @@ impl Inputs {
         let (scope, mut inputs) = (&run.scope, Inputs(Vec::new()));
         inputs.add(Source::Target, "target", &scope.target);
         inputs.add(Source::Run, "version", &scope.version);
-        inputs.add(Source::Target, "nodes", run.plan.target.nodes.len());
+        inputs.add(Source::Target, "nodes", run.plan.target.nodes.database().len());
         inputs.add(Source::Run, "workload", &scope.workload);
         scope.settings.iter().for_each(|(name, value)| inputs.add(Source::Target, name, value));
         scope.sysctl.iter().for_each(|(name, value)| inputs.add(Source::Run, name, value));
@@ -87,15 +87,7 @@ impl Inputs {
 
     fn add_spec(&mut self, spec: &RunSpec) {
         // The other fields hold the effects of the request, and the scope has the seed.
-        let RunSpec {
-            workload,
-            target,
-            command,
-            fail_fast,
-            request: _,
-            durable_is_incidental: _,
-            seed: _,
-        } = spec;
+        let RunSpec { workload, target, command, fail_fast, request: _, seed: _ } = spec;
         self.add_workload(workload);
         if let Some(command) = command {
             self.add(Source::Workload, "command", command.to_string());
@@ -206,12 +198,14 @@ impl Inputs {
         });
         self.add_fields(Source::Recipe, portable(target, fields));
         self.add(Source::Recipe, "driver section", portable(target, driver_config));
-        let addresses = nodes.iter().map(|node| format!("{}={}", node.name, node.address()));
+        let addresses = nodes.all().iter().map(|node| format!("{}={}", node.name, node.address()));
         self.add(Source::Recipe, "addresses", addresses.collect::<Vec<_>>());
         // Each field with its distinct values, in the order of the nodes.
         let mut fields = std::collections::BTreeMap::<String, Vec<Value>>::new();
-        // `addresses` has all but the site.
-        for NodeSpec { site, name: _, ip: _, port: _ } in nodes {
+        let mut services = Vec::new();
+        // `addresses` has the rest.
+        for NodeSpec { site, name, role, service, ip: _, port: _ } in nodes.all() {
+            services.extend(service.as_ref().map(|service| (name, &service.name, role)));
             let site = match site {
                 Site::Sandbox(server) => portable(target, server),
                 // Process IDs change with every restart.
@@ -225,6 +219,7 @@ impl Inputs {
                 values.extend((!values.contains(value)).then(|| value.clone()));
             }
         }
+        self.add(Source::Recipe, "services", Some(services).filter(|it| !it.is_empty()));
         self.add_fields(Source::Recipe, json(fields));
     }
 }
@@ -272,7 +267,9 @@ mod tests {
 
     fn with_start(run: &mut RunData, folder: &str, flag: &str) {
         run.plan.target.folder = Some(folder.into());
-        let Site::Sandbox(server) = &mut run.plan.target.nodes[1].site else { panic!("no server") };
+        let Site::Sandbox(server) = &mut run.plan.target.nodes.all_mut()[1].site else {
+            panic!("no server")
+        };
         server.start = format!("{folder}/store {flag}");
     }
 

@@ -19,7 +19,7 @@ pub fn variables(
     leader: Option<Name>,
     folder: &RunFolder,
 ) -> Vec<(String, OsString)> {
-    let nodes = &plan.target.nodes;
+    let nodes = plan.target.nodes.database();
     let phases = plan.workload.phases.iter().filter(|phase| !phase.is_settle());
     let seconds = phases.map(PhaseSpec::length).sum::<Duration>().as_secs_f64().ceil();
     let mut ours = of_nodes(nodes, usual_port, leader);
@@ -80,11 +80,13 @@ mod tests {
 
     #[test]
     fn every_node_and_the_leader_have_an_address() {
-        let node = |name: &str, last: u8, port| NodeSpec {
-            name: name.into(),
-            ip: [127, 0, 0, last].into(),
-            port,
-            site: Site::Local { process: None },
+        let node = |name: &str, last: u8, port| {
+            NodeSpec::database(
+                name.into(),
+                [127, 0, 0, last].into(),
+                port,
+                Site::Local { process: None },
+            )
         };
         let nodes = [node("db-a", 1, None), node("db-b", 2, Some(7))];
         let of = |port, leader| BTreeMap::from_iter(of_nodes(&nodes, port, leader));

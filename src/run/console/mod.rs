@@ -74,7 +74,7 @@ impl Console {
     ) -> Result<Console, String> {
         let usual = drivers::driver(&plan.target)?.client_port();
         let (mut forwards, mut addresses) = (Vec::new(), Vec::new());
-        for (number, node) in plan.target.nodes.iter().enumerate() {
+        for (number, node) in plan.target.nodes.all().iter().enumerate() {
             let mut address = node.port.or(usual).map(|port| SocketAddr::from((node.ip, port)));
             if let Some(inside) = address.filter(|_| !plan.target.is_attached()) {
                 let port = first_port.map_or(Some(0), |first| first.checked_add(number as u16));
@@ -97,7 +97,7 @@ impl Console {
         plan: &RunSpec,
         backend: &dyn Backend,
     ) -> Result<(), HarnessFault> {
-        let nodes = plan.target.nodes.iter().zip(&self.addresses);
+        let nodes = plan.target.nodes.all().iter().zip(&self.addresses);
         let nodes = nodes.filter(|(_, address)| address.is_some());
         for ((node, _), forward) in nodes.zip(&self.forwards) {
             forward.start(backend.client_entry(node)).map_err(no_thread)?;

@@ -130,7 +130,7 @@ impl<'a> Service<'a> {
             nodes: self.session.nodes.iter().zip(addresses).map(node).collect(),
             faults,
             blocked: blocked.map(|link| [link.from, link.to]).collect(),
-            note: ports::limit(&target.driver, has_ports).filter(|_| !target.is_attached()),
+            note: ports::limit(target.driver_name(), has_ports).filter(|_| !target.is_attached()),
             web: self.console.web.as_ref().map(Web::url),
         }
     }
@@ -242,7 +242,7 @@ impl<'a> Service<'a> {
     /// Validates a fault as the planner would, and looks up the roles that it needs.
     async fn prepare(&self, text: &str) -> Result<(FaultSpec, Roles, Resolved), Rejection> {
         let wanted = self.planned(vec![text.into()]).await?;
-        let first = wanted.workload.phases.iter().flat_map(PhaseSpec::faults).next();
+        let first = wanted.workload.phases.iter().flat_map(PhaseSpec::faults).next().cloned();
         let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
         if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
             return Err(reason.into());

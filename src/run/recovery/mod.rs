@@ -72,7 +72,7 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
     }
     // An external driver needs to know replica reads only for `settle`.
     let is_supported =
-        plan.target.driver != "external" || workload.phases.iter().any(PhaseSpec::is_settle);
+        !plan.target.has_driver("external") || workload.phases.iter().any(PhaseSpec::is_settle);
     if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
         let each = session.nodes.iter().map(|node| (node.clone(), Service::ReplicaReads));
         prober.probe(each.collect(), &[], None).await;

@@ -218,7 +218,7 @@ async fn shared(
         hold: workload.hold,
         script: None,
         database: Arc::new(StoreDriver(store.clone())),
-        driver: &plan.target.driver,
+        driver: plan.target.driver_name(),
         cluster: &cluster,
         is_native: native.name == data_type.name,
         is_attached: false,

@@ -86,7 +86,7 @@ impl Session {
         let observe = Box::new(move |change: Change| log.record(change));
         Session {
             folder: folder.clone(),
-            nodes: plan.target.node_names(),
+            nodes: plan.target.nodes.all_names(),
             holds: Holds::new(&handles.servers),
             operator: Arc::new(admin::RecipeOperator {
                 commands: plan.target.admin.clone(),

@@ -44,7 +44,7 @@ impl LogFile {
     /// Every log of a target, in the order in which the processes start. Attached nodes have none.
     pub fn all(target: &TargetSpec) -> Vec<LogFile> {
         let mut logs = Vec::new();
-        for node in &target.nodes {
+        for node in target.nodes.all() {
             let Site::Sandbox(server) = &node.site else { continue };
             let beside = server.beside.iter().map(|process| Some(process.name.clone()));
             logs.extend(beside.chain([None]).map(|process| LogFile {

@@ -23,7 +23,7 @@ fn after(
     let mut history = notation::history(lines);
     let template = notation::history("9 replica-read 0..1").operations.remove(0);
     let mut time = 100;
-    for node in (0..3).flat_map(|_| plan.target.node_names()) {
+    for node in (0..3).flat_map(|_| plan.target.nodes.database_names()) {
         for (key, value) in finals {
             time += 2;
             history.operations.push(Operation {
@@ -52,7 +52,7 @@ fn after(
     let faults = [FaultRecord {
         fault: fault.into(),
         name: fault.into(),
-        nodes: plan.target.node_names()[..nodes].to_vec(),
+        nodes: plan.target.nodes.database_names()[..nodes].to_vec(),
         commanded: Time(40),
         heal_commanded: Time(50),
         ..cost::tests::slow(0, 5)

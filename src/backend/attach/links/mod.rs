@@ -84,7 +84,8 @@ impl AttachedLinks {
         rounds: Arc<Rounds>,
         log: Option<LinkLog>,
     ) -> io::Result<AttachedLinks> {
-        let cluster = Cluster { nodes: plan.target.nodes.clone(), keepers, clock, seed: plan.seed };
+        let cluster =
+            Cluster { nodes: plan.target.nodes.all().to_vec(), keepers, clock, seed: plan.seed };
         // The agent comes first, so that no rule leads to another program's queue.
         let agent = cluster.start_agent(log).await?;
         firewall.add_queues().await.map_err(io::Error::other)?;

@@ -51,11 +51,13 @@ async fn of_n2(
     machines: &[Arc<dyn Machine>],
     signal: Signal,
 ) -> Result<String, String> {
-    let node = |n: u16| NodeSpec {
-        name: format!("n{n}").into(),
-        ip: Ipv4Addr::LOCALHOST,
-        port: Some(7000 + n),
-        site: site.clone(),
+    let node = |n: u16| {
+        NodeSpec::database(
+            format!("n{n}").into(),
+            Ipv4Addr::LOCALHOST,
+            Some(7000 + n),
+            site.clone(),
+        )
     };
     let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
     let target = TargetSpec { nodes, clients, ..synthetic::stale_reads().plan.target };

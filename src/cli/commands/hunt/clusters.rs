@@ -20,7 +20,7 @@ impl Clusters {
     /// many nodes.
     pub fn of(plan: &RunSpec, is_drawn: bool) -> Clusters {
         let RunSpec { request, target, .. } = plan;
-        let count = target.nodes.len();
+        let count = target.nodes.database().len();
         let mut given = request.set.clone();
         // The name of a built-in workload selects a program's RPCs, but a written case has another name.
         if target.is_maelstrom() && !names_workload(&given) {
@@ -38,7 +38,7 @@ impl Clusters {
                     Ok(load_target_spec(&request.target, &settings, registry).ok())
                 };
                 let cluster = with_registry(cluster).ok().flatten();
-                if cluster.is_some_and(|cluster| cluster.nodes.len() == fewer) {
+                if cluster.is_some_and(|cluster| cluster.nodes.database().len() == fewer) {
                     set.insert(fewer, settings);
                 }
             }
@@ -93,7 +93,7 @@ mod tests {
         };
         for name in ["broadcast", "g-set", "lin-kv"] {
             let plan = load(name, "maelstrom --node /bin/sh");
-            let case = Case::new(plan.workload.clone(), plan.target.node_names());
+            let case = Case::new(plan.workload.clone(), plan.target.nodes.database_names());
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(&file, Clusters::of(&plan, false).written(&case, "")).unwrap();
             let replayed = load(file.path().to_str().unwrap(), "");

@@ -163,7 +163,7 @@ impl Search<'_> {
             explorer.add_points(points);
             explorer.adjust_load(reasons.iter().any(|reason| reason.source == Source::Responses));
         }
-        let nodes = run.plan.target.node_names();
+        let nodes = run.plan.target.nodes.database_names();
         let phases = name_drawn_nodes(&run.plan.workload.phases, &nodes);
         let workload = WorkloadSpec { phases, ..run.plan.workload.clone() };
         let case = Case { stress, ..Case::new(workload, nodes) };

@@ -38,7 +38,7 @@ fn cases(workload: &str, target: &str, set: &str, count: u64) -> Vec<Case> {
 }
 
 fn names(cases: &[Case]) -> BTreeSet<String> {
-    cases.iter().flat_map(|case| case.workload.faults()).map(|fault| fault.fault).collect()
+    cases.iter().flat_map(|case| case.workload.faults()).map(|fault| fault.fault.clone()).collect()
 }
 
 fn file(text: &str) -> tempfile::NamedTempFile {

@@ -62,7 +62,7 @@ pub fn ignored_containers(plan: &RunSpec) -> Vec<String> {
         return Vec::new();
     };
     let (mut nodes, mut engine) = (BTreeSet::new(), None);
-    for node in &plan.target.nodes {
+    for node in plan.target.nodes.all() {
         if let Site::Docker { container, socket, .. } = &node.site {
             nodes.insert(&**container);
             engine = socket.as_deref();

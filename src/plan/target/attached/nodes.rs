@@ -146,7 +146,7 @@ impl Nodes<'_> {
         };
         let (_, address) = address?;
         let (ip, port) = (*address.ip(), Some(address.port()));
-        Some(NodeSpec { name: Name::from(&*entry.key), ip, port, site: site? })
+        Some(NodeSpec::database(Name::from(&*entry.key), ip, port, site?))
     }
 
     /// A container, which is looked up.
@@ -208,7 +208,7 @@ impl Nodes<'_> {
             return None;
         };
         let site = Site::Docker { container, process, socket };
-        Some(NodeSpec { name: Name::from(&*entry.key), ip, port: Some(port), site })
+        Some(NodeSpec::database(Name::from(&*entry.key), ip, Some(port), site))
     }
 
     /// Where the engine listens; `Some(None)`: where it usually does.

@@ -33,7 +33,7 @@ pub fn render(
     let mut history = settings::History::new(recipe, target, workload.needs().members);
     for (number, phase) in workload.phases.iter_mut().enumerate() {
         problems.extend(overlap::problems(number, phase));
-        let mut faults = phase.faults();
+        let mut faults = phase.faults().to_vec();
         let mut by_time: Vec<(usize, &mut FaultSpec)> = faults.iter_mut().enumerate().collect();
         by_time.sort_by_key(|(_, fault)| fault.timing.from);
         for (position, fault) in by_time {
@@ -53,7 +53,7 @@ pub fn render(
 
 fn unknown_process(fault: &FaultSpec, target: &TargetSpec) -> Option<InvalidOption> {
     let name = process::of(&fault.options)?;
-    let Site::Sandbox(server) = &target.nodes.first()?.site else { return None };
+    let Site::Sandbox(server) = &target.nodes.all().first()?.site else { return None };
     let known = || server.beside.iter().map(|process| &*process.name).chain([SERVER]);
     known().all(|known| known != name).then(|| InvalidOption {
         option: PROCESS.0,
@@ -72,7 +72,7 @@ fn commands(fault: &mut FaultSpec, recipe: &Recipe, target: &TargetSpec) -> Vec<
             Ok((node.name.clone(), shell::fill(&written, option, &values)?))
         };
         let filled: Result<BTreeMap<_, _>, Vec<InvalidOption>> =
-            target.nodes.iter().zip(recipe.placeholders(target)).map(fill).collect();
+            target.nodes.all().iter().zip(recipe.placeholders(target)).map(fill).collect();
         match filled {
             Ok(filled) if filled.values().all(|command| *command == written) => {}
             Ok(filled) => _ = rendered.insert(option.into(), filled),

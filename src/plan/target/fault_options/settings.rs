@@ -24,7 +24,7 @@ pub struct History<'a> {
 impl<'a> History<'a> {
     pub fn new(recipe: &'a Recipe, target: &TargetSpec, keeps_members: bool) -> History<'a> {
         let initial = |node| (node, BTreeSet::from([target.settings.clone()]));
-        let possible = target.node_names().into_iter().map(initial).collect();
+        let possible = target.nodes.all_names().into_iter().map(initial).collect();
         History { recipe, possible, keeps_members }
     }
 
@@ -40,7 +40,7 @@ impl<'a> History<'a> {
             let is_number = fault.options.value(SET.0).is_some_and(|set| set[name].is_number());
             *value = self.known_value(name, value, is_number)?;
         }
-        let nodes = target.node_names();
+        let nodes = target.nodes.all_names();
         let (selected, is_certain) = match &fault.target {
             FaultTarget::Nodes(Choice::Nodes(named))
                 if named.iter().all(|node| nodes.contains(node)) =>
@@ -60,8 +60,8 @@ impl<'a> History<'a> {
                 if !self.keeps_members {
                     changed.forget_members();
                 }
-                let own = changed.nodes.into_iter().find(|it| it.name == node);
-                if let Some(Site::Sandbox(server)) = own.map(|it| it.site)
+                let own = changed.nodes.get(&node);
+                if let Some(Site::Sandbox(server)) = own.map(|it| it.site.clone())
                     && after.insert(settings.clone())
                 {
                     outcomes.push(Configuration { node: node.clone(), settings, server });
@@ -148,7 +148,7 @@ impl<'a> History<'a> {
 /// The first difference between two targets that is fixed when the cluster starts.
 fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
     let server = |target: &TargetSpec| -> Option<ServerSpec> {
-        match &target.nodes.first()?.site {
+        match &target.nodes.all().first()?.site {
             Site::Sandbox(server) => Some(server.clone()),
             _ => None,
         }
@@ -157,7 +157,7 @@ fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
     let [names, other_names] =
         [&one, &other].map(|server| server.beside.iter().map(|it| &it.name).collect::<Vec<_>>());
     let parts = [
-        (old.nodes.len() != new.nodes.len(), "the number of nodes"),
+        (old.nodes.all().len() != new.nodes.all().len(), "the number of nodes"),
         (old.operations != new.operations, "the supported operations"),
         (old.sysctl != new.sysctl, "`sysctl`"),
         (old.second_ip != new.second_ip, "the addresses of the nodes"),

@@ -67,6 +67,12 @@ pub fn inherited(name: &str, bytes: &Range<usize>, registry: &Registry) -> Optio
 }
 
 impl Recipe {
+    /// The basis of a target whose nodes have neither a driver nor clients.
+    pub fn without_driver() -> Recipe {
+        let base = Layer { operations: Some(Vec::new()), primary: Some(false), ..Layer::default() };
+        Recipe { base, ..Recipe::default() }
+    }
+
     /// Whether the driver requires a setting that only `other` has. A file that has them all inherits no
     /// optional ones, such as `isolation`, whose absence leaves the server's default in effect.
     fn lacks_settings_of(&self, other: &Recipe, registry: &Registry) -> bool {

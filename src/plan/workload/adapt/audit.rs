@@ -58,7 +58,7 @@ fn is_about_leader(phase: &PhaseSpec) -> bool {
 /// system without automatic failover waits until the limit in every episode.
 pub fn fit_phases(workload: &mut WorkloadSpec, cluster: &Cluster) {
     let failover_allowance = cluster.failover_allowance.unwrap_or_default();
-    let nodes = cluster.nodes.as_deref().unwrap_or_default();
+    let nodes = cluster.selectable().unwrap_or_default();
     workload.phases = workload.phases.iter().flat_map(|phase| unroll(phase, nodes)).collect();
     let judges_availability = workload.checks.contains(&Check::Available);
     let needed =
@@ -75,7 +75,9 @@ pub fn fit_phases(workload: &mut WorkloadSpec, cluster: &Cluster) {
 /// Gives each node of a rolling fault a phase of its own. The healthy phases between them wait for
 /// recovery, which no fixed interval does for every system.
 fn unroll(phase: &PhaseSpec, nodes: &[Name]) -> Vec<PhaseSpec> {
-    let Some(rolling) = phase.faults().pop().filter(|fault| !fault.timing.rolling.is_zero()) else {
+    let Some(rolling) =
+        phase.faults().last().cloned().filter(|fault| !fault.timing.rolling.is_zero())
+    else {
         return vec![phase.clone()];
     };
     let turn = |node: &Name| {

@@ -13,7 +13,6 @@ use crate::document::source::Source;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::RunRequest;
 use crate::spec::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 const REMOVE: &str = "remove";
@@ -41,7 +40,7 @@ pub fn to_target(draft: &mut Draft, cluster: &Cluster, is_built_in: bool) {
         // A cas counts as a write, so the ratio of reads to writes is kept.
         *workload.operations.entry(Function::Write).or_default() += weight;
     }
-    if let Some(nodes) = cluster.nodes.as_ref().filter(|nodes| !nodes.is_empty())
+    if let Some(nodes) = cluster.selectable().filter(|nodes| !nodes.is_empty())
         && cluster.no_primary
     {
         let node = &nodes[(draft.seed % nodes.len() as u64) as usize];
@@ -101,14 +100,22 @@ fn faults_needing_leader(phase: &PhaseSpec) -> usize {
     phase.faults().iter().filter(|fault| fault.has_roles(&[])).count()
 }
 
-/// Whether the request names a built-in workload that does not list `durable`, and keeps its faults.
-pub fn adds_durable(request: &RunRequest, seed: u64) -> bool {
-    let written = super::read_built_in(&request.workload, seed);
-    request.fault.is_empty()
-        && written.is_some_and(|it| !it.workload.checks.contains(&Check::Durable))
-}
-
 impl RunSpec {
+    /// Whether the run is about durability, so that `durable` must be decided: it is the only check, or a
+    /// fault ends nodes and the check is not incidental.
+    pub fn tests_durability(&self) -> bool {
+        self.workload.checks == [Check::Durable]
+            || self.workload.ends_nodes() && !self.is_durable_incidental()
+    }
+
+    /// Whether the workload gets `durable` only for being built in: its file does not list the check, and
+    /// its faults are its own.
+    fn is_durable_incidental(&self) -> bool {
+        let written = || super::read_built_in(&self.request.workload, self.seed);
+        self.request.fault.is_empty()
+            && written().is_some_and(|it| !it.workload.checks.contains(&Check::Durable))
+    }
+
     /// One line that says how the built-in workload was adapted to the target; `None` if it was not.
     ///
     /// It is derived from the plan alone, so a stored plan gives the same line.

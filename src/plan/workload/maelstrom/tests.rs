@@ -51,7 +51,7 @@ fn fault_phases(plan: &RunSpec) -> usize {
 fn each_workload_selects_its_own_rpcs() {
     for (name, _) in workloads() {
         let plan = planned(name);
-        let Site::Sandbox(server) = &plan.target.nodes[0].site else { panic!("no server") };
+        let Site::Sandbox(server) = &plan.target.nodes.all()[0].site else { panic!("no server") };
         assert!(server.start.contains(&format!("--workload {name} ")), "{}", server.start);
         assert!(server.start.trim_end().ends_with("-- /bin/sh"), "{}", server.start);
         assert_eq!((&*plan.target.name, plan.adaptation()), ("sh", None));

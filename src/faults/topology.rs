@@ -1,0 +1,271 @@
+//! The names, roles and services of a cluster's nodes. Pure.
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+
+use super::Choice;
+use crate::sandbox::hosts::CLIENTS;
+
+/// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
+const EXPLICIT: &str = "service:";
+
+/// What a node is to the run. Clusters list their nodes in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum NodeRole {
+    /// The driver connects to it, and it has clients.
+    Database,
+    /// It takes part in faults, but has neither a driver nor clients.
+    Supporting,
+    /// A supporting node that is expected to exit with 0.
+    Job,
+}
+
+/// The service that a node is a replica of.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Service {
+    pub name: Name,
+    /// Counts from 1.
+    pub replica: u32,
+    /// The TCP ports that it is known to serve.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ports: Vec<u16>,
+}
+
+impl Service {
+    pub fn new(name: &str, replica: u32) -> Service {
+        Service { name: name.into(), replica, ports: Vec::new() }
+    }
+
+    /// `worker-2`.
+    fn replica_name(&self) -> String {
+        format!("{}-{}", self.name, self.replica)
+    }
+}
+
+/// Whether faults give this word a meaning of their own.
+fn is_keyword(word: &str) -> bool {
+    Choice::WORDS.iter().any(|(keyword, _)| *keyword == word)
+        || [CLIENTS, "replicas"].contains(&word)
+}
+
+/// A name for each replica, in the same order: `n1`, `n2` for database nodes, and `worker` or `worker-2`
+/// for the others. The names are distinct, are valid as host and file names, and shadow no keyword and no
+/// other service.
+pub(crate) fn node_names(replicas: &[(&Service, NodeRole)]) -> Vec<Name> {
+    let mut names: Vec<Name> = Vec::new();
+    let mut databases = 0;
+    for (service, role) in replicas {
+        if *role == NodeRole::Database {
+            databases += 1;
+            names.push(format!("n{databases}").into());
+            continue;
+        }
+        let plain = |c: char| c.is_ascii_alphanumeric() || c == '_';
+        let base = service.name.to_ascii_lowercase().replace(|c| !plain(c), "-");
+        let is_alone = replicas.iter().filter(|(other, _)| other.name == service.name).count() == 1;
+        let is_free = |name: &str| {
+            let is_numbered = name.strip_prefix('n').is_some_and(|it| it.parse::<u32>().is_ok());
+            let is_other = |other: &Service| other.name != service.name && *other.name == *name;
+            !(is_keyword(name) || is_numbered)
+                && names.iter().all(|taken| **taken != *name)
+                && !replicas.iter().any(|(other, _)| is_other(other))
+        };
+        let mut name = if is_alone { base.clone() } else { format!("{base}-{}", service.replica) };
+        while !is_free(&name) {
+            name = format!("{name}-{}", service.replica);
+        }
+        names.push(name.into());
+    }
+    names
+}
+
+/// The nodes of a cluster as faults and reports see them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Topology {
+    names: Vec<Name>,
+    /// Sorted.
+    roles: Vec<NodeRole>,
+    services: Vec<Option<Service>>,
+}
+
+impl Topology {
+    pub fn new(nodes: impl IntoIterator<Item = (Name, NodeRole, Option<Service>)>) -> Topology {
+        let mut nodes: Vec<_> = nodes.into_iter().collect();
+        nodes.sort_by_key(|(_, role, _)| *role);
+        let (names, roles, services) = nodes.into_iter().collect();
+        Topology { names, roles, services }
+    }
+
+    /// Database nodes without services.
+    pub fn of_database(names: impl IntoIterator<Item = Name>) -> Topology {
+        Topology::new(names.into_iter().map(|name| (name, NodeRole::Database, None)))
+    }
+
+    pub fn all(&self) -> &[Name] {
+        &self.names
+    }
+
+    /// Empty if the target has no driver.
+    pub fn database(&self) -> &[Name] {
+        self.up_to(NodeRole::Database)
+    }
+
+    /// The nodes that keywords such as `one` and `all`, and the shapes of partitions, select from: the
+    /// database nodes or, without a driver, all nodes except jobs.
+    pub fn selectable(&self) -> &[Name] {
+        match self.database() {
+            [] => self.up_to(NodeRole::Supporting),
+            database => database,
+        }
+    }
+
+    fn up_to(&self, last: NodeRole) -> &[Name] {
+        &self.names[..self.roles.partition_point(|role| *role <= last)]
+    }
+
+    fn position(&self, node: &str) -> Option<usize> {
+        self.names.iter().position(|name| **name == *node)
+    }
+
+    pub fn role(&self, node: &str) -> Option<NodeRole> {
+        Some(self.roles[self.position(node)?])
+    }
+
+    pub fn service(&self, node: &str) -> Option<&Service> {
+        self.services[self.position(node)?].as_ref()
+    }
+
+    /// Each service with its nodes, in cluster order.
+    pub fn services(&self) -> Vec<(Name, Vec<Name>)> {
+        let mut services: Vec<(Name, Vec<Name>)> = Vec::new();
+        for Service { name, .. } in self.services.iter().flatten() {
+            if services.iter().all(|(known, _)| known != name) {
+                services.push((name.clone(), self.matching(|service| service.name == *name)));
+            }
+        }
+        services
+    }
+
+    fn matching(&self, matches: impl Fn(&Service) -> bool) -> Vec<Name> {
+        let nodes = self.names.iter().zip(&self.services);
+        let found = nodes.filter(|(_, service)| service.as_ref().is_some_and(&matches));
+        found.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// The nodes that a word names, tried as a node, a service and a replica (`db-2`). Empty for an unknown
+    /// word, and for a keyword that is no node's name.
+    pub fn lookup(&self, word: &str) -> Vec<Name> {
+        let name = match word.strip_prefix(EXPLICIT) {
+            Some(name) => name,
+            None if self.position(word).is_some() => return vec![word.into()],
+            None if is_keyword(word) => return Vec::new(),
+            None => word,
+        };
+        let replicas = self.matching(|service| *service.name == *name);
+        if replicas.is_empty() { self.matching(|it| it.replica_name() == name) } else { replicas }
+    }
+
+    /// A node's name for people: `n1 (db)`, `n2 (db-2)`, `worker-1`.
+    pub fn label(&self, node: &str) -> String {
+        match self.alias(node) {
+            Some(alias) => format!("{node} ({alias})"),
+            None => node.into(),
+        }
+    }
+
+    /// The service or replica, unless the node is named after it.
+    fn alias(&self, node: &str) -> Option<String> {
+        let service = self.service(node)?;
+        let alias = match self.matching(|other| other.name == service.name).len() {
+            1 => service.name.to_string(),
+            _ => service.replica_name(),
+        };
+        (alias != node && service.replica_name() != node).then_some(alias)
+    }
+
+    /// A fault's name with each node replaced by its [label](Self::label): `kill n1 (db)`.
+    pub fn labelled(&self, text: &str) -> String {
+        let is_separator = |c: char| !c.is_alphanumeric() && !"-_./@".contains(c);
+        let piece = |piece: &str| {
+            let word = piece.trim_end_matches(is_separator);
+            self.label(word) + &piece[word.len()..]
+        };
+        text.split_inclusive(is_separator).map(piece).collect()
+    }
+}
+
+#[cfg(test)]
+impl Topology {
+    /// From words such as `db* db* worker migrate!`: `*` marks a database node and `!` a job.
+    pub fn of_services(words: &str) -> Topology {
+        let mut replicas: Vec<(Service, NodeRole)> = Vec::new();
+        for word in words.split(' ') {
+            let role = match word.chars().last() {
+                Some('*') => NodeRole::Database,
+                Some('!') => NodeRole::Job,
+                _ => NodeRole::Supporting,
+            };
+            let name = word.trim_end_matches(['*', '!']);
+            let earlier = replicas.iter().filter(|(it, _)| *it.name == *name).count();
+            replicas.push((Service::new(name, earlier as u32 + 1), role));
+        }
+        let names = node_names(&replicas.iter().map(|(it, role)| (it, *role)).collect::<Vec<_>>());
+        let nodes = names.into_iter().zip(replicas);
+        Topology::new(nodes.map(|(name, (service, role))| (name, role, Some(service))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_are_named_after_their_role_and_service() {
+        for (services, names) in [
+            ("web db* worker worker db* migrate!", "n1 n2 web worker-1 worker-2 migrate"),
+            ("primary all clients n1 db*", "n1 primary-1 all-1 clients-1 n1-1"),
+            ("worker worker worker-1", "worker-1-1 worker-2 worker-1"),
+            ("My.App my-app a_b", "my-app-1 my-app a_b"),
+        ] {
+            assert_eq!(Topology::of_services(services).all().join(" "), names);
+        }
+    }
+
+    #[test]
+    fn keywords_select_from_the_database_or_else_from_all_services() {
+        let selectable = |services| Topology::of_services(services).selectable().join(" ");
+        assert_eq!(selectable("web db* migrate!"), "n1");
+        assert_eq!(selectable("migrate! web db"), "web db");
+        assert_eq!(Topology::of_services("migrate! web").role("migrate"), Some(NodeRole::Job));
+    }
+
+    #[test]
+    fn a_word_names_a_node_a_service_or_a_replica() {
+        let topology = Topology::of_services("primary* replica* replica* sentinel sentinel n1");
+        for (word, nodes) in [
+            ("n1", "n1"),
+            ("service:n1", "n1-1"),
+            ("sentinel", "sentinel-1 sentinel-2"),
+            ("sentinel-2", "sentinel-2"),
+            ("primary", ""),
+            ("service:primary", "n1"),
+            ("service:replica", "n2 n3"),
+            ("replica-2", "n3"),
+            ("sentinel-3", ""),
+        ] {
+            assert_eq!(topology.lookup(word).join(" "), nodes, "{word}");
+        }
+        assert_eq!(topology.services()[1], ("replica".into(), vec!["n2".into(), "n3".into()]));
+    }
+
+    #[test]
+    fn labels_add_the_service_where_the_name_lacks_it() {
+        let topology = Topology::of_services("db* cache* cache* worker worker");
+        assert_eq!(
+            topology.labelled("bridge n1: n3 | worker-1, n10 dir/n1"),
+            "bridge n1 (db): n3 (cache-2) | worker-1, n10 dir/n1"
+        );
+    }
+}

@@ -1,0 +1,85 @@
+//! The nodes of a cluster, and their roles.
+
+use std::net::Ipv4Addr;
+
+use splitbrain_checkers::history::Name;
+
+use super::{NodeRole, Service, Site, Topology};
+
+/// One node, with everything that can differ between the nodes of a cluster.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct NodeSpec {
+    pub name: Name,
+    pub role: NodeRole,
+    pub service: Option<Service>,
+    pub ip: Ipv4Addr,
+    /// Where clients connect. `None`: the driver's default for a database node, otherwise unknown.
+    pub port: Option<u16>,
+    pub site: Site,
+}
+
+impl NodeSpec {
+    /// A database node that belongs to no service.
+    pub fn database(name: Name, ip: Ipv4Addr, port: Option<u16>, site: Site) -> NodeSpec {
+        NodeSpec { name, role: NodeRole::Database, service: None, ip, port, site }
+    }
+
+    /// `IP` or `IP:PORT`.
+    pub fn address(&self) -> String {
+        match self.port {
+            Some(port) => format!("{}:{port}", self.ip),
+            None => self.ip.to_string(),
+        }
+    }
+}
+
+/// The nodes of a cluster in the order of their [roles](NodeRole). It is not a slice, so that each caller
+/// chooses between [`all`](Nodes::all) and [`database`](Nodes::database).
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Nodes(Vec<NodeSpec>);
+
+impl Nodes {
+    pub fn new(mut nodes: Vec<NodeSpec>) -> Nodes {
+        nodes.sort_by_key(|node| node.role);
+        Nodes(nodes)
+    }
+
+    /// The nodes that run, log, crash and take part in faults.
+    pub fn all(&self) -> &[NodeSpec] {
+        &self.0
+    }
+
+    /// Roles must not be changed through it.
+    pub fn all_mut(&mut self) -> &mut [NodeSpec] {
+        &mut self.0
+    }
+
+    /// The nodes that have the driver and clients: a prefix of [`all`](Nodes::all).
+    pub fn database(&self) -> &[NodeSpec] {
+        &self.0[..self.0.partition_point(|node| node.role == NodeRole::Database)]
+    }
+
+    pub fn all_names(&self) -> Vec<Name> {
+        self.all().iter().map(|node| node.name.clone()).collect()
+    }
+
+    pub fn database_names(&self) -> Vec<Name> {
+        self.database().iter().map(|node| node.name.clone()).collect()
+    }
+
+    pub fn get(&self, name: &str) -> Option<&NodeSpec> {
+        self.0.iter().find(|node| *node.name == *name)
+    }
+
+    pub fn topology(&self) -> Topology {
+        Topology::new(
+            self.0.iter().map(|node| (node.name.clone(), node.role, node.service.clone())),
+        )
+    }
+}
+
+impl FromIterator<NodeSpec> for Nodes {
+    fn from_iter<I: IntoIterator<Item = NodeSpec>>(nodes: I) -> Nodes {
+        Nodes::new(nodes.into_iter().collect())
+    }
+}
