@@ -1,11 +1,13 @@
 //! A client for the Docker Engine API on a Unix socket. Podman serves the same API.
 
+#[expect(dead_code)]
+mod inspected;
 mod socket;
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use reqwest::{Client, Response, StatusCode};
@@ -17,6 +19,7 @@ use tokio::net::UnixStream;
 use tokio::sync::OnceCell;
 
 use super::text::root_cause;
+pub use inspected::{Inspected, RestartPolicy};
 pub use socket::{DOCKER_SOCKET, socket};
 
 /// How long an engine may take to respond.
@@ -59,26 +62,26 @@ impl Listed {
 }
 
 /// The client of one engine.
-pub struct Engine<'a> {
-    socket: &'a Path,
+pub struct Engine {
+    socket: PathBuf,
     client: Client,
     /// `v1.41/`, for the API version of the engine.
     prefix: OnceCell<String>,
 }
 
-impl Engine<'_> {
-    pub fn new(socket: &Path) -> Result<Engine<'_>, String> {
+impl Engine {
+    pub fn new(socket: &Path) -> Result<Engine, String> {
         // A pool may open a connection that it never uses, for which Podman logs a warning.
         let builder = client_builder(None).pool_max_idle_per_host(0);
         let client = builder.unix_socket(socket).timeout(PATIENCE).build();
         let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
-        Ok(Engine { socket, client, prefix: OnceCell::new() })
+        Ok(Engine { socket: socket.into(), client, prefix: OnceCell::new() })
     }
 
     /// Repeats a failed connection for its error code, which the HTTP client hides. It is not tried
     /// beforehand, because Podman logs a warning for every connection without a request.
     async fn diagnose(&self) -> Result<(), String> {
-        UnixStream::connect(self.socket).await.map(drop).map_err(|error| {
+        UnixStream::connect(&self.socket).await.map(drop).map_err(|error| {
             let socket = self.socket.display();
             match error.kind() {
                 ErrorKind::NotFound => format!(
@@ -140,6 +143,21 @@ impl Engine<'_> {
     pub fn complaint(&self, status: StatusCode, response: &[u8]) -> String {
         let text = String::from_utf8_lossy(response);
         format!("the container engine at {}: {status} {}", self.socket.display(), text.trim())
+    }
+
+    /// Looks up a container by its name or ID. `None` if there is none.
+    pub async fn inspect(&self, name: &str) -> Result<Option<Inspected>, String> {
+        let fits = |c: char| c.is_ascii_alphanumeric() || "_.-".contains(c);
+        if !name.starts_with(|c: char| c.is_ascii_alphanumeric()) || !name.chars().all(fits) {
+            return Err(format!(
+                "`{name}` is not a valid container name: expected letters, digits, `_`, `.` and `-`"
+            ));
+        }
+        match self.get(&format!("containers/{name}/json")).await? {
+            (StatusCode::OK, response) => self.read(&response).map(Some),
+            (StatusCode::NOT_FOUND, _) => Ok(None),
+            (status, response) => Err(self.complaint(status, &response)),
+        }
     }
 
     /// Whether a container runs in another one's network namespace. Podman's list does not tell.

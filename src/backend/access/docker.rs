@@ -3,17 +3,15 @@
 
 mod signal;
 
-use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
-use reqwest::StatusCode;
-use serde::Deserialize;
 
-use crate::support::engine::{self, Engine};
+pub use crate::support::engine::RestartPolicy;
+use crate::support::engine::{self, Engine, Inspected};
 
 /// The socket of the engine that `DOCKER_HOST` or the Docker context selects, or else the usual one of
 /// Docker or Podman. Docker's usual one if the selected engine is not on this host.
@@ -32,16 +30,6 @@ pub struct Container {
     pub restart: RestartPolicy,
 }
 
-/// When an engine starts a container again that has ended by itself.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct RestartPolicy {
-    /// `always`, `unless-stopped`, `on-failure`; `no` or nothing: never.
-    pub name: String,
-    /// After so many failures it gives up; 0: never.
-    pub maximum_retry_count: u32,
-}
-
 /// Looks up a container by its name or id.
 ///
 /// # Errors
@@ -53,7 +41,7 @@ pub async fn find(socket: &Path, name: &str) -> Result<Container, String> {
 
 /// As [`find`], but a container that is not running is `None`.
 pub(crate) async fn inspect(socket: &Path, name: &str) -> Result<Option<Container>, String> {
-    inspected(socket, name).await?.into_container(name)
+    container(inspected(socket, name).await?, name)
 }
 
 /// The number of the signal that `docker stop` sends to a container.
@@ -64,25 +52,15 @@ pub(crate) async fn stop_signal(socket: &Path, name: &str) -> Result<i32, String
 }
 
 async fn inspected(socket: &Path, name: &str) -> Result<Inspected, String> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "_.-".contains(c);
-    if !name.starts_with(|c: char| c.is_ascii_alphanumeric()) || !name.chars().all(fits) {
-        return Err(format!(
-            "`{name}` is not a valid container name: expected letters, digits, `_`, `.` and `-`"
-        ));
-    }
     let engine = Engine::new(socket)?;
-    let (status, answer) = engine.get(&format!("containers/{name}/json")).await?;
-    match status {
-        StatusCode::OK => engine.read(&answer),
-        StatusCode::NOT_FOUND => {
-            Err(format!("there is no container `{name}` ({})", running(&engine).await))
-        }
-        _ => Err(engine.complaint(status, &answer)),
+    match engine.inspect(name).await? {
+        Some(inspected) => Ok(inspected),
+        None => Err(format!("there is no container `{name}` ({})", running(&engine).await)),
     }
 }
 
 /// The running containers, for an error message.
-async fn running(engine: &Engine<'_>) -> String {
+async fn running(engine: &Engine) -> String {
     let listed = match engine.list(false).await {
         Ok(listed) => listed,
         Err(why) => return format!("cannot list containers: {why}"),
@@ -95,80 +73,26 @@ async fn running(engine: &Engine<'_>) -> String {
     }
 }
 
-/// What of `GET /containers/{name}/json` is used.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Inspected {
-    state: State,
-    #[serde(default)]
-    config: Config,
-    #[serde(default)]
-    host_config: HostConfig,
-    #[serde(default)]
-    network_settings: NetworkSettings,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct State {
-    running: bool,
-    pid: u32,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-struct Config {
-    stop_signal: Option<String>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-struct HostConfig {
-    network_mode: String,
-    restart_policy: RestartPolicy,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-struct NetworkSettings {
-    networks: Option<BTreeMap<String, Attachment>>,
-    #[serde(rename = "IPAddress")]
-    ip_address: String,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Attachment {
-    #[serde(rename = "IPAddress")]
-    ip_address: String,
-}
-
-impl Inspected {
-    fn into_container(self, name: &str) -> Result<Option<Container>, String> {
-        let process = self.state.pid;
-        if !self.state.running || process == 0 {
-            return Ok(None);
-        }
-        if self.host_config.network_mode == "host" {
-            // To cut it off would be to cut this host off.
-            return Err(format!(
-                "container `{name}` uses the host's network (`--network host`). Use \
-                 `access: local` and `process: {process}`"
-            ));
-        }
-        if i32::try_from(process).is_ok_and(|id| kill(Pid::from_raw(id), None) == Err(Errno::ESRCH))
-        {
-            return Err(format!(
-                "process {process} of container `{name}` is not on this host. The engine \
-                 runs on another host or in a virtual machine. Run splitbrain there"
-            ));
-        }
-        let NetworkSettings { networks, ip_address } = self.network_settings;
-        let of_networks = networks.into_iter().flat_map(BTreeMap::into_values);
-        let mut written = of_networks.map(|network| network.ip_address).chain([ip_address]);
-        let ip = written.find_map(|ip| ip.parse().ok());
-        Ok(Some(Container { process, ip, restart: self.host_config.restart_policy }))
+fn container(inspected: Inspected, name: &str) -> Result<Option<Container>, String> {
+    let Some(process) = inspected.process() else { return Ok(None) };
+    if inspected.host_config.network_mode == "host" {
+        // To cut it off would be to cut this host off.
+        return Err(format!(
+            "container `{name}` uses the host's network (`--network host`). Use \
+             `access: local` and `process: {process}`"
+        ));
     }
+    if i32::try_from(process).is_ok_and(|id| kill(Pid::from_raw(id), None) == Err(Errno::ESRCH)) {
+        return Err(format!(
+            "process {process} of container `{name}` is not on this host. The engine \
+             runs on another host or in a virtual machine. Run splitbrain there"
+        ));
+    }
+    let ip = inspected.endpoints().into_iter().find_map(|endpoint| match endpoint.ip {
+        IpAddr::V4(ip) => Some(ip),
+        IpAddr::V6(_) => None,
+    });
+    Ok(Some(Container { process, ip, restart: inspected.host_config.restart_policy }))
 }
 
 #[cfg(test)]

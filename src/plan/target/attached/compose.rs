@@ -84,7 +84,7 @@ fn resolved(socket: Option<&Path>) -> Result<PathBuf, Rejection> {
 
 fn query<T>(
     socket: Option<&Path>,
-    request: impl AsyncFnOnce(&Engine<'_>) -> Result<T, String>,
+    request: impl AsyncFnOnce(&Engine) -> Result<T, String>,
 ) -> Result<T, Rejection> {
     let socket = resolved(socket)?;
     let failed = |why: String| Rejection::new(why, "check that `docker ps` works for this user");

@@ -1,0 +1,216 @@
+//! The response to `GET /containers/{name}/json`. Engines send `null` for what is empty, and Podman omits
+//! some fields.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Deserializer};
+
+/// One container, running or not.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct Inspected {
+    #[serde(default)]
+    pub id: String,
+    pub state: State,
+    #[serde(default, deserialize_with = "or_default")]
+    pub config: Config,
+    #[serde(default, deserialize_with = "or_default")]
+    pub host_config: HostConfig,
+    #[serde(default, deserialize_with = "or_default")]
+    pub network_settings: NetworkSettings,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct State {
+    pub running: bool,
+    pub pid: u32,
+    pub exit_code: i32,
+    pub started_at: Timestamp,
+    /// Of the previous start, while it is running.
+    pub finished_at: Timestamp,
+    pub health: Option<Health>,
+}
+
+/// An instant on this host's wall clock. The default stands for "never".
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Timestamp(pub DateTime<Utc>);
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Health {
+    /// `starting`, `healthy` or `unhealthy`.
+    pub status: String,
+    /// The last few results, oldest first.
+    #[serde(deserialize_with = "or_default")]
+    pub log: Vec<HealthResult>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct HealthResult {
+    pub start: Timestamp,
+    pub exit_code: i32,
+    pub output: String,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Config {
+    /// `NAME=VALUE`. May contain secrets.
+    #[serde(deserialize_with = "or_default")]
+    pub env: Vec<String>,
+    #[serde(deserialize_with = "or_default")]
+    pub cmd: Vec<String>,
+    #[serde(deserialize_with = "or_default")]
+    pub labels: BTreeMap<String, String>,
+    pub healthcheck: Option<Healthcheck>,
+    pub stop_signal: Option<String>,
+    /// In seconds: `stop_grace_period`.
+    pub stop_timeout: Option<i64>,
+}
+
+/// The times are in nanoseconds. Zero selects the engine's default.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Healthcheck {
+    #[serde(deserialize_with = "or_default")]
+    pub test: Vec<String>,
+    interval: u64,
+    timeout: u64,
+    start_period: u64,
+    retries: u32,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct HostConfig {
+    /// `host`, `none`, `container:ID`, or a network.
+    pub network_mode: String,
+    #[serde(deserialize_with = "or_default")]
+    pub restart_policy: RestartPolicy,
+    /// `--rm`.
+    pub auto_remove: bool,
+    /// The memory limit in bytes. Zero if it has none.
+    pub memory: i64,
+}
+
+/// When an engine restarts a container that has exited by itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct RestartPolicy {
+    /// `always`, `unless-stopped` or `on-failure`. `no` or empty: never.
+    pub name: String,
+    /// It gives up after this many failures. 0: never.
+    pub maximum_retry_count: u32,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct NetworkSettings {
+    /// By name.
+    #[serde(deserialize_with = "or_default")]
+    pub networks: BTreeMap<String, Attachment>,
+    /// The default network, where old engines report nothing else.
+    #[serde(flatten)]
+    default: Attachment,
+}
+
+/// A container's place in one network. The addresses are empty while it is stopped.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Attachment {
+    #[serde(rename = "IPAddress")]
+    ipv4: String,
+    #[serde(rename = "IPPrefixLen")]
+    ipv4_prefix: u8,
+    #[serde(rename = "GlobalIPv6Address")]
+    ipv6: String,
+    #[serde(rename = "GlobalIPv6PrefixLen")]
+    ipv6_prefix: u8,
+}
+
+/// One address of a container.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Endpoint {
+    pub network: String,
+    pub ip: IpAddr,
+    /// The length of the subnet's prefix. Zero if the engine does not report it.
+    pub prefix: u8,
+}
+
+impl Inspected {
+    /// Its first process, as the engine's PID namespace sees it. `None` unless it is running.
+    pub fn process(&self) -> Option<u32> {
+        Some(self.state.pid).filter(|pid| self.state.running && *pid > 0)
+    }
+
+    /// Its addresses, ordered by the name of the network, with IPv4 first in each.
+    pub fn endpoints(&self) -> Vec<Endpoint> {
+        let NetworkSettings { networks, default } = &self.network_settings;
+        let named: Vec<Endpoint> =
+            networks.iter().flat_map(|(network, it)| it.endpoints(network)).collect();
+        if named.is_empty() { default.endpoints("").collect() } else { named }
+    }
+
+    /// Its health check, unless it has none or that is disabled.
+    pub fn healthcheck(&self) -> Option<&Healthcheck> {
+        let check = self.config.healthcheck.as_ref()?;
+        check.test.first().is_some_and(|kind| kind != "NONE").then_some(check)
+    }
+}
+
+impl Attachment {
+    fn endpoints(&self, network: &str) -> impl Iterator<Item = Endpoint> {
+        let both = [(&self.ipv4, self.ipv4_prefix), (&self.ipv6, self.ipv6_prefix)];
+        both.into_iter().filter_map(move |(ip, prefix)| {
+            Some(Endpoint { network: network.into(), ip: ip.parse().ok()?, prefix })
+        })
+    }
+}
+
+impl Healthcheck {
+    /// How long after a start the engine may take to call the container unhealthy, if each check fails at
+    /// once, plus one timeout. The defaults are those of the Dockerfile's `HEALTHCHECK`.
+    pub fn decided_within(&self) -> Duration {
+        let or_30s = |nanos: u64| match nanos {
+            0 => Duration::from_secs(30),
+            nanos => Duration::from_nanos(nanos),
+        };
+        let retries = if self.retries == 0 { 3 } else { self.retries };
+        Duration::from_nanos(self.start_period)
+            + or_30s(self.interval).saturating_mul(retries)
+            + or_30s(self.timeout)
+    }
+}
+
+impl Timestamp {
+    pub fn now() -> Timestamp {
+        Timestamp(Utc::now())
+    }
+}
+
+/// `SECONDS.NANOSECONDS` since 1970, as the API's `since` and `until` expect it.
+impl std::fmt::Display for Timestamp {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}.{:09}", self.0.timestamp(), self.0.timestamp_subsec_nanos())
+    }
+}
+
+impl<'de> Deserialize<'de> for Timestamp {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Timestamp, D::Error> {
+        let text: String = or_default(deserializer)?;
+        let time = DateTime::parse_from_rfc3339(&text).map(|time| Timestamp(time.to_utc()));
+        // Engines write the year 1 for "never".
+        Ok(time.unwrap_or_default().max(Timestamp::default()))
+    }
+}
+
+fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
+}
