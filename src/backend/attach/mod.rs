@@ -144,7 +144,9 @@ impl AttachedCluster {
     ) -> Result<AttachedCluster, KeeperError> {
         let machines = open_machines(&plan.target).await;
         let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
-        let supervisors = supervisors(plan, &machines).await?;
+        let supervisors = supervisors(plan)
+            .await
+            .map_err(|reasons| KeeperError::Unattended(reasons.join("\n")))?;
         let owner = owner::line(&plan.workload.name);
         let claims = join_all(machines.into_iter().map(|machine| Keeper::claim(machine, &owner)));
         let (mut keepers, mut refusal) = (Vec::new(), None);
@@ -289,39 +291,33 @@ impl AttachedCluster {
     }
 }
 
-async fn supervisors(
-    plan: &RunSpec,
-    machines: &[Arc<dyn Machine>],
-) -> Result<Vec<Option<Supervisor>>, KeeperError> {
-    let found = supervisor::find_all(&plan.target, machines, |node| signals(plan, node));
-    found.await.map_err(|reasons| KeeperError::Unattended(reasons.join("\n")))
-}
-
-/// One reason for each node that the plan may signal but that would not be restarted. Empty if a machine
-/// cannot be reached. Changes nothing.
-pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
-    if plan.target.nodes.all().iter().all(|node| signals(plan, node).is_empty()) {
-        return Vec::new();
+/// The supervisor of each node that the plan may signal, or one reason for each such node that would not be
+/// restarted. Changes nothing.
+async fn supervisors(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
+    let nodes = plan.target.nodes.all();
+    let none = Ok(vec![None; nodes.len()]);
+    if nodes.iter().all(|node| signals(plan, node).is_empty()) {
+        return none;
     }
     let machines: Result<Vec<_>, _> = open_machines(&plan.target).await.into_iter().collect();
-    let Ok(machines) = machines else { return Vec::new() };
-    let found = supervisor::find_all(&plan.target, &machines, |node| signals(plan, node));
-    found.await.err().unwrap_or_default()
+    // The run reports a machine that cannot be reached.
+    let Ok(machines) = machines else { return none };
+    supervisor::find_all(&plan.target, &machines, |node| signals(plan, node)).await
 }
 
-/// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Changes
-/// nothing.
-///
-/// # Errors
-/// [`KeeperError::Unattended`] if a server would not be restarted, or why a machine cannot be reached.
-pub(crate) async fn signalled(plan: &RunSpec) -> Result<Vec<String>, KeeperError> {
-    let nodes = plan.target.nodes.all();
-    if nodes.iter().all(|node| signals(plan, node).is_empty()) {
-        return Ok(Vec::new());
-    }
-    let machines = open_machines(&plan.target).await.into_iter().collect::<Result<Vec<_>, _>>()?;
-    let found = supervisors(plan, &machines).await?.into_iter().zip(nodes);
-    Ok(found.filter_map(|(found, node)| Some(format!("{} ({})", found?, node.name))).collect())
+/// One reason for each node that the plan may signal but that would not be restarted.
+pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
+    supervisors(plan).await.err().unwrap_or_default()
+}
+
+/// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Empty if the run
+/// will be rejected.
+pub(crate) async fn signalled(plan: &RunSpec) -> Vec<String> {
+    let found = supervisors(plan).await.unwrap_or_default().into_iter();
+    let name = |(found, node): (Option<Supervisor>, &NodeSpec)| {
+        Some(format!("{} ({})", found?, node.name))
+    };
+    found.zip(plan.target.nodes.all()).filter_map(name).collect()
 }
 
 /// The program of each node that is not a container, as `etcd, process 4711`, where it can be determined.

@@ -35,8 +35,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     drivers::check(&plan.target).map_err(refuse)?;
     let runtime = runtime()?;
     let programs = runtime.block_on(attach::programs(plan));
-    // On an error, the run is rejected before its first fault.
-    let signalled = runtime.block_on(attach::signalled(plan)).unwrap_or_default();
+    let signalled = runtime.block_on(attach::signalled(plan));
     say(announcement(plan, faults, &programs, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();
