@@ -13,8 +13,8 @@
 //! 5. `analysis` applies the pure checkers of [`splitbrain_checkers`] to the recording.
 //! 6. [`report`] renders the result for the terminal and as HTML, JSON and JUnit XML.
 //!
-//! `campaign` has the commands that make many runs. [`install`] installs databases, and [`support`] has
-//! the utilities that all modules share. Database drivers and cluster recipes are in
+//! `campaign` has the commands that make many runs. [`install`] installs databases, `image` unpacks
+//! container images, and [`support`] has the utilities that all modules share. Drivers and recipes are in
 //! [`splitbrain_targets`], and the low-level fault injectors in [`splitbrain_injectors`].
 
 // First, because its macros must be defined before their use.
@@ -29,6 +29,7 @@ mod compat;
 mod document;
 mod drivers;
 pub mod faults;
+mod image;
 pub mod install;
 pub mod plan;
 pub mod report;

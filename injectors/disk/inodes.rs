@@ -9,11 +9,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use fuser::{Errno, FileAttr, INodeNo, Owner};
+use fuser::{Errno, FileAttr, FileType, INodeNo, Owner};
 use nix::fcntl::AtFlags;
 use nix::libc;
 use nix::unistd::{Gid, Uid, fchownat};
 
+use super::base::{Base, Lower};
 use super::entry::{Entry, hold, path_of};
 use super::gate::Gate;
 use super::store::{Store, SyncCall};
@@ -31,6 +32,7 @@ pub struct Shared {
     pub is_off: AtomicBool,
     /// See [`Damage::was_written`](super::Damage::was_written).
     pub was_written: AtomicBool,
+    lower: Option<Lower>,
     on_failure: OnFailure,
     /// The backing directory of the mount point.
     root_path: PathBuf,
@@ -48,13 +50,28 @@ struct Inode {
 }
 
 impl Shared {
-    pub fn new(store: Store, on_failure: OnFailure) -> io::Result<Shared> {
+    pub fn new(
+        store: Store,
+        base: Option<Box<dyn Base>>,
+        on_failure: OnFailure,
+    ) -> io::Result<Shared> {
+        let lower = base.map(|base| Lower::new(base, &store.root)).transpose()?;
         let root = Inode { held: Arc::clone(&store.root), is_open: false, lookups: 1 };
         let inodes = Mutex::new(HashMap::from([(INodeNo::ROOT.0, root)]));
         let (is_off, was_written) = (AtomicBool::new(false), AtomicBool::new(false));
         let root_path = fs::read_link(path_of(&store.root))?;
         let (troubles, gate) = Default::default();
-        Ok(Shared { store, troubles, gate, is_off, was_written, on_failure, root_path, inodes })
+        Ok(Shared {
+            store,
+            troubles,
+            gate,
+            is_off,
+            was_written,
+            lower,
+            on_failure,
+            root_path,
+            inodes,
+        })
     }
 
     /// Every inode that the kernel may remember something of.
@@ -91,7 +108,27 @@ impl Shared {
         Ok(Arc::clone(&inode.held))
     }
 
+    /// Where the contents of a file of the base are, until it is changed.
+    pub fn source(&self, inode: INodeNo) -> Option<PathBuf> {
+        self.lower.as_ref()?.source(inode.0)
+    }
+
+    /// A file, for reading only.
+    pub fn readable(&self, inode: INodeNo) -> io::Result<Arc<File>> {
+        match self.source(inode) {
+            Some(source) => File::open(source).map(Arc::new),
+            None => self.open(inode),
+        }
+    }
+
+    /// A file that is about to be changed.
     pub fn contents(&self, inode: INodeNo) -> io::Result<Arc<File>> {
+        let file = self.open(inode)?;
+        self.lower.iter().try_for_each(|lower| lower.copy_up(inode.0, &file))?;
+        Ok(file)
+    }
+
+    fn open(&self, inode: INodeNo) -> io::Result<Arc<File>> {
         let mut inodes = self.inodes();
         let inode = inodes.get_mut(&inode.0).ok_or(nix::errno::Errno::ESTALE)?;
         if !inode.is_open {
@@ -117,15 +154,27 @@ impl Shared {
     /// Tells the kernel of what has that name.
     pub fn look(&self, entry: &Entry) -> io::Result<FileAttr> {
         let held = hold(&entry.path())?;
-        let attributes = FileAttr::try_from(&held.metadata()?)?;
+        let attributes = self.attributes_of(&held)?;
+        if let Some(lower) = self.lower.as_ref().filter(|_| attributes.kind == FileType::Directory)
+        {
+            lower.populate(&held)?;
+        }
         let inode = || Inode { held: Arc::new(held), is_open: false, lookups: 0 };
         self.inodes().entry(attributes.ino.0).or_insert_with(inode).lookups += 1;
         Ok(attributes)
     }
 
     pub fn attributes(&self, inode: INodeNo) -> io::Result<FileAttr> {
-        let attributes = FileAttr::try_from(&self.held(inode)?.metadata()?)?;
-        Ok(FileAttr { ino: inode, ..attributes })
+        Ok(FileAttr { ino: inode, ..self.attributes_of(&*self.held(inode)?)? })
+    }
+
+    fn attributes_of(&self, held: &File) -> io::Result<FileAttr> {
+        let mut attributes = FileAttr::try_from(&held.metadata()?)?;
+        // Programs that copy sparse files would skip a placeholder's contents.
+        if self.source(attributes.ino).is_some() {
+            attributes.blocks = attributes.size.div_ceil(512);
+        }
+        Ok(attributes)
     }
 
     /// Something new, which belongs to whoever asked for it.

@@ -39,6 +39,7 @@
 //! - Permissions, owners and timestamps are not rolled back by a power cut.
 //! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
 
+mod base;
 mod breakpoint;
 mod changed;
 mod entry;
@@ -67,6 +68,7 @@ use memory::Memory;
 use mounted::Mounted;
 use store::Store;
 
+pub use base::{Base, BaseFile};
 pub use breakpoint::{ArmedBreakpoint, At, Breakpoint, FileCall};
 pub use flip::Flip;
 pub use gate::CallCounts;
@@ -111,9 +113,24 @@ impl Disk {
         behind: &Path,
         on_failure: impl Fn(&io::Error) + Send + Sync + 'static,
     ) -> io::Result<Disk> {
+        Disk::mount_over(None, folder, behind, on_failure)
+    }
+
+    /// Like [`Disk::mount_monitored`], but the disk starts with the files of `base`, if there is one. It
+    /// copies a file only when that is changed. Until then, no fault delays, fails or corrupts its reads.
+    ///
+    /// # Errors
+    /// As for [`Disk::mount`], or if the root of the base cannot be read.
+    pub fn mount_over(
+        base: Option<Box<dyn Base>>,
+        folder: &Path,
+        behind: &Path,
+        on_failure: impl Fn(&io::Error) + Send + Sync + 'static,
+    ) -> io::Result<Disk> {
         is_allowed()?;
+        let set_id = if base.is_some() { MountOption::Suid } else { MountOption::NoSuid };
         let memory = Memory::mount(behind)?;
-        let shared = Arc::new(Shared::new(Store::new(behind)?, Box::new(on_failure))?);
+        let shared = Arc::new(Shared::new(Store::new(behind)?, base, Box::new(on_failure))?);
         let mut config = Config::default();
         config.acl = SessionACL::All;
         config.n_threads = Some(THREADS);
@@ -122,6 +139,7 @@ impl Disk {
             MountOption::FSName("splitbrain".into()),
             MountOption::DefaultPermissions,
             MountOption::NoAtime,
+            set_id,
         ];
         let session = fuser::spawn_mount(Mounted::new(&shared), folder, &config)?;
         Ok(Disk { session, shared, memory })
@@ -131,6 +149,11 @@ impl Disk {
     pub fn sync(&self) {
         self.shared.store.sync_all();
         self.shared.was_written.store(false, Ordering::Relaxed);
+    }
+
+    /// See [`Damage::was_written`].
+    pub fn was_written(&self) -> bool {
+        self.shared.was_written.load(Ordering::Relaxed)
     }
 
     /// Ignores all further writes and fails all syncs, including those in progress. A real power cut
@@ -167,7 +190,7 @@ impl Disk {
             let _ = notifier.inval_entry(self.shared.number(&entry.folder)?, &entry.name);
         }
         self.apply_room()?;
-        Ok(Damage { lost, files, was_written: self.shared.was_written.load(Ordering::Relaxed) })
+        Ok(Damage { lost, files, was_written: self.was_written() })
     }
 
     /// Starts a fault that lasts until [`Disk::end`].

@@ -271,7 +271,7 @@ impl Filesystem for Mounted {
     }
 
     fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
-        let opened = self.shared.contents(inode);
+        let opened = self.shared.readable(inode);
         let keep = FopenFlags::FOPEN_KEEP_CACHE;
         answer!(self.shared, reply, opened, _ => reply.opened(FileHandle(0), keep));
     }
@@ -311,15 +311,19 @@ impl Filesystem for Mounted {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
+        let read = move |shared: &Shared| {
+            let mut bytes = vec![0; length as usize];
+            let count = shared.readable(inode)?.read_at(&mut bytes, from)?;
+            bytes.truncate(count);
+            io::Result::Ok(bytes)
+        };
+        // A failed read of a program's own code would crash it.
+        if self.shared.source(inode).is_some() {
+            return answer!(self.shared, reply, read(&self.shared), bytes => reply.data(&bytes));
+        }
         self.wait_for_disk(move |shared| {
-            let read = || {
-                shared.troubles.check(Call::Read)?;
-                let mut bytes = vec![0; length as usize];
-                let count = shared.contents(inode)?.read_at(&mut bytes, from)?;
-                bytes.truncate(count);
-                Ok(bytes)
-            };
-            answer!(shared, reply, read(), bytes => reply.data(&bytes));
+            let bytes = shared.troubles.check(Call::Read).and_then(|()| read(shared));
+            answer!(shared, reply, bytes, bytes => reply.data(&bytes));
         });
     }
 
@@ -414,7 +418,7 @@ impl Filesystem for Mounted {
         let whence = if whence == libc::SEEK_DATA { Whence::SeekData } else { Whence::SeekHole };
         let found = self
             .shared
-            .contents(inode)
+            .readable(inode)
             .and_then(|file| lseek(file, from, whence).map_err(io::Error::from));
         answer!(self.shared, reply, found, found => reply.offset(found));
     }

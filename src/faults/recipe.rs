@@ -9,6 +9,7 @@ use splitbrain_checkers::history::Name;
 use super::Membership;
 use super::restart::Settings;
 use super::run::Commands;
+use crate::image::spec::ContainerSpec;
 use crate::support::duration;
 
 /// What the planner rendered from the recipe for one fault.
@@ -33,8 +34,10 @@ pub(crate) struct Configuration {
 /// node's data directory), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ServerSpec {
-    /// Shell command that runs it in the foreground.
+    /// Shell command that runs it in the foreground. Empty for the entry point of its image.
     pub start: String,
+    /// The image in which all its commands run. `None`: they run on the host's files.
+    pub container: Option<ContainerSpec>,
     /// A shell command that runs on the first node before any node restarts, if all were down.
     pub recover: Option<String>,
     /// Other processes of the node. They start before the server, in this order.

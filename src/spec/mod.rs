@@ -26,6 +26,7 @@ pub use crate::faults::partition::shape::Partition;
 pub(crate) use crate::faults::recipe::{Configuration, ServerSpec};
 pub use crate::faults::recipe::{Process, Ready, ReadyProbe};
 pub(crate) use crate::faults::{NodeRole, Service, Topology, node_names};
+pub(crate) use crate::image::spec::{ContainerSpec, ImageRef, ImageSource, Mount, MountSource};
 pub use behaviour::{Behaviour, word};
 pub use check::{CHECKS, Check};
 pub(crate) use native_types::{NativeType, NativeTypes};

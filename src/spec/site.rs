@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::ServerSpec;
+use super::{ContainerSpec, ServerSpec};
 
 /// Where a node's server is.
 #[derive(Debug, Clone, PartialEq)]
+#[allow(clippy::large_enum_variant, reason = "a run has few nodes")]
 pub(crate) enum Site {
     /// The run starts it, in a network namespace of its own.
     Sandbox(ServerSpec),
@@ -33,6 +34,14 @@ impl Site {
     /// Whether it belongs to an existing cluster, or has a readiness probe.
     pub fn tells_when_ready(&self) -> bool {
         !matches!(self, Site::Sandbox(ServerSpec { ready: None, .. }))
+    }
+
+    /// Its container, if it runs an image in the sandbox.
+    pub fn container(&self) -> Option<&ContainerSpec> {
+        match self {
+            Site::Sandbox(server) => server.container.as_ref(),
+            _ => None,
+        }
     }
 
     /// Whether the node is reached by ssh.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
-use super::{Clients, NativeTypes, Need, Nodes, Site, admin};
+use super::{Clients, ContainerSpec, NativeTypes, Need, Nodes, Site, admin};
 
 /// Stands for a missing driver in `plan.yaml` and in output.
 pub(crate) const NO_DRIVER: &str = "none";
@@ -79,6 +79,14 @@ impl TargetSpec {
                 server.members = None;
             }
         }
+    }
+
+    /// The containers of the nodes that run an image.
+    pub fn containers_mut(&mut self) -> impl Iterator<Item = &mut ContainerSpec> {
+        self.nodes.all_mut().iter_mut().filter_map(|node| match &mut node.site {
+            Site::Sandbox(server) => server.container.as_mut(),
+            _ => None,
+        })
     }
 
     /// Whether it is an existing cluster, which the run neither starts nor stops.

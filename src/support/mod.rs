@@ -2,6 +2,7 @@
 
 pub(crate) mod bytes;
 pub mod clock;
+pub(crate) mod compression;
 pub mod duration;
 pub(crate) mod engine;
 pub mod error;

@@ -116,6 +116,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         port: None,
         site: Site::Sandbox(ServerSpec {
             start: "etcd".to_string(),
+            container: None,
             beside: Vec::new(),
             restart: false,
             errors: Vec::new(),

@@ -139,6 +139,7 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
         for node in target.nodes.all_mut() {
             if let Site::Sandbox(server) = &mut node.site {
                 server.errors.clear();
+                server.container.iter_mut().for_each(|it| it.image.digest = None);
                 server.files.retain(|path, _| !path.starts_with("admin/"));
                 server.files.values_mut().for_each(|text| *text = without_comments(text));
             }

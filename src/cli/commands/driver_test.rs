@@ -26,11 +26,13 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
         Ok(mut names) => names.pop().unwrap_or_default(),
         Err(error) => return refuse(error),
     };
-    let target = match target(&name, &arguments.target.set) {
+    let mut target = match target(&name, &arguments.target.set) {
         Ok(target) => target,
         Err(exit) => return exit,
     };
-    if let Err(exit) = programs_present(&target, &name) {
+    if let Err(exit) =
+        super::images::prepare(&mut target).and_then(|()| programs_present(&target, &name))
+    {
         return exit;
     }
     if target.is_attached() {

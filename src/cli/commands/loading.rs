@@ -10,7 +10,7 @@ use splitbrain_injectors::{clock, disk};
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
-use super::{again, command, refuse};
+use super::{again, command, images, refuse};
 use crate::backend::access::docker;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::compat::plan::encode_types;
@@ -170,12 +170,12 @@ fn native_types(driver: &dyn Driver) -> NativeTypes {
     NativeTypes(driver.types().into_iter().map(native).collect())
 }
 
-/// Refuses a target whose programs are not installed, and says how they are. `written` is how the
+/// Refuses a target whose programs or images are missing, and says how to get them. `written` is how the
 /// user names it.
 pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), Exit> {
     let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
     if missing.is_empty() {
-        return Ok(());
+        return images::require(target);
     }
     let mut text = format!("cannot start {} on this host:", target.name);
     for Need { program, from, .. } in &missing {

@@ -15,6 +15,7 @@ pub mod doctor;
 pub mod driver_test;
 pub mod heal;
 pub mod hunt;
+mod images;
 pub(super) mod link_agent;
 pub mod list;
 pub(crate) mod loading;

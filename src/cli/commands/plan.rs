@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::loading::{Planned, planned_with, request};
-use super::outlook;
+use super::{images, outlook};
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, TargetArgs};
 pub use crate::compat::cli::commands::{plan, plan_with};
@@ -23,8 +23,8 @@ pub(crate) fn execute(
 ) -> Exit {
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_fail_fast(options)) {
-        Ok(Planned { plan, .. }) => {
-            for told in outlook::outlook(&plan) {
+        Ok(Planned { mut plan, .. }) => {
+            for told in images::pin(&mut plan.target).into_iter().chain(outlook::outlook(&plan)) {
                 say(format!("splitbrain: {told}"));
             }
             let columns = Screen::stdout().columns;

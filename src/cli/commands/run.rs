@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::outlook;
-use super::{again, command, consent, fault, refuse};
+use super::{again, command, consent, fault, images, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
@@ -79,11 +79,12 @@ pub(crate) fn test(
 
 /// Records and judges a planned run. A `console` takes the place of its timeline.
 pub(super) fn play(
-    Planned { plan, cut_before }: Planned,
+    Planned { mut plan, cut_before }: Planned,
     settings: &RunSettings,
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
+    images::prepare(&mut plan.target)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
     for told in outlook(&plan).into_iter().filter(|_| console.is_none()) {

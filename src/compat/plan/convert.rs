@@ -7,7 +7,7 @@ use super::extras::{Extras, NodeExtras, driver_section};
 use super::native_types::{decode_types, encode_types};
 use super::phase::{to_phases, to_specs};
 use super::{NodePlan, Plan, Target, Workload};
-use crate::spec::{NO_DRIVER, NodeRole, NodeSpec, RunSpec, TargetSpec, WorkloadSpec};
+use crate::spec::{NO_DRIVER, NodeRole, NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 
 /// Malformed extras count as absent. Reading `plan.yaml` rejects them before.
 impl From<&Plan> for RunSpec {
@@ -21,6 +21,7 @@ impl From<&Plan> for RunSpec {
             admin: _,
             no_primary: _,
             services: _,
+            containers: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
             request: request.into(),
@@ -133,10 +134,17 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
 
 impl From<&Target> for TargetSpec {
     fn from(target: &Target) -> TargetSpec {
-        let Extras { admin, no_primary, services, .. } = Extras::of(target).unwrap_or_default();
-        let node = |node: &NodePlan| match services.get(&node.name).cloned() {
-            Some(NodeExtras { role, service }) => NodeSpec { role, service, ..node.into() },
-            None => node.into(),
+        let Extras { admin, no_primary, services, containers, .. } =
+            Extras::of(target).unwrap_or_default();
+        let node = |stored: &NodePlan| {
+            let mut node = match services.get(&stored.name).cloned() {
+                Some(NodeExtras { role, service }) => NodeSpec { role, service, ..stored.into() },
+                None => stored.into(),
+            };
+            if let Site::Sandbox(server) = &mut node.site {
+                server.container = containers.get(&node.name).cloned();
+            }
+            node
         };
         let Target {
             name,
@@ -213,6 +221,8 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         no_primary,
     } = spec.clone();
     let services = nodes.all().iter().filter_map(node_extras).collect();
+    let container = |node: &NodeSpec| Some((node.name.clone(), node.site.container()?.clone()));
+    let containers = nodes.all().iter().filter_map(container).collect();
     Target {
         name,
         folder,
@@ -228,7 +238,8 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         failover_allowance,
         warm_up,
         sysctl,
-        driver_config: Extras { admin, no_primary, services, ..extras }.stored_with(driver_config),
+        driver_config: Extras { admin, no_primary, services, containers, ..extras }
+            .stored_with(driver_config),
         nodes: nodes.all().iter().map(Into::into).collect(),
         types: encode_types(&types),
         needs: needs.iter().map(Into::into).collect(),

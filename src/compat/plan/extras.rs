@@ -12,7 +12,7 @@ use super::model::is_default;
 use crate::spec::admin::Commands;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
-use crate::spec::{NodeRole, Service};
+use crate::spec::{ContainerSpec, NodeRole, Service};
 use crate::workload::sql::Script;
 
 const KEY: &str = "$splitbrain";
@@ -38,6 +38,9 @@ pub(super) struct Extras {
     /// By node name. A node without an entry is a database node without a service.
     #[serde(skip_serializing_if = "is_default")]
     pub services: BTreeMap<Name, NodeExtras>,
+    /// By node name.
+    #[serde(skip_serializing_if = "is_default")]
+    pub containers: BTreeMap<Name, ContainerSpec>,
 }
 
 /// The role and service of a node.

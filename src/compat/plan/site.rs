@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Name;
 use super::model::is_default;
 use crate::faults::Membership;
 use crate::faults::restart::Settings;
-use crate::spec::{self, Process, Ready, ServerSpec, SshHost};
+use crate::spec::{self, ContainerSpec, Process, Ready, ServerSpec, SshHost};
 
 /// Where a node's server is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -86,6 +86,8 @@ pub struct Configuration {
     pub node: Name,
     pub settings: Settings,
     pub server: Server,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    container: Option<ContainerSpec>,
 }
 
 impl From<&Site> for spec::Site {
@@ -120,10 +122,22 @@ impl From<&Server> for ServerSpec {
     fn from(server: &Server) -> ServerSpec {
         let Server { start, recover, beside, restart, errors, environment, files, ready, members } =
             server.clone();
-        ServerSpec { start, recover, beside, restart, errors, environment, files, ready, members }
+        ServerSpec {
+            start,
+            recover,
+            beside,
+            restart,
+            errors,
+            environment,
+            files,
+            ready,
+            members,
+            container: None,
+        }
     }
 }
 
+/// Without its container, which the caller stores.
 impl From<&ServerSpec> for Server {
     fn from(server: &ServerSpec) -> Server {
         let ServerSpec {
@@ -136,6 +150,7 @@ impl From<&ServerSpec> for Server {
             files,
             ready,
             members,
+            container: _,
         } = server.clone();
         Server { start, recover, beside, restart, errors, environment, files, ready, members }
     }
@@ -143,19 +158,19 @@ impl From<&ServerSpec> for Server {
 
 impl From<&Configuration> for spec::Configuration {
     fn from(configuration: &Configuration) -> spec::Configuration {
-        let Configuration { node, settings, server } = configuration.clone();
-        spec::Configuration { node, settings, server: (&server).into() }
+        let Configuration { node, settings, server, container } = configuration.clone();
+        spec::Configuration { node, settings, server: ServerSpec { container, ..(&server).into() } }
     }
 }
 
 impl From<&spec::Configuration> for Configuration {
     fn from(configuration: &spec::Configuration) -> Configuration {
         let spec::Configuration { node, settings, server } = configuration.clone();
-        Configuration { node, settings, server: (&server).into() }
+        Configuration { node, settings, server: (&server).into(), container: server.container }
     }
 }
 
-/// In its stored form.
+/// In its stored form, without its container.
 impl Serialize for ServerSpec {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Server::from(self).serialize(serializer)

@@ -7,8 +7,8 @@ use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
 use crate::spec::{
-    Clients, NodeSpec, PhaseSpec, ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec,
-    WorkloadSpec,
+    Clients, ContainerSpec, Mount, MountSource, NodeSpec, PhaseSpec, ReadyProbe, RunSpec,
+    ServerSpec, Site, SshHost, TargetSpec, WorkloadSpec, quoted,
 };
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
@@ -255,7 +255,10 @@ fn server_lines(page: &mut Page, server: &ServerSpec) {
     for process in &server.beside {
         line(page, "  beside", &format!("{}: {}", process.name, process.start));
     }
-    line(page, "  start", &server.start);
+    server.container.iter().for_each(|container| container_lines(page, container));
+    if !server.start.is_empty() {
+        line(page, "  start", &server.start);
+    }
     if server.restart {
         line(page, "  restart", "processes that exit are restarted");
     }
@@ -280,6 +283,28 @@ fn server_lines(page: &mut Page, server: &ServerSpec) {
         false => format!(", response contains `{}`", ready.contains),
     };
     line(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
+}
+
+fn container_lines(page: &mut Page, container: &ContainerSpec) {
+    let ContainerSpec { image, entrypoint, command, user, mounts, .. } = container;
+    line(page, "  image", &image.source.to_string());
+    image.digest.iter().for_each(|digest| line(page, "  digest", digest));
+    for (label, words) in [("  entrypoint", entrypoint), ("  command", command)] {
+        let words = words.as_ref().map(|words| Vec::from_iter(words.iter().map(|it| quoted(it))));
+        words.iter().for_each(|words| line(page, label, &words.join(" ")));
+    }
+    user.iter().for_each(|user| line(page, "  user", user));
+    for Mount { source, target, read_only } in mounts {
+        let source = match source {
+            MountSource::Volume(name) => format!("volume {name}"),
+            MountSource::Anonymous => "volume".into(),
+            MountSource::Bind(path) if path.exists() => format!("copy of {}", path.display()),
+            MountSource::Bind(path) => format!("empty, because {} is missing", path.display()),
+            MountSource::Tmpfs => "tmpfs".into(),
+        };
+        let mode = if *read_only { ", read-only" } else { "" };
+        line(page, "  mount", &format!("{target}: {source}{mode}"));
+    }
 }
 
 fn pairs(page: &mut Page, label: &str, pairs: &BTreeMap<String, String>) {

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Function;
 
-use super::admin;
 use super::recipe::texts;
 use super::template::{Scope, Template};
+use super::{admin, container};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
@@ -24,7 +24,7 @@ const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
 pub const MAX_VALUE_SIZE: Field = ("max-value-size", "512KiB", Shape::Text);
 
 /// Fields that a setting may change, with an example of each.
-pub const LAYER: [Field; 22] = [
+pub const LAYER: [Field; 31] = [
     ("nodes", "3", Shape::Count),
     ("operations", "[read, write, cas]", Shape::List(&Shape::Word(|| FUNCTIONS.to_vec()))),
     ("failover-allowance", "3s", Shape::Text),
@@ -51,6 +51,15 @@ pub const LAYER: [Field; 22] = [
     ("ready", "{ http: \"http://{ip}:2379/health\", within: 30s }", Shape::Fields(&READY)),
     ("members", "{ remove: command, add: command, start: command }", Shape::Fields(&MEMBERS)),
     admin::FIELD,
+    container::IMAGE,
+    container::ENTRYPOINT,
+    container::COMMAND,
+    container::RUN_AS,
+    container::WORKING_DIR,
+    container::STOP_SIGNAL,
+    container::INIT,
+    container::VOLUMES,
+    container::TMPFS,
 ];
 
 /// In the command of a new member the recipe's own `start`.
@@ -113,6 +122,7 @@ pub struct Layer {
     pub ready: Option<Probe>,
     pub members: Option<Members>,
     pub admin: Option<BTreeMap<String, admin::Operation>>,
+    pub container: container::Settings,
 }
 
 /// How a node leaves the cluster and joins it again.
@@ -141,6 +151,7 @@ impl Layer {
         let beside = self.beside.iter().flatten().map(|(_, start)| start);
         let alone = self.start.iter().chain(&self.prepare).chain(beside);
         of_maps.chain(probe).chain(alone).any(|template| template.uses(name))
+            || self.container.uses(name)
     }
 
     /// This layer where it says something, else the one below.
@@ -168,6 +179,7 @@ impl Layer {
             ready: self.ready.or(below.ready),
             members: self.members.or(below.members),
             admin: self.admin.or(below.admin),
+            container: self.container.over(below.container),
         }
     }
 }
@@ -223,6 +235,7 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
         ready: fields.get("ready").and_then(|entry| ready(reader, entry, names)),
         members: fields.get("members").and_then(|entry| members(reader, entry, names)),
         admin: fields.get("admin").and_then(|entry| admin::read(reader, entry, names)),
+        container: container::Settings::read(reader, fields, names),
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub mod admin;
 pub mod attached;
+pub mod container;
 pub mod fault_options;
 pub mod layer;
 pub mod login;

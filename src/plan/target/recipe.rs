@@ -15,7 +15,7 @@ use super::attached::Attached;
 use super::layer::{LAYER, Layer};
 use super::matrix::{Claim, Labels, Row};
 use super::template::{Scope, Template};
-use super::{attached, layer, login, matrix, needs};
+use super::{attached, container, layer, login, matrix, needs};
 use crate::document;
 use crate::document::source::Source;
 use crate::document::{Entry, Kind, Node};
@@ -154,9 +154,12 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let Some(fields) = reader.fields(root, &head, &schema) else {
         return recipe;
     };
-    for required in ["nodes", "start"] {
-        fields.require(required);
+    fields.require("nodes");
+    let has_image = fields.get(container::IMAGE.0).is_some();
+    if !has_image {
+        fields.require("start");
     }
+    container::reject_unused(reader, &fields, has_image);
     if let Some(entry) = fields.get("about") {
         reader.text(&entry.value, "about", "one-line description of the target");
     }
@@ -174,7 +177,7 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         reader.refuse(&entry.key_bytes, "`in-turn` requires `ready`", accepted);
     }
     if let Some(entry) = fields.get("when") {
-        recipe.when = when(reader, entry, &recipe.settings, &names);
+        recipe.when = when(reader, entry, &recipe.settings, &names, has_image);
     }
     if let Some(entry) = fields.get("needs") {
         recipe.needs = needs::read(reader, entry);
@@ -242,6 +245,7 @@ fn when(
     entry: &Entry,
     settings: &BTreeMap<String, Vec<String>>,
     names: &Names,
+    has_image: bool,
 ) -> Vec<When> {
     let known: Vec<Field> = CONDITIONS.into_iter().chain(LAYER).collect();
     let schema = Schema { what: "an entry of `when`", fields: &known };
@@ -258,6 +262,7 @@ fn when(
             reader.refuse(&item.bytes, "this entry of `when` changes nothing", accepted);
         }
         let layer = layer::read(reader, &fields, &names.all);
+        container::reject_unused(reader, &fields, has_image || layer.container.has_image());
         let requires = requires.unwrap_or_default();
         let needs = fields.get("needs").map(|entry| needs::read(reader, entry)).unwrap_or_default();
         entries.extend(setting.map(|settings| When { settings, requires, needs, layer }));

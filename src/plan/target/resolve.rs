@@ -238,7 +238,8 @@ impl Recipe {
     ) -> Option<TargetSpec> {
         let count = layer.nodes?;
         let cluster_values = self.cluster_values(&settings, count);
-        let start = layer.start.as_ref()?;
+        let entry_point = layer.container.has_image().then(Template::default);
+        let start = layer.start.as_ref().or(entry_point.as_ref())?;
         let second_ip = layer.start_needs(SECOND_IP)
             || self.lists.values().any(|list| list.each.uses(SECOND_IP));
         let nodes = (1..=count)
@@ -250,6 +251,7 @@ impl Recipe {
                         .as_ref()
                         .map(|members| membership(members, start, &values)),
                     start: start.fill(&values),
+                    container: layer.container.resolve(self.folder.as_deref(), &values),
                     recover: layer.recover.as_ref().map(|recover| recover.fill(&values)),
                     beside: beside(layer, &values),
                     restart: layer.restart == Some(true),

@@ -103,6 +103,11 @@ impl Template {
         complete.then_some(Template(pieces))
     }
 
+    /// A part of a text that [`read`](Self::read) has accepted.
+    pub fn parse(text: &str) -> Option<Template> {
+        split(text).ok().map(Template)
+    }
+
     /// Whether it has that placeholder.
     pub fn uses(&self, name: &str) -> bool {
         self.0.iter().any(|piece| matches!(piece, Piece::Placeholder(used) if used == name))

@@ -128,6 +128,22 @@ pub const RECIPE: Descriptions = &[
         "Shell command that runs a node's server in the foreground. Placeholders include {ip}, \
          {node}, {data} (its data directory) and {target-dir} (the directory of this file).",
     ),
+    (
+        "image",
+        "The image that each node runs: a name in the local Docker or Podman engine, or the path of a \
+         `docker save` archive or an OCI layout.",
+    ),
+    (
+        "entrypoint",
+        "Replaces the image's ENTRYPOINT and discards its CMD. A list, or a string to split.",
+    ),
+    ("command", "Replaces the image's CMD. A list, or a string to split."),
+    ("run-as", "The user in the image, as USER[:GROUP]. Default: the image's USER."),
+    ("working-dir", "The working directory in the image. Default: the image's WORKDIR."),
+    ("stop-signal", "The signal of a `stop` fault. Default: the image's STOPSIGNAL, or SIGTERM."),
+    ("init", "Whether PID 1 of the container forwards signals and reaps orphans. Default: false."),
+    ("volumes", "Volumes and bind mounts, as [SOURCE:]TARGET[:ro]. Host files are never written."),
+    ("tmpfs", "Directories of the container that are empty at every start."),
     ("recover", "Shell command run on the first node before a restart after all nodes stopped."),
     ("beside", "Further processes on each node, started in this order before the server."),
     ("restart", "Whether processes that exit by themselves are restarted. Default: false."),

@@ -206,6 +206,7 @@ impl Inputs {
         // `addresses` has the rest.
         for NodeSpec { site, name, role, service, ip: _, port: _ } in nodes.all() {
             services.extend(service.as_ref().map(|service| (name, &service.name, role)));
+            let container = portable(target, site.container());
             let site = match site {
                 Site::Sandbox(server) => portable(target, server),
                 // Process IDs change with every restart.
@@ -214,7 +215,9 @@ impl Inputs {
                 Site::Namespace { .. } => json!({ "access": "namespace" }),
                 Site::Ssh(host) => json!({ "access": host }),
             };
-            for (name, value) in site.as_object().into_iter().flatten() {
+            for (name, value) in
+                [&site, &container].into_iter().filter_map(Value::as_object).flatten()
+            {
                 let values = fields.entry(name.clone()).or_default();
                 values.extend((!values.contains(value)).then(|| value.clone()));
             }

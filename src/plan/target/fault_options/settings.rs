@@ -9,7 +9,7 @@ use crate::faults::recipe::Rendered;
 use crate::faults::restart::{self, RESTART, SET, Settings};
 use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
 use crate::plan::target::recipe::Recipe;
-use crate::spec::{Configuration, ServerSpec, Site, TargetSpec};
+use crate::spec::{Configuration, ContainerSpec, ServerSpec, Site, TargetSpec};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
 
@@ -156,12 +156,17 @@ fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
     let (one, other) = (server(old)?, server(new)?);
     let [names, other_names] =
         [&one, &other].map(|server| server.beside.iter().map(|it| &it.name).collect::<Vec<_>>());
+    let [image, other_image] = [&one, &other].map(|server| {
+        let container = server.container.clone()?;
+        Some(ContainerSpec { entrypoint: None, command: None, ..container })
+    });
     let parts = [
         (old.nodes.all().len() != new.nodes.all().len(), "the number of nodes"),
         (old.operations != new.operations, "the supported operations"),
         (old.sysctl != new.sysctl, "`sysctl`"),
         (old.second_ip != new.second_ip, "the addresses of the nodes"),
         (names != other_names, "which processes run `beside` the server"),
+        (image != other_image, "the image, its user or its mounts"),
         (one.restart != other.restart, "`restart`"),
         (one.errors != other.errors, "`errors`"),
     ];

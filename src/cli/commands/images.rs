@@ -1,0 +1,108 @@
+//! Finds the images of a target and unpacks them, before the sandbox is entered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::refuse;
+use crate::image::{self, ImageError, Tree, User, signal_number};
+use crate::spec::{ContainerSpec, ImageRef, ServerSpec, Site, TargetSpec};
+use crate::support::exit::Exit;
+use crate::support::screen::say;
+
+/// Records the digest of each image that is found, and returns a message for each of the others. A
+/// replay keeps its recorded digests.
+pub(super) fn pin(target: &mut TargetSpec) -> Vec<String> {
+    let mut digests = BTreeMap::new();
+    for ContainerSpec { image, .. } in target.containers_mut() {
+        let key = (image.source.clone(), image.digest.clone());
+        if let Ok(digest) = digests.entry(key).or_insert_with(|| digest(image)) {
+            image.digest = Some(digest.clone());
+        }
+    }
+    digests.into_values().filter_map(Result::err).collect()
+}
+
+fn digest(image: &ImageRef) -> Result<String, String> {
+    let source = &image.source;
+    let current = image::identify(image).map_err(|error| describe(image, &error));
+    let Some(recorded) = &image.digest else { return current };
+    match (current, image::is_cached(recorded)) {
+        (Ok(current), true) if current != *recorded => say(format!(
+            "splitbrain: note: the image {source} has changed since the recorded run. This run uses \
+             the recorded image from the cache. Start a new run to test the current one"
+        )),
+        (Ok(current), false) if current != *recorded => {
+            return Err(format!(
+                "the image {source} has changed since the recorded run: it was {recorded}, which is \
+                 not in the cache, and is now {current}. Restore it, or start a new run"
+            ));
+        }
+        (Err(message), false) => return Err(message),
+        _ => {}
+    }
+    Ok(recorded.clone())
+}
+
+fn describe(image: &ImageRef, error: &ImageError) -> String {
+    format!("the image {} {error}", image.source)
+}
+
+/// Pins and unpacks every image. All problems have been printed to standard error.
+pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), Exit> {
+    let mut problems = BTreeSet::from_iter(pin(target));
+    if problems.is_empty() {
+        let mut unpacked = BTreeMap::new();
+        for node in target.nodes.all() {
+            let Site::Sandbox(server) = &node.site else { continue };
+            let Some(container) = &server.container else { continue };
+            let image =
+                unpacked.entry(&container.image.digest).or_insert_with(|| unpack(&container.image));
+            let checked = image.as_ref().map_err(String::clone);
+            problems.extend(checked.and_then(|image| check(server, container, image)).err());
+        }
+    }
+    if problems.is_empty() {
+        return Ok(());
+    }
+    let lines: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
+    Err(refuse(format!("cannot start {}:{lines}", target.name)))
+}
+
+/// Like [`prepare`], for a command whose child runs pin the images themselves.
+pub(super) fn require(target: &TargetSpec) -> Result<(), Exit> {
+    let mut target = target.clone();
+    let is_pinned = target.containers_mut().all(|container| container.image.digest.is_some());
+    if is_pinned { Ok(()) } else { prepare(&mut target) }
+}
+
+fn unpack(image: &ImageRef) -> Result<image::Image, String> {
+    let digest = image.digest.as_deref().unwrap_or_default();
+    if !image::is_cached(digest) {
+        say(format!("splitbrain: unpacking the image {}", image.source));
+    }
+    let opened = image::unpack(&image.source, digest).and_then(|()| Ok(image::open(image)?));
+    opened.map_err(|error| describe(image, &error))
+}
+
+/// The errors that only the image can show.
+fn check(
+    server: &ServerSpec,
+    container: &ContainerSpec,
+    image: &image::Image,
+) -> Result<(), String> {
+    let (source, config) = (&container.image.source, &image.config);
+    if server.start.is_empty() && config.arguments(container).is_empty() {
+        return Err(format!("the image {source} has no entry point or command. Set `command`"));
+    }
+    // Variables and mounted user databases are resolved only at the start.
+    let signal = container.stop_signal.as_ref().unwrap_or(&config.stop_signal);
+    if !signal.is_empty() && !signal.contains('$') && signal_number(signal).is_none() {
+        return Err(format!("the image {source} cannot be stopped: unknown signal `{signal}`"));
+    }
+    let user = container.user.as_ref().unwrap_or(&config.user);
+    let databases = ["/etc", "/etc/passwd", "/etc/group"];
+    if user.contains('$') || container.mounts.iter().any(|it| databases.contains(&&*it.target)) {
+        return Ok(());
+    }
+    let found = User::of(user, &Tree::new(image.files.clone()));
+    found.map(drop).map_err(|reason| format!("{source} cannot run as `{user}`: {reason}"))
+}
