@@ -23,6 +23,7 @@ pub mod bounded;
 #[cfg(feature = "cassandra")]
 pub mod cassandra;
 pub mod connecting;
+pub mod containers;
 #[cfg(feature = "dns")]
 pub mod dns;
 pub mod driver;

@@ -39,9 +39,10 @@ pub struct ExistingCluster {
     #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',')]
     #[arg(group = "source", requires = "target")]
     pub attach: Vec<String>,
-    /// Use the existing cluster in this Docker Compose project. `--target` selects the driver. The
-    /// nodes are the containers that listen on its port, or those of PROJECT/SERVICE[:PORT],...
-    #[arg(long, value_name = "PROJECT", group = "source", requires = "target")]
+    /// Use this running Docker Compose project: its name, its file, or `.` for the one in this
+    /// directory. Faults can name every service. With `--target`, the database nodes are the containers
+    /// that listen on the driver's port, or those of PROJECT/SERVICE[:PORT],...
+    #[arg(long, value_name = "PROJECT", group = "source")]
     pub compose: Option<String>,
 }
 
@@ -121,6 +122,10 @@ impl TargetUse {
         })
     }
 
+    fn works_without_driver(self) -> bool {
+        !matches!(self, Self::Matrix | Self::DriverTest)
+    }
+
     /// Fits a flag to the command. An unsupported flag is left out of the help but still parsed, so
     /// that its error can give the reason.
     pub(super) fn adapt(self, arg: Arg) -> Arg {
@@ -183,6 +188,9 @@ impl TargetArgs {
             [] if matches!(given, Source::Node(_)) => {
                 targets.push(TargetRef { base: maelstrom::NAME.into(), source: given });
             }
+            [] if matches!(given, Source::Compose(_)) && usage.works_without_driver() => {
+                targets.push(TargetRef { base: String::new(), source: given });
+            }
             [] => return Err(format!("`{flag}` needs a target, which selects the driver")),
             [target] => {
                 if let Some((other, _)) = target.source.flag() {
@@ -204,7 +212,11 @@ impl TargetSource {
         let ExistingCluster { attach, compose } = &self.existing;
         let node = self.node.as_deref().map(|program| Source::Node(absolute(program)));
         let attach = (!attach.is_empty()).then(|| Source::Attach(attach.join(",")));
-        node.or(attach).or_else(|| compose.clone().map(Source::Compose)).unwrap_or_default()
+        let compose = compose.as_deref().map(|value| match Source::is_compose_path(value) {
+            true => path::absolute(value).map_or(value.into(), |it| it.to_string_lossy().into()),
+            false => value.to_string(),
+        });
+        node.or(attach).or(compose.map(Source::Compose)).unwrap_or_default()
     }
 }
 
@@ -263,14 +275,16 @@ mod tests {
     use crate::cli::{Invocation, parse};
 
     #[test]
-    fn an_existing_cluster_needs_a_target_and_one_flag() {
+    fn an_existing_cluster_has_one_flag_and_addresses_need_a_target() {
         for command in ["run register", "plan register", "audit", "up", "doctor", "heal"] {
             let read =
                 |flags| parse::<Invocation>(format!("splitbrain {command} {flags}").split(' '));
-            for flags in ["-t etcd --attach a:1,b:2 --attach c:3", "-t etcd --compose kv"] {
+            for flags in
+                ["-t etcd --attach a:1,b:2 --attach c:3", "-t etcd --compose kv", "--compose kv"]
+            {
                 read(flags).unwrap();
             }
-            for flags in ["--attach a:1", "--compose kv", "-t etcd --attach a:1 --compose kv"] {
+            for flags in ["--attach a:1", "-t etcd --attach a:1 --compose kv"] {
                 assert!(read(flags).is_err(), "{command} {flags}");
             }
         }

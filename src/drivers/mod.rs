@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use splitbrain_targets::containers::Container;
 use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub use self::tables::NewTables;
@@ -69,6 +70,10 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
     };
     let nodes = (1..).zip(target.nodes.database()).map(node).collect();
     let mut cluster = Cluster::new(nodes, target.settings.clone());
+    let containers: Vec<Container> = target.nodes.all().iter().filter_map(container).collect();
+    if !containers.is_empty() {
+        cluster.set_containers(&containers);
+    }
     if let Some(folder) = &target.folder {
         cluster.surroundings.folder = folder.clone();
     }
@@ -78,4 +83,15 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
         cluster.limit_connections(driver.max_connections());
     }
     cluster
+}
+
+/// `None` unless the node belongs to a service.
+fn container(node: &NodeSpec) -> Option<Container> {
+    let service = node.service.as_ref().filter(|_| node.has_own_network())?;
+    let mut container = Container::new(node.name.clone(), node.ip);
+    container.hosts = [&[service.name.to_string()], &service.aliases[..]].concat();
+    container.ports.clone_from(&service.ports);
+    container.published.clone_from(&service.published);
+    container.is_sentinel = service.is_sentinel;
+    Some(container)
 }

@@ -30,7 +30,10 @@ impl Capabilities {
         Capability::Queues,
     ]);
 
-    /// Those of an attached cluster. `is_remote`: it is reached by ssh.
+    /// Those of a Compose project, whose containers see this host as the clients.
+    pub const PROJECT: Capabilities = Capabilities(&[Capability::ClientHosts, Capability::Queues]);
+
+    /// Those of any other attached cluster. `is_remote`: it is reached by ssh.
     pub fn attached(is_remote: bool) -> Capabilities {
         Capabilities(if is_remote { &[] } else { &[Capability::Queues] })
     }
@@ -56,7 +59,8 @@ impl Capabilities {
                 spec.fault
             ),
             Capability::ClientHosts => "`clients` is not supported on an existing cluster: the \
-                                        clients share their address with other programs"
+                                        clients share their address with other programs. It \
+                                        works with `--compose`"
                 .into(),
             Capability::Queues => format!(
                 "`{}` is not supported over ssh: it requires nodes on this host (`access: local`, \

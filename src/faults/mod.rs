@@ -66,7 +66,7 @@ pub use restart::Reconfiguration;
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
-pub(crate) use topology::{NodeRole, Service, Topology, node_names};
+pub(crate) use topology::{Network, NodeRole, Service, Topology, node_names};
 pub(crate) use trigger::{Edge, Firing, TriggerRecord};
 pub use trigger::{Trigger, TriggerEvent};
 

@@ -31,11 +31,41 @@ pub(crate) struct Service {
     /// The TCP ports that it is known to serve.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<u16>,
+    /// The other host names and addresses by which other nodes know it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub aliases: Vec<String>,
+    /// Each TCP port of this host that is forwarded to it, with its own port.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub published: Vec<(u16, u16)>,
+    /// Whether it runs a Redis sentinel.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_sentinel: bool,
+    #[serde(default, skip_serializing_if = "Network::is_own")]
+    pub network: Network,
+}
+
+/// Whose network namespace a node is in.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Network {
+    #[default]
+    Own,
+    /// That of the host, or of a container outside the project. Network faults do not apply to it.
+    Foreign,
+    /// That of another node, whose network faults it shares.
+    Of(Name),
+}
+
+impl Network {
+    pub fn is_own(&self) -> bool {
+        *self == Network::Own
+    }
 }
 
 impl Service {
     pub fn new(name: &str, replica: u32) -> Service {
-        Service { name: name.into(), replica, ports: Vec::new() }
+        let (ports, aliases, published, is_sentinel, network) = Default::default();
+        Service { name: name.into(), replica, ports, aliases, published, is_sentinel, network }
     }
 
     /// `worker-2`.

@@ -34,7 +34,8 @@ impl Arguments {
         };
         let workload = push("", &request.workload);
         let target = (!request.target.is_empty()).then(|| request.target.clone());
-        let target = target.map(|it| (it, push("--target ", &request.target.to_string())));
+        let option = if request.target.has_no_driver() { "" } else { "--target " };
+        let target = target.map(|it| (it, push(option, &request.target.to_string())));
         let set = request.set.iter().map(|value| (value.clone(), push("--set ", value))).collect();
         let control = request.control.then(|| push("", "--control"));
         let time = request.time.as_ref().map(|time| (time.clone(), push("--time ", time)));

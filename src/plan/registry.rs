@@ -22,6 +22,7 @@ impl Registry<'_> {
     /// Whether a target needs no file. An existing cluster needs only the name of a driver.
     pub(crate) fn knows(&self, target: &TargetRef) -> bool {
         self.targets.iter().any(|(name, _)| *name == target.base)
+            || target.has_no_driver()
             || target.attaches() && self.drivers.contains(&&*target.base)
     }
 }

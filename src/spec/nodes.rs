@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use splitbrain_checkers::history::Name;
 
 use super::{NodeRole, Service, Site, Topology};
+use crate::faults::Network;
 
 /// One node, with everything that can differ between the nodes of a cluster.
 #[derive(Debug, Clone, PartialEq)]
@@ -22,6 +23,14 @@ impl NodeSpec {
     /// A database node that belongs to no service.
     pub fn database(name: Name, ip: Ipv4Addr, port: Option<u16>, site: Site) -> NodeSpec {
         NodeSpec { name, role: NodeRole::Database, service: None, ip, port, site }
+    }
+
+    pub fn network(&self) -> &Network {
+        self.service.as_ref().map_or(&Network::Own, |service| &service.network)
+    }
+
+    pub fn has_own_network(&self) -> bool {
+        self.network().is_own()
     }
 
     /// `IP` or `IP:PORT`.
@@ -69,6 +78,17 @@ impl Nodes {
 
     pub fn get(&self, name: &str) -> Option<&NodeSpec> {
         self.0.iter().find(|node| *node.name == *name)
+    }
+
+    /// The index of the node whose network namespace is claimed for this one: itself, the one that it shares
+    /// it with, or any if it is foreign.
+    pub fn claimant(&self, node: &NodeSpec) -> usize {
+        let is_claimant = |other: &NodeSpec| match node.network() {
+            Network::Own => other.name == node.name,
+            Network::Of(name) => other.name == *name,
+            Network::Foreign => other.has_own_network(),
+        };
+        self.0.iter().position(is_claimant).unwrap_or_default()
     }
 
     pub fn topology(&self) -> Topology {

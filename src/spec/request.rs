@@ -69,6 +69,14 @@ pub(crate) enum TargetSource {
 }
 
 impl TargetSource {
+    /// Whether a value of `--compose` is a file or directory. A project's name has no dot, and a bare name
+    /// stays a project even if a directory has it too.
+    pub fn is_compose_path(value: &str) -> bool {
+        let is_yaml = value.ends_with(".yaml") || value.ends_with(".yml");
+        value.starts_with(['.', '/'])
+            || is_yaml && (!value.contains('/') || Path::new(value).is_file())
+    }
+
     /// The flag that selects it, and the flag's value.
     pub fn flag(&self) -> Option<(&'static str, &str)> {
         match self {
@@ -91,6 +99,11 @@ impl TargetRef {
         matches!(self.source, TargetSource::Attach(_) | TargetSource::Compose(_))
     }
 
+    /// Whether it is `--compose` without `--target`.
+    pub fn has_no_driver(&self) -> bool {
+        self.base.is_empty() && matches!(self.source, TargetSource::Compose(_))
+    }
+
     /// The same source, with the target file at `path`.
     pub fn at(&self, path: &Path) -> TargetRef {
         TargetRef { base: path.to_string_lossy().into_owned(), source: self.source.clone() }
@@ -99,7 +112,8 @@ impl TargetRef {
     /// The arguments that select this target.
     pub fn words(&self) -> Vec<String> {
         let flag = self.source.flag().into_iter().flat_map(|(flag, value)| [flag, value]);
-        ["--target", &self.base].into_iter().chain(flag).map(str::to_string).collect()
+        let base = ["--target", &self.base].into_iter().filter(|_| !self.has_no_driver());
+        base.chain(flag).map(str::to_string).collect()
     }
 
     /// [`words`](Self::words), quoted for a shell.
@@ -108,10 +122,11 @@ impl TargetRef {
     }
 }
 
-/// `etcd --attach 127.0.0.1:2379`.
+/// `etcd --attach 127.0.0.1:2379`, or `--compose shop`.
 impl fmt::Display for TargetRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.source.flag() {
+            Some((flag, value)) if self.has_no_driver() => write!(f, "{flag} {value}"),
             Some((flag, value)) => write!(f, "{} {flag} {value}", self.base),
             None => f.write_str(&self.base),
         }

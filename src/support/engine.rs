@@ -160,14 +160,6 @@ impl Engine {
         }
     }
 
-    /// Whether a container runs in another one's network namespace. Podman's list does not tell.
-    pub async fn joins_network(&self, name: &str) -> Result<bool, String> {
-        let (_, response) = self.get(&format!("containers/{name}/json")).await?;
-        let inspected: Value = self.read(&response)?;
-        let mode = inspected["HostConfig"]["NetworkMode"].as_str();
-        Ok(mode.is_some_and(|mode| mode.starts_with("container:")))
-    }
-
     /// The running containers, and with `all` the stopped ones too.
     pub async fn list(&self, all: bool) -> Result<Vec<Listed>, String> {
         let path = if all { "containers/json?all=true" } else { "containers/json" };

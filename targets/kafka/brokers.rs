@@ -9,7 +9,7 @@ use kafka_protocol::messages::metadata_response::MetadataResponseBroker as Broke
 use kafka_protocol::messages::{BrokerId, MetadataResponse};
 
 use super::PORT;
-use crate::driver::Node;
+use crate::driver::{Cluster, Node};
 
 /// The replication factor of our topics, if the cluster has that many brokers.
 const REPLICAS: usize = 3;
@@ -30,17 +30,23 @@ impl Brokers {
 
     /// The node of each broker that has one.
     ///
-    /// A broker matches by host and port. Failing that, it matches by host alone (a forwarded port) or by port
-    /// alone (another interface), if no other broker and no other node has that host or port.
+    /// A broker matches by host and port, or by a name or published port of a container. Failing that, it
+    /// matches by host alone (a forwarded port) or by port alone (another interface), if no other broker and no
+    /// other node has that host or port.
     pub async fn nodes(
         &self,
         metadata: &MetadataResponse,
-        nodes: &[Node],
+        cluster: &Cluster,
     ) -> BTreeMap<BrokerId, Node> {
-        let brokers = &metadata.brokers;
+        let (brokers, nodes) = (&metadata.brokers, &cluster.nodes);
         self.most.fetch_max(brokers.len(), Ordering::Relaxed);
         let mut found = BTreeMap::new();
         for broker in brokers {
+            let port = u16::try_from(broker.port).unwrap_or_default();
+            if let Some(node) = cluster.node_advertised_as(&broker.host, port, PORT) {
+                found.insert(broker.node_id, node.clone());
+                continue;
+            }
             let on_host = self.on_host(&broker.host, nodes).await;
             let has_port = |node: &&Node| i32::from(node.address(PORT).port()) == broker.port;
             let on_port: Vec<&Node> = nodes.iter().filter(has_port).collect();
@@ -110,7 +116,7 @@ mod tests {
         };
         let brokers = (1..).zip(advertised).map(broker).collect();
         let metadata = MetadataResponse::default().with_brokers(brokers);
-        let found = Brokers::default().nodes(&metadata, &nodes).await;
+        let found = Brokers::default().nodes(&metadata, &Cluster::new(nodes, [].into())).await;
         metadata.brokers.iter().map(|it| found.get(&it.node_id).map(|node| node.index)).collect()
     }
 

@@ -151,7 +151,7 @@ impl KafkaClient {
     /// Where to try admin requests: any broker forwards them with KRaft, but only the controller accepts them
     /// with ZooKeeper.
     async fn controllers(&self, broker: Node, metadata: &MetadataResponse) -> Vec<Node> {
-        let mut nodes = self.driver.brokers.nodes(metadata, &self.cluster.nodes).await;
+        let mut nodes = self.driver.brokers.nodes(metadata, &self.cluster).await;
         let controller = nodes.remove(&metadata.controller_id).filter(|node| self.reaches(node));
         [broker].into_iter().chain(controller).collect()
     }
@@ -162,7 +162,7 @@ impl KafkaClient {
         if request.f == Function::Read {
             // The readiness probe of a run.
             let (_, metadata) = self.metadata(&[]).await?;
-            self.driver.brokers.nodes(&metadata, &self.cluster.nodes).await;
+            self.driver.brokers.nodes(&metadata, &self.cluster).await;
             return Ok(Route::NoTopic);
         }
         let is_usable =
@@ -208,7 +208,7 @@ impl KafkaClient {
         let id = requests::leaders(metadata).next();
         let broker = metadata.brokers.iter().find(|broker| Some(broker.node_id) == id);
         let broker = broker.ok_or("the topic has no leader")?;
-        let mut nodes = self.driver.brokers.nodes(metadata, &self.cluster.nodes).await;
+        let mut nodes = self.driver.brokers.nodes(metadata, &self.cluster).await;
         match nodes.remove(&broker.node_id) {
             Some(leader) if self.reaches(&leader) => Ok(leader),
             Some(leader) => {

@@ -101,7 +101,7 @@ impl Driver for KafkaDriver {
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let mut leaders = Vec::new();
         for (_, metadata) in self.metadata(cluster, None).await? {
-            let nodes = self.brokers.nodes(&metadata, &cluster.nodes).await;
+            let nodes = self.brokers.nodes(&metadata, cluster).await;
             leaders.extend(requests::leaders(&metadata).filter_map(|id| nodes.get(&id).cloned()));
         }
         Ok(leads_most(leaders.iter()))
@@ -110,7 +110,7 @@ impl Driver for KafkaDriver {
     /// Any broker may become the leader of a topic, so each has to be a node.
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
         for (_, metadata) in self.metadata(cluster, Some(&[])).await.unwrap_or_default() {
-            let nodes = self.brokers.nodes(&metadata, &cluster.nodes).await;
+            let nodes = self.brokers.nodes(&metadata, cluster).await;
             if let Some(broker) =
                 metadata.brokers.iter().find(|it| !nodes.contains_key(&it.node_id))
             {

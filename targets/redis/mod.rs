@@ -7,6 +7,7 @@ mod objects;
 mod outcome;
 mod register;
 mod sentinel;
+mod sentinels;
 mod topology;
 
 use std::collections::{BTreeMap, HashMap};
@@ -51,7 +52,9 @@ impl RedisDriver {
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
     ) -> Result<RedisDriver, Vec<Mistake>> {
-        let (login, reads_replica, wait) = read_settings("redis", config, settings)?;
+        let mut mistakes = Vec::new();
+        let login = Login::alone("redis", config, &mut mistakes);
+        let (reads_replica, wait) = read_settings("redis", &login, settings, mistakes)?;
         let (ways, mut mistakes) = (["compare-and-set", "set-nx"], Vec::new());
         let sets_locks = crate::choose_if_set(settings, "lock", &ways, &mut mistakes) == Some(1);
         match mistakes.is_empty() {
@@ -61,19 +64,18 @@ impl RedisDriver {
     }
 }
 
-/// The login, and the settings `read` and `wait`: whether the client's own node answers reads, and how many
-/// replicas have to confirm each write.
+/// The settings `read` and `wait`: whether the client's own node serves reads, and how many replicas must
+/// acknowledge each write. `mistakes` are those of the driver's section.
 fn read_settings(
     driver: &str,
-    config: &serde_json::Value,
+    login: &Login,
     settings: &BTreeMap<String, String>,
-) -> Result<(Login, bool, u32), Vec<Mistake>> {
+    mut mistakes: Vec<Mistake>,
+) -> Result<(bool, u32), Vec<Mistake>> {
     let accepted = [("read", ["primary", "replica"].as_slice()), ("wait", ["0", "1"].as_slice())];
-    let mut mistakes = Vec::new();
-    let login = Login::alone(driver, config, &mut mistakes);
     login.require_password(driver, &mut mistakes);
     let [read, wait] = crate::choices(settings, accepted, mistakes)?;
-    Ok((login, read == 1, wait as u32))
+    Ok((read == 1, wait as u32))
 }
 
 impl RedisDriver {
@@ -173,7 +175,8 @@ impl Client for RedisClient {
                     return Reply::Fail(NOT_HELD.to_string());
                 }
                 Err(Trouble::Redirected(redirect)) => {
-                    self.owners.insert(request.key.clone(), redirect.address);
+                    let owner = node_address(&self.cluster, redirect.address);
+                    self.owners.insert(request.key.clone(), owner);
                 }
                 answer => return self.reply(request, answer),
             }
@@ -232,7 +235,7 @@ impl RedisClient {
                     return Ok((reply, address));
                 }
                 Err(Trouble::Redirected(Redirect { address: next, ask })) => {
-                    address = next;
+                    address = node_address(&self.cluster, next);
                     asking = ask;
                 }
                 Err(trouble) => return Err(trouble),
@@ -295,6 +298,14 @@ impl RedisClient {
             trouble
         })
     }
+}
+
+/// The client address of the node that a server means by `HOST:PORT`. Unchanged if it means none.
+fn node_address(cluster: &Cluster, advertised: String) -> String {
+    let node = advertised
+        .rsplit_once(':')
+        .and_then(|(host, port)| cluster.node_advertised_as(host, port.parse().ok()?, PORT));
+    node.map_or(advertised, |node| node.address(PORT).to_string())
 }
 
 /// A client that reaches every node must not follow a redirection across a cut.

@@ -1,37 +1,36 @@
-//! Redis with Sentinel: one primary, and beside every node a sentinel that says who it is.
+//! Redis with Sentinel: one primary, and sentinels that name it.
 //!
-//! A client asks the sentinel beside it, connects to the server that it names, and stays there
-//! until something goes wrong; then it asks again. That is what client libraries do, too, so a
-//! primary that was deposed beyond a cut keeps the clients that are cut off with it.
-//!
-//! The clients of a node share one connection to their sentinel, as those of one program do: it is
-//! beside them, so no cut can break it, and each new client would need another one.
+//! As with client libraries, a client asks a sentinel, connects to the server that it names, and asks again
+//! only after an error. A primary that is deposed during a partition therefore keeps the clients on its side.
+//! The clients of a node share their connections to the sentinels, as those of one program do.
 //!
 //! Plain replication works the same way, except that a client asks its own server with `ROLE`.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, Value as RedisValue};
 use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
 
 use super::outcome::{Trouble, classify};
-use super::topology::{self, ask};
-use super::{PORT, connect, open, read_settings, refuse_across_a_cut, register};
+use super::sentinels::{Location, Sentinels, connect_to};
+use super::topology::{self, LIMIT, ask};
+use super::{PORT, connect, node_address, open, read_settings, refuse_across_a_cut, register};
 use crate::connecting::{Shared, TimeToConnect};
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::Login;
 use crate::primary::best_answer;
-use crate::section::Mistake;
+use crate::section::{Mistake, Section};
 
-/// A sentinel listens so far above its node's server: at 26379 beside 6379.
-const SENTINEL_ABOVE: u16 = 20000;
-/// What the sentinels call the primary and its replicas.
-const GROUP: &str = "main";
+/// How long leader discovery waits for further sentinels once one has responded.
+const STRAGGLERS: Duration = Duration::from_millis(500);
 
 /// Redis with Sentinel.
 pub struct SentinelDriver {
@@ -40,13 +39,14 @@ pub struct SentinelDriver {
     reads_replica: bool,
     /// Replicas that have to confirm each write.
     wait: u32,
-    has_sentinels: bool,
+    /// `None`: plain replication.
+    sentinels: Option<Arc<Sentinels>>,
     /// By runtime and node.
-    sentinels: Mutex<HashMap<(tokio::runtime::Id, Name), Arc<Sentinel>>>,
+    locators: Mutex<HashMap<(tokio::runtime::Id, Name), Arc<Locator>>>,
 }
 
 impl SentinelDriver {
-    /// `config` is the login, or null.
+    /// `config` has the login, `sentinels` and `group`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -54,9 +54,17 @@ impl SentinelDriver {
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
     ) -> Result<SentinelDriver, Vec<Mistake>> {
-        let (login, reads_replica, wait) = read_settings("redis-sentinel", config, settings)?;
-        let sentinels = Mutex::default();
-        Ok(SentinelDriver { login, reads_replica, wait, has_sentinels: true, sentinels })
+        let (mut login, mut sentinels, mut mistakes) = Default::default();
+        if !config.is_null()
+            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
+        {
+            login = Login::take(&mut section, &mut mistakes);
+            sentinels = Sentinels::take(&mut section, &mut mistakes);
+            section.finish(&mut mistakes);
+        }
+        let (reads_replica, wait) = read_settings("redis-sentinel", &login, settings, mistakes)?;
+        let (sentinels, locators) = (Some(Arc::new(sentinels)), Mutex::default());
+        Ok(SentinelDriver { login, reads_replica, wait, sentinels, locators })
     }
 
     /// The driver `redis-replication`: a primary and its replicas, without failover.
@@ -64,16 +72,67 @@ impl SentinelDriver {
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
     ) -> Result<SentinelDriver, Vec<Mistake>> {
-        let (login, reads_replica, wait) = read_settings("redis-replication", config, settings)?;
-        let sentinels = Mutex::default();
-        Ok(SentinelDriver { login, reads_replica, wait, has_sentinels: false, sentinels })
+        let mut mistakes = Vec::new();
+        let login = Login::alone("redis-replication", config, &mut mistakes);
+        let (reads_replica, wait) = read_settings("redis-replication", &login, settings, mistakes)?;
+        let locators = Mutex::default();
+        Ok(SentinelDriver { login, reads_replica, wait, sentinels: None, locators })
     }
 
-    fn sentinel(&self, node: &Node) -> Sentinel {
-        let (server, is_server) = (node.address(PORT), !self.has_sentinels);
-        let port = server.port().saturating_add(if is_server { 0 } else { SENTINEL_ABOVE });
-        let (login, address) = (self.login.clone(), format!("{}:{port}", server.ip()));
-        Sentinel { login, address, is_server, connection: Shared::default() }
+    fn locator(&self, cluster: &Cluster, node: &Node) -> Locator {
+        let locations = match &self.sentinels {
+            Some(sentinels) => sentinels.of(cluster, node),
+            None => vec![Location { address: node.address(PORT).to_string(), node: None }],
+        };
+        Locator {
+            login: self.login.clone(),
+            sentinels: self.sentinels.clone(),
+            sources: locations.into_iter().map(|it| (it, Shared::default())).collect(),
+            current: AtomicUsize::new(0),
+            last: Mutex::default(),
+        }
+    }
+
+    /// The address of the primary after the latest failover that a sentinel knows of.
+    async fn ask_sentinels(
+        &self,
+        sentinels: &Arc<Sentinels>,
+        cluster: &Cluster,
+    ) -> Result<Option<String>, String> {
+        let locations = cluster.nodes.iter().flat_map(|node| sentinels.of(cluster, node));
+        let mut addresses: Vec<String> = locations.map(|it| it.address).collect();
+        addresses.sort();
+        addresses.dedup();
+        let query = |address: String| {
+            let (login, sentinels) = (self.login.clone(), Arc::clone(sentinels));
+            let cluster = cluster.clone();
+            async move {
+                let response = async {
+                    let connected = connect_to(login, address.clone()).await;
+                    let mut connection = connected.map_err(|error| error.to_string())?;
+                    let mut command = redis::cmd("SENTINEL");
+                    command.arg("MASTER").arg(sentinels.group(&cluster, &mut connection).await?);
+                    let fields = command.query_async(&mut connection).await;
+                    Ok(primary_of(&fields.map_err(|error| error.to_string())?))
+                };
+                response.await.map_err(|why: String| format!("the sentinel {address}: {why}"))
+            }
+        };
+        let mut queries: JoinSet<_> = addresses.into_iter().map(query).collect();
+        let (mut deadline, mut best, mut errors) = (Instant::now() + LIMIT, None, Vec::new());
+        while let Ok(Some(Ok(response))) = timeout_at(deadline, queries.join_next()).await {
+            match response {
+                Ok(primary) => {
+                    deadline = deadline.min(Instant::now() + STRAGGLERS);
+                    best = best.max(Some(primary));
+                }
+                Err(error) => errors.push(error),
+            }
+        }
+        errors.sort();
+        errors.extend((!queries.is_empty()).then(|| format!("{} timed out", queries.len())));
+        let best = best.ok_or_else(|| format!("no sentinel responded: {}", errors.join("; ")))?;
+        Ok(best.map(|(_, address)| node_address(cluster, address)))
     }
 }
 
@@ -86,10 +145,10 @@ impl Driver for SentinelDriver {
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
-        let mut sentinels = self.sentinels.lock().unwrap_or_else(PoisonError::into_inner);
-        let sentinel = sentinels.entry(place).or_insert_with(|| Arc::new(self.sentinel(node)));
+        let mut locators = unpoisoned(&self.locators);
+        let locator = locators.entry(place).or_insert_with(|| self.locator(cluster, node).into());
         Ok(Box::new(SentinelClient {
-            sentinel: sentinel.clone(),
+            locator: Arc::clone(locator),
             node: node.clone(),
             cluster: cluster.clone(),
             reads_replica: self.reads_replica,
@@ -103,66 +162,111 @@ impl Driver for SentinelDriver {
         topology::version(&self.login, node).await
     }
 
-    /// What the sentinel says that knows of the latest failover.
+    async fn check(&self, cluster: &Cluster) -> Result<(), String> {
+        let (Some(sentinels), Some(node)) = (&self.sentinels, cluster.nodes.first()) else {
+            return Ok(());
+        };
+        match self.ask_sentinels(sentinels, cluster).await {
+            Err(why) if self.version(cluster, node).await.is_some() => Err(format!(
+                "{why}. List the sentinels in a target file, as `redis-sentinel: {{ sentinels:                  [\"HOST:PORT\"] }}`, or use `redis-replication` if there are none."
+            )),
+            _ => Ok(()),
+        }
+    }
+
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
-        let best = best_answer(cluster, |node| {
-            let sentinel = self.sentinel(&node);
+        let claim = |node: Node| {
+            let (login, address) = (self.login.clone(), node.address(PORT).to_string());
             async move {
-                if sentinel.is_server {
-                    let role: Vec<RedisValue> =
-                        ask(&sentinel.login, &sentinel.address, &redis::cmd("ROLE")).await?;
-                    let primary = primary_by_role(&role, &sentinel.address);
-                    return Ok(primary.filter(|it| *it == sentinel.address).map(|it| (0, it)));
-                }
-                let mut command = redis::cmd("SENTINEL");
-                command.arg("MASTER").arg(GROUP);
-                let answer: HashMap<String, String> =
-                    ask(&sentinel.login, &sentinel.address, &command).await?;
-                Ok(primary_of(&answer))
+                let role: Vec<RedisValue> = ask(&login, &address, &redis::cmd("ROLE")).await?;
+                Ok(primary_by_role(&role, &address).filter(|primary| *primary == address))
             }
-        });
-        let Some((_, address)) = best.await? else { return Ok(None) };
-        let there = |node: &&Node| node.address(PORT).to_string() == address;
-        Ok(cluster.nodes.iter().find(there).map(|node| node.name.clone()))
+        };
+        let address = match &self.sentinels {
+            Some(sentinels) => self.ask_sentinels(sentinels, cluster).await?,
+            None => best_answer(cluster, claim).await?,
+        };
+        let is_there = |node: &&Node| Some(node.address(PORT).to_string()) == address;
+        Ok(cluster.nodes.iter().find(is_there).map(|node| node.name.clone()))
     }
 }
 
-/// Names the primary to a node's clients.
-struct Sentinel {
-    login: Login,
-    address: String,
-    /// There are no sentinels, and this is the node's server.
-    is_server: bool,
-    connection: Shared<MultiplexedConnection>,
+fn unpoisoned<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Sentinel {
-    /// The address of the primary.
-    async fn names(&self, time: TimeToConnect) -> Result<String, String> {
-        let connecting = connect(self.login.clone(), self.address.clone());
-        let connection = self.connection.get(time, &self.address, |_| true, connecting);
-        let mut connection = connection.await?;
-        if self.is_server {
-            let command = redis::cmd("ROLE");
-            let asked = command.query_async::<Vec<RedisValue>>(&mut connection);
-            let role = time.connect(format!("the server {}", self.address), asked).await;
-            if role.is_err() {
-                self.connection.forget().await;
-            }
-            let unknown = || format!("{} is neither a primary nor a replica", self.address);
-            return primary_by_role(&role?, &self.address).ok_or_else(unknown);
+/// Names the primary to a node's clients.
+struct Locator {
+    login: Login,
+    /// `None`: the only source is the node's server.
+    sentinels: Option<Arc<Sentinels>>,
+    sources: Vec<(Location, Shared<MultiplexedConnection>)>,
+    /// The index of the source to ask. An error advances it.
+    current: AtomicUsize,
+    /// The last response.
+    last: Mutex<Option<String>>,
+}
+
+impl Locator {
+    /// The address of the primary, as a source on the node's side of a partition advertises it. Without such a
+    /// source it is the last one, as a co-located sentinel without a quorum would say.
+    async fn primary(
+        &self,
+        cluster: &Cluster,
+        node: &Name,
+        time: TimeToConnect,
+    ) -> Result<String, String> {
+        let (current, count) = (self.current.load(Ordering::Relaxed), self.sources.len());
+        let is_reachable = |index: &usize| {
+            let other = self.sources[index % count].0.node.as_ref();
+            !other.is_some_and(|other| cluster.barrier.is_between(node, other))
+        };
+        let Some(index) = (current..current + count).find(is_reachable) else {
+            let last = unpoisoned(&self.last).clone();
+            return last.ok_or_else(|| format!("all sentinels are partitioned from {node}"));
+        };
+        let (Location { address, .. }, shared) = &self.sources[index % count];
+        let primary = self.ask(cluster, address, shared, time).await;
+        match &primary {
+            Ok(primary) => *unpoisoned(&self.last) = Some(primary.clone()),
+            Err(_) => self.current.store((index + 1) % count, Ordering::Relaxed),
         }
-        let mut command = redis::cmd("SENTINEL");
-        command.arg("GET-MASTER-ADDR-BY-NAME").arg(GROUP);
-        let asked = command.query_async::<Option<(String, u16)>>(&mut connection);
-        match time.connect(format!("the sentinel {}", self.address), asked).await {
-            Ok(Some((host, port))) => Ok(format!("{host}:{port}")),
-            Ok(None) => Err(format!("the sentinel {} does not monitor `{GROUP}`", self.address)),
-            Err(error) => {
-                self.connection.forget().await;
-                Err(error)
-            }
+        primary
+    }
+
+    async fn ask(
+        &self,
+        cluster: &Cluster,
+        address: &str,
+        shared: &Shared<MultiplexedConnection>,
+        time: TimeToConnect,
+    ) -> Result<String, String> {
+        let (login, owned) = (self.login.clone(), address.to_string());
+        let is_server = self.sentinels.is_none();
+        let connecting = async move {
+            if is_server { connect(login, owned).await } else { connect_to(login, owned).await }
+        };
+        let mut connection = shared.get(time, address, |_| true, connecting).await?;
+        let response = async {
+            let Some(sentinels) = &self.sentinels else {
+                let role = redis::cmd("ROLE").query_async::<Vec<RedisValue>>(&mut connection).await;
+                let primary = primary_by_role(&role.map_err(|error| error.to_string())?, address);
+                return Ok(primary.ok_or(format!("{address} is neither a primary nor a replica")));
+            };
+            let group = sentinels.group(cluster, &mut connection).await?;
+            let mut command = redis::cmd("SENTINEL");
+            command.arg("GET-MASTER-ADDR-BY-NAME").arg(group);
+            let named = command.query_async::<Option<(String, u16)>>(&mut connection).await;
+            let named = named.map_err(|error| error.to_string())?;
+            let unknown = || format!("the sentinel {address} does not monitor `{group}`");
+            Ok::<_, String>(named.map(|(host, port)| format!("{host}:{port}")).ok_or_else(unknown))
+        };
+        let source = format!("the {} {address}", if is_server { "server" } else { "sentinel" });
+        let response = time.connect(source, response).await;
+        if response.is_err() {
+            shared.forget().await;
         }
+        response?
     }
 }
 
@@ -204,7 +308,7 @@ impl Server {
 
 /// A logical client with connections of its own.
 struct SentinelClient {
-    sentinel: Arc<Sentinel>,
+    locator: Arc<Locator>,
     node: Node,
     cluster: Cluster,
     reads_replica: bool,
@@ -260,7 +364,7 @@ impl SentinelClient {
             }
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
-                Server::open(&self.sentinel.login, self.ask_sentinel(time).await?, time).await?
+                Server::open(&self.locator.login, self.ask_sentinel(time).await?, time).await?
             }
         };
         let answer = primary.send(command).await?;
@@ -269,23 +373,24 @@ impl SentinelClient {
     }
 
     async fn ask_sentinel(&self, time: TimeToConnect) -> Result<String, Trouble> {
-        let address = self.sentinel.names(time).await.map_err(Trouble::Refused)?;
-        let address = self.node_address(address).await;
+        let address = self.locator.primary(&self.cluster, &self.node.name, time).await;
+        let address = node_address(&self.cluster, address.map_err(Trouble::Refused)?);
+        let address = self.resolve_by_role(address).await;
         refuse_across_a_cut(&self.cluster, &self.node.name, &address).map_err(Trouble::Refused)?;
         Ok(address)
     }
 
     /// A replica reports its primary as configured, often by a name that only the nodes can resolve. That
     /// is the node with this port that reports to be a primary.
-    async fn node_address(&self, named: String) -> String {
-        if !self.sentinel.is_server || named.parse::<SocketAddr>().is_ok() {
+    async fn resolve_by_role(&self, named: String) -> String {
+        if self.locator.sentinels.is_some() || named.parse::<SocketAddr>().is_ok() {
             return named;
         }
         let addresses = self.cluster.nodes.iter().map(|node| node.address(PORT));
         let mut roles: JoinSet<_> = addresses
             .filter(|address| named.ends_with(&format!(":{}", address.port())))
             .map(|address| {
-                let (login, address) = (self.sentinel.login.clone(), address.to_string());
+                let (login, address) = (self.locator.login.clone(), address.to_string());
                 async move {
                     let role: Vec<RedisValue> =
                         ask(&login, &address, &redis::cmd("ROLE")).await.ok()?;
@@ -306,8 +411,7 @@ impl SentinelClient {
             Some(own) => own,
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
-                Server::open(&self.sentinel.login, self.node.address(PORT).to_string(), time)
-                    .await?
+                Server::open(&self.locator.login, self.node.address(PORT).to_string(), time).await?
             }
         };
         let answer = own.send(command).await?;

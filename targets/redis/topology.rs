@@ -12,7 +12,7 @@ use crate::login::Login;
 use crate::primary::{answers, best_answer};
 
 /// How long a node may take to answer.
-const LIMIT: Duration = Duration::from_secs(3);
+pub const LIMIT: Duration = Duration::from_secs(3);
 
 /// What a primary says of itself, ordered by how much it stands for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

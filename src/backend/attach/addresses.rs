@@ -1,5 +1,8 @@
 //! Links between nodes that have addresses of their own: in network namespaces, containers or
 //! hosts. The receiving node drops what comes from any address of the sender.
+//!
+//! No rule is added to the host of a Compose project. A container's rules therefore cover both directions of
+//! its traffic with the host: with `clients`, and with the published ports of other containers.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, UdpSocket};
@@ -11,11 +14,14 @@ use splitbrain_checkers::partition::Link;
 
 use super::filter::{Filter, Restart, chain, queues, way_to_chain, way_to_queues};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
-use super::sockets::NOT_IN_FILE;
-use super::{detours, peers};
+use super::routes::{self, Interface, Routes};
+use super::sockets::{End, NOT_IN_FILE};
+use super::{detours, peers, probers};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
-use crate::sandbox::Family;
-use crate::spec::NodeSpec;
+use crate::sandbox::hosts::CLIENTS;
+use crate::sandbox::{Family, PROBE_PORT};
+use crate::spec::{NodeRole, NodeSpec, Site};
+use crate::support::netns;
 
 const COMMAND: [&str; 6] = ["ip", "-o", "addr", "show", "scope", "global"];
 
@@ -23,6 +29,12 @@ const COMMAND: [&str; 6] = ["ip", "-o", "addr", "show", "scope", "global"];
 pub struct AddressFilter {
     nodes: Vec<Addressed>,
     strangers: Vec<String>,
+    /// `None` unless the nodes are containers.
+    routes: Option<Routes>,
+    /// The addresses of this host, if the nodes are containers.
+    host: Vec<IpAddr>,
+    /// Whether faults may name `clients`.
+    has_clients: bool,
 }
 
 /// A node with every address that is its alone.
@@ -30,6 +42,7 @@ pub struct AddressFilter {
 struct Addressed {
     plan: NodeSpec,
     addresses: BTreeSet<IpAddr>,
+    interfaces: Vec<Interface>,
     families: Vec<Family>,
     /// From where we log in there and to which port: never cut.
     login: Option<(IpAddr, u16)>,
@@ -41,13 +54,20 @@ impl AddressFilter {
     /// # Errors
     /// If a node does not say, if nodes reach each other through somebody else, or if this host is one
     /// of the nodes: our clients would be cut off.
-    pub async fn new(nodes: &[NodeSpec], keepers: &[Keeper]) -> Result<AddressFilter, KeeperError> {
+    pub async fn new(
+        nodes: &[NodeSpec],
+        keepers: &[Keeper],
+        has_clients: bool,
+    ) -> Result<AddressFilter, KeeperError> {
         let ask = async |(plan, keeper): (&NodeSpec, &Keeper)| {
-            let mut addresses = of(keeper).await?;
-            addresses.insert(plan.ip.into());
+            let interfaces = match plan.has_own_network() {
+                true => parse(&keeper.ask(&COMMAND).await?).collect(),
+                false => Vec::new(),
+            };
             Ok::<Addressed, KeeperError>(Addressed {
                 plan: plan.clone(),
-                addresses,
+                addresses: interfaces.iter().map(|it| it.ip).chain(planned_address(plan)).collect(),
+                interfaces,
                 families: keeper.families().to_vec(),
                 login: keeper.machine().login(),
             })
@@ -67,33 +87,67 @@ impl AddressFilter {
                 ),
             });
         }
-        let mut filter = AddressFilter { nodes, strangers: Vec::new() };
-        for (node, address) in detours::refuse(keepers, &filter.addresses()).await? {
+        let mut filter = AddressFilter::of(nodes, has_clients);
+        if filter.nodes.iter().all(|node| matches!(node.plan.site, Site::Docker { .. })) {
+            filter.host.extend(netns::addresses(std::process::id()));
+            let nodes = filter.nodes.iter().map(|node| (&node.plan, &node.interfaces[..]));
+            let clients = if has_clients { &filter.host[..] } else { &[] };
+            filter.routes = Some(routes::between(&nodes.collect::<Vec<_>>(), clients));
+        }
+        for (node, address) in filter.reject_detours(keepers).await? {
             let name = &filter.nodes[node].plan.name;
             filter.strangers.push(format!("{name} communicates with {address}, {NOT_IN_FILE}"));
         }
         Ok(filter)
     }
 
-    fn addresses(&self) -> Vec<BTreeSet<IpAddr>> {
-        self.nodes.iter().map(|node| node.addresses.clone()).collect()
+    fn of(nodes: Vec<Addressed>, has_clients: bool) -> AddressFilter {
+        AddressFilter { nodes, strangers: Vec::new(), routes: None, host: Vec::new(), has_clients }
+    }
+
+    /// Between database nodes only: their link faults would not apply to such a connection.
+    async fn reject_detours(&self, keepers: &[Keeper]) -> Result<Vec<(usize, End)>, KeeperError> {
+        let nodes = self.nodes.iter().zip(keepers);
+        let database = nodes.filter(|(node, _)| node.plan.role == NodeRole::Database);
+        let machines: Vec<_> = database.map(|(_, keeper)| keeper.machine()).collect();
+        let known = self.nodes.iter().flat_map(|node| node.addresses.iter().copied());
+        detours::refuse(&machines, &known.collect()).await
+    }
+
+    /// The built-in chains whose packets the rules must see. `OUTPUT` is for those to this host.
+    fn hooks(&self, covers_published_ports: bool) -> &'static [&'static str] {
+        let is_published = self.nodes.iter().any(|node| !published_ports(&node.plan).is_empty());
+        match self.has_clients || covers_published_ports && is_published {
+            true => &["INPUT", "OUTPUT"],
+            false => &["INPUT"],
+        }
     }
 
     /// What can be said without asking: the addresses of the target file.
     pub fn sketch(nodes: &[NodeSpec]) -> AddressFilter {
         let addressed = |plan: &NodeSpec| Addressed {
             plan: plan.clone(),
-            addresses: BTreeSet::from([plan.ip.into()]),
+            addresses: planned_address(plan).into_iter().collect(),
+            interfaces: Vec::new(),
             families: vec![Family::Ipv4],
             login: None,
         };
-        AddressFilter { nodes: nodes.iter().map(addressed).collect(), strangers: Vec::new() }
+        AddressFilter::of(nodes.iter().map(addressed).collect(), false)
     }
 }
 
 /// The global addresses of a keeper's machine.
 pub async fn of(keeper: &Keeper) -> Result<BTreeSet<IpAddr>, KeeperError> {
-    Ok(parse(&keeper.ask(&COMMAND).await?).collect())
+    Ok(parse(&keeper.ask(&COMMAND).await?).map(|it| it.ip).collect())
+}
+
+/// `None` for a container that shares a network namespace, or is in no network.
+fn planned_address(node: &NodeSpec) -> Option<IpAddr> {
+    (node.has_own_network() && !node.ip.is_unspecified()).then_some(node.ip.into())
+}
+
+fn published_ports(node: &NodeSpec) -> Vec<u16> {
+    node.service.iter().flat_map(|service| &service.published).map(|(port, _)| *port).collect()
 }
 
 /// Leaves out addresses that several nodes have (those of a container bridge, on each host the
@@ -124,19 +178,20 @@ fn is_here(node: &Addressed, nodes: &[Addressed]) -> Option<IpAddr> {
 }
 
 /// `2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\ ...`
-fn parse(said: &str) -> impl Iterator<Item = IpAddr> {
+fn parse(said: &str) -> impl Iterator<Item = Interface> {
     said.lines().filter_map(|line| {
         let mut words = line.split_whitespace().skip_while(|word| !word.starts_with("inet"));
-        let (address, _) = words.nth(1)?.split_once('/')?;
-        address.parse().ok()
+        let (address, prefix) = words.nth(1)?.split_once('/')?;
+        Some(Interface { ip: address.parse().ok()?, prefix: prefix.parse().ok()? })
     })
 }
 
 #[async_trait]
 impl Filter for AddressFilter {
     fn way_in(&self) -> Vec<Rules> {
-        let rules =
-            |node: &Addressed| Rules::of(&node.families, |family| way_to_chain("INPUT", family));
+        let rules = |node: &Addressed| {
+            Rules::of(&node.families, |family| way_to_chain(self.hooks(true), family))
+        };
         self.nodes.iter().map(rules).collect()
     }
 
@@ -148,11 +203,13 @@ impl Filter for AddressFilter {
     }
 
     fn way_to_queues(&self) -> Vec<Rules> {
-        self.nodes.iter().map(|node| Rules::of(&node.families, way_to_queues)).collect()
+        let jumps = |family| way_to_queues(self.hooks(false), family);
+        self.nodes.iter().map(|node| Rules::of(&node.families, jumps)).collect()
     }
 
     fn rules_with_queues(&self, blocked: &Ruleset) -> Vec<Rules> {
-        let names: Vec<Name> = self.nodes.iter().map(|node| node.plan.name.clone()).collect();
+        let nodes = self.nodes.iter().map(|node| &node.plan);
+        let names = probers::ends(nodes, self.has_clients);
         let rules = |node: &Addressed| {
             Rules::of(&node.families, |family| {
                 chain(&self.rules_at(node, blocked, family))
@@ -163,17 +220,24 @@ impl Filter for AddressFilter {
     }
 
     fn attempts(&self) -> Vec<Vec<Attempt>> {
-        let of = |from: &Addressed| {
-            let others = self.nodes.iter().filter(|to| to.plan.name != from.plan.name);
-            let attempt = |to: &Addressed| Attempt {
-                link: link(&from.plan.name, &to.plan.name),
-                ip: to.plan.ip,
-                port: to.plan.port.unwrap_or_default(),
-                group: None,
+        let attempt = |from: &Name, to: &NodeSpec| {
+            let link = link(from, &to.name);
+            let ip = match &self.routes {
+                Some(routes) => *routes.get(&link)?,
+                None => to.ip,
             };
-            others.map(attempt).collect()
+            // A closed port shows the link as well, and does not disturb an application.
+            let port = to.port.filter(|_| to.role == NodeRole::Database).unwrap_or(PROBE_PORT);
+            (*from != to.name).then_some(Attempt { link, ip, port, group: None })
         };
-        self.nodes.iter().map(of).collect()
+        let nodes = || self.nodes.iter().map(|node| &node.plan);
+        let senders =
+            nodes().map(|it| it.name.clone()).chain(self.has_clients.then(|| CLIENTS.into()));
+        senders.map(|from| nodes().filter_map(|to| attempt(&from, to)).collect()).collect()
+    }
+
+    fn routes(&self) -> Option<&Routes> {
+        self.routes.as_ref()
     }
 
     fn strangers(&self) -> &[String] {
@@ -182,7 +246,7 @@ impl Filter for AddressFilter {
 
     /// Refuses nodes whose packets arrive with somebody else's address.
     async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
-        detours::refuse(keepers, &self.addresses()).await.map(std::mem::drop)
+        self.reject_detours(keepers).await.map(std::mem::drop)
     }
 
     /// A server that is started again has the same address.
@@ -196,14 +260,16 @@ impl AddressFilter {
         let login = to.login.iter().filter(|(ip, _)| is_of(ip, family));
         let mut rules: Vec<String> =
             login.map(|(ip, port)| format!("-s {ip} -p tcp --dport {port} -j RETURN")).collect();
-        rules.extend(blocked.rules(&self.selectors(to, family), family));
+        let mut selectors = self.selectors(to, family);
+        selectors.extend(self.through_published_ports(to, family, Direction::Sent));
+        rules.extend(blocked.rules(&selectors, family));
         if !blocked.is_empty() && to.plan.site.namespace_process().is_some() {
             rules.push(peers::rule(family));
         }
         rules
     }
 
-    /// The packets that a node receives from each node.
+    /// The packets that a node receives from each node, and exchanges with the clients.
     fn selectors(&self, to: &Addressed, family: Family) -> Vec<(Link, Selector)> {
         let mut selectors = Vec::new();
         for from in &self.nodes {
@@ -211,8 +277,48 @@ impl AddressFilter {
             let sources = from.addresses.iter().filter(|ip| is_of(ip, family));
             selectors.extend(sources.map(|ip| (link.clone(), Selector::source(ip))));
         }
+        selectors.extend(self.through_published_ports(to, family, Direction::Received));
+        let (node, clients) = (&to.plan.name, &Name::from(CLIENTS));
+        for ip in self.host.iter().filter(|ip| self.has_clients && is_of(ip, family)) {
+            let sent = Selector { text: format!("-d {ip}"), protocol: None };
+            selectors.push((link(clients, node), Selector::source(ip)));
+            selectors.push((link(node, clients), sent));
+        }
         selectors
     }
+
+    /// The packets of a node's connections to the published ports of the others. Those see only the gateway.
+    fn through_published_ports(
+        &self,
+        node: &Addressed,
+        family: Family,
+        direction: Direction,
+    ) -> Vec<(Link, Selector)> {
+        let mut selectors = Vec::new();
+        let own = &node.plan.name;
+        for other in self.nodes.iter().map(|it| &it.plan).filter(|it| it.name != *own) {
+            for port in published_ports(other) {
+                for ip in self.host.iter().filter(|ip| is_of(ip, family)) {
+                    let (link, text) = match direction {
+                        Direction::Sent => {
+                            (link(own, &other.name), format!("-d {ip} -p tcp --dport {port}"))
+                        }
+                        Direction::Received => {
+                            (link(&other.name, own), format!("-s {ip} -p tcp --sport {port}"))
+                        }
+                    };
+                    selectors.push((link, Selector { text, protocol: Some("tcp") }));
+                }
+            }
+        }
+        selectors
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Direction {
+    Sent,
+    Received,
 }
 
 fn is_of(ip: &IpAddr, family: Family) -> bool {
@@ -226,7 +332,7 @@ fn link(from: &Name, to: &Name) -> Link {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::spec::Site;
+    use crate::spec::Service;
 
     fn node(number: u8, more: &[&str]) -> Addressed {
         let own = format!("10.0.0.{number}");
@@ -239,6 +345,7 @@ mod tests {
                 Site::Namespace { process: 1 },
             ),
             addresses,
+            interfaces: Vec::new(),
             families: vec![Family::Ipv4, Family::Ipv6],
             login: None,
         }
@@ -250,7 +357,7 @@ mod tests {
             vec![node(1, &["192.168.7.1", "fd00::1", "172.17.0.1"]), node(2, &["172.17.0.1"])];
         nodes[1].login = Some(("10.0.0.1".parse().unwrap(), 22));
         keep_own(&mut nodes);
-        let filter = AddressFilter { nodes, strangers: Vec::new() };
+        let filter = AddressFilter::of(nodes, false);
         let rules = filter.rules(&Ruleset::dropping(&[link(&"n1".into(), &"n2".into())].into()));
         assert_eq!(
             rules[0].ipv4,
@@ -272,7 +379,7 @@ mod tests {
     #[test]
     fn the_receiver_queues_only_what_other_nodes_send() {
         let nodes = vec![node(1, &["fd00::1"]), node(2, &[])];
-        let filter = AddressFilter { nodes, strangers: Vec::new() };
+        let filter = AddressFilter::of(nodes, false);
         let rules = filter.rules_with_queues(&Ruleset::default());
         let queued = |text: &str| -> Vec<String> {
             let rules = text.lines().filter(|line| line.contains("NFQUEUE"));
@@ -290,10 +397,36 @@ mod tests {
     }
 
     #[test]
+    fn a_container_blocks_both_directions_of_its_traffic_with_the_host() {
+        let mut nodes = vec![node(1, &[]), node(2, &[])];
+        nodes[1].plan.service =
+            Some(Service { published: vec![(7002, 2379)], ..Service::new("db", 1) });
+        let filter =
+            AddressFilter { host: vec![[10, 0, 0, 254].into()], ..AddressFilter::of(nodes, true) };
+        assert!(filter.way_in()[0].ipv4.contains("-I OUTPUT 1"));
+        let matches_at_n1 = |other: &str| -> Vec<String> {
+            let (n1, other) = (Name::from("n1"), Name::from(other));
+            let rules =
+                filter.rules(&Ruleset::dropping(&[link(&n1, &other), link(&other, &n1)].into()));
+            let dropping = rules[0].ipv4.lines().filter(|line| line.ends_with("DROP"));
+            dropping
+                .map(|line| line["-A SPLITBRAIN ".len()..line.find(" -m").unwrap()].into())
+                .collect()
+        };
+        assert_eq!(matches_at_n1(CLIENTS), ["-s 10.0.0.254", "-d 10.0.0.254"]);
+        let expected = [
+            "-s 10.0.0.2",
+            "-s 10.0.0.254 -p tcp --sport 7002",
+            "-d 10.0.0.254 -p tcp --dport 7002",
+        ];
+        assert_eq!(matches_at_n1("n2"), expected);
+    }
+
+    #[test]
     fn addresses_are_read_as_ip_prints_them() {
         let said = "2: eth0    inet 10.88.0.1/24 brd 10.88.0.255 scope global eth0\\       valid_lft\n\
                     2: eth0    inet6 fd00::7/64 scope global \\       valid_lft forever\n";
-        let found: Vec<IpAddr> = parse(said).collect();
+        let found: Vec<IpAddr> = parse(said).map(|it| it.ip).collect();
         assert_eq!(found, ["10.88.0.1", "fd00::7"].map(|ip| ip.parse::<IpAddr>().unwrap()));
     }
 }

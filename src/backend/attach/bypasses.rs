@@ -2,7 +2,7 @@
 //!
 //! A container is any network namespace of this host other than splitbrain's and the nodes'. That needs no
 //! engine, which `--attach` and `access: namespace` may not have. The engine supplies names and published
-//! ports.
+//! ports. In a Compose project that leaves the containers of other projects, and those in the host's network.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -12,13 +12,14 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
 
 use super::peers::Peers;
-use crate::spec::NodeSpec;
+use crate::faults::Network;
+use crate::spec::{NodeSpec, Nodes};
 use crate::store::RunFolder;
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::netns::{self, is_own};
 
 pub struct Recorder {
-    nodes: Vec<NodeSpec>,
+    nodes: Nodes,
     folder: RunFolder,
 }
 
@@ -33,13 +34,20 @@ struct Container {
 }
 
 impl Recorder {
-    /// `None` unless the nodes have network namespaces on this host.
-    pub fn new(nodes: &[NodeSpec], folder: &RunFolder) -> Option<Recorder> {
-        let has_namespaces = nodes.iter().all(|node| node.site.namespace_process().is_some());
-        has_namespaces.then(|| Recorder { nodes: nodes.to_vec(), folder: folder.clone() })
+    /// `None` unless there are several database nodes, with network namespaces on this host.
+    pub fn new(nodes: &Nodes, folder: &RunFolder) -> Option<Recorder> {
+        let database = nodes.database();
+        let has_namespaces = database.iter().all(|node| node.site.namespace_process().is_some());
+        (has_namespaces && database.len() > 1)
+            .then(|| Recorder { nodes: nodes.clone(), folder: folder.clone() })
     }
 
-    /// `peers` are those of each node at `time`.
+    /// The number of database nodes.
+    pub fn nodes(&self) -> usize {
+        self.nodes.database().len()
+    }
+
+    /// `peers` are those of each database node at `time`.
     pub async fn record(&self, time: Time, mut peers: Vec<Peers>) -> io::Result<()> {
         for peers in &mut peers {
             // The clients run on this host.
@@ -49,13 +57,13 @@ impl Recorder {
         if peers.iter().filter(|peers| **peers != Peers::default()).count() < 2 {
             return Ok(());
         }
-        let nodes: Vec<_> = self.nodes.iter().map(|node| node.name.clone()).zip(peers).collect();
+        let nodes: Vec<_> = self.nodes.database_names().into_iter().zip(peers).collect();
         let found = bypasses(time, &nodes, &self.containers().await);
         found.iter().try_for_each(|bypass| self.folder.append_bypass(bypass))
     }
 
     fn is_node(&self, ip: &IpAddr) -> bool {
-        self.nodes.iter().any(|node| *ip == node.ip)
+        self.nodes.all().iter().any(|node| *ip == node.ip)
     }
 
     async fn containers(&self) -> Vec<Container> {
@@ -79,11 +87,28 @@ impl Recorder {
             })
         };
         let others = netns::namespaces().filter(|process| !netns::is_ours(*process));
-        others.filter_map(container).collect()
+        others.filter_map(container).chain(self.in_host_network(&listed)).collect()
+    }
+
+    /// The supporting nodes in the host's network, as one container with the ports that no other publishes.
+    fn in_host_network(&self, listed: &[Listed]) -> Option<Container> {
+        let is_in_host = |it: &&NodeSpec| *it.network() == Network::Foreign && it.ip.is_loopback();
+        let names: Vec<&str> =
+            self.nodes.all().iter().filter(is_in_host).map(|node| &*node.name).collect();
+        let mut published = netns::listening_ports(std::process::id());
+        published
+            .retain(|port| !listed.iter().flat_map(Listed::published_ports).any(|it| it == *port));
+        let (addresses, remotes) = Default::default();
+        (!names.is_empty()).then(|| Container {
+            name: names.join(" or "),
+            addresses,
+            remotes,
+            published,
+        })
     }
 
     async fn listed(&self) -> Result<Vec<Listed>, String> {
-        let named = self.nodes.iter().find_map(|node| node.site.engine_socket());
+        let named = self.nodes.all().iter().find_map(|node| node.site.engine_socket());
         Engine::new(&engine::socket(named)?)?.list(false).await
     }
 }

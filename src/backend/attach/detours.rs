@@ -7,11 +7,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use futures::future::try_join_all;
 
-use super::keeper::{Keeper, KeeperError};
+use super::keeper::KeeperError;
 use super::sockets::{self, End, Socket};
+use crate::backend::access::Machine;
 
 /// All TCP sockets with what they have carried.
 const COMMAND: [&str; 3] = ["ss", "-H", "-tuani"];
@@ -46,17 +48,16 @@ struct Detour {
     seen: IpAddr,
 }
 
-/// Refuses nodes that reach each other through somebody else. `nodes` are their addresses, `keepers`
-/// theirs. Returns servers like the nodes that are none of them, with the position of a node that
-/// talks to it.
+/// Rejects nodes that reach each other through NAT or a proxy. `known` are the addresses of all nodes.
+/// Returns the other servers that resemble the nodes, each with the position of a node that uses it.
 ///
 /// # Errors
 /// Which nodes, and where they meet; or that a machine cannot be asked.
 pub async fn refuse(
-    keepers: &[Keeper],
-    nodes: &[BTreeSet<IpAddr>],
+    machines: &[Arc<dyn Machine>],
+    known: &BTreeSet<IpAddr>,
 ) -> Result<Vec<(usize, End)>, KeeperError> {
-    let look = || try_join_all(keepers.iter().map(|keeper| look(keeper, nodes)));
+    let look = || try_join_all(machines.iter().map(|machine| look(&**machine, known)));
     let (first, last) = (look().await?, look().await?);
     let seen: Vec<Vec<Outside>> = first.into_iter().zip(&last).map(still_there).collect();
     let Some(Detour { from, to, through, seen }) = find(&seen) else { return Ok(strangers(&seen)) };
@@ -67,16 +68,24 @@ pub async fn refuse(
          no node's address. A partition would not block that traffic. Nodes must connect \
          to each other directly, without NAT. Put containers on one network and use their \
          names instead of published ports",
-        keepers[to].machine().name()
+        machines[to].name()
     );
-    Err(keepers[from].refused("locating the nodes", complaint))
+    Err(rejected(&*machines[from], "locating the nodes", complaint))
 }
 
-async fn look(keeper: &Keeper, nodes: &[BTreeSet<IpAddr>]) -> Result<Vec<Outside>, KeeperError> {
-    let said = keeper.ask(&COMMAND).await?;
-    let is_known = |ip: IpAddr| ip.is_loopback() || nodes.iter().any(|own| own.contains(&ip));
-    let found = parse(&said, is_known);
-    found.map_err(|line| keeper.refused(&COMMAND.join(" "), format!("cannot parse: {line}")))
+fn rejected(machine: &dyn Machine, verb: &str, complaint: String) -> KeeperError {
+    KeeperError::Refused { machine: machine.name().into(), verb: verb.into(), complaint }
+}
+
+async fn look(
+    machine: &dyn Machine,
+    known: &BTreeSet<IpAddr>,
+) -> Result<Vec<Outside>, KeeperError> {
+    let output = machine.run(&COMMAND, b"").await?.text();
+    let is_known = |ip: IpAddr| ip.is_loopback() || known.contains(&ip);
+    let found =
+        output.and_then(|it| parse(&it, is_known).map_err(|line| format!("cannot parse: {line}")));
+    found.map_err(|complaint| rejected(machine, &COMMAND.join(" "), complaint))
 }
 
 /// The connections with addresses that are not known. An error is a line that cannot be read.

@@ -35,11 +35,17 @@ pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, S
     let cluster = drivers::cluster(target);
     let local = target.is_local();
     let mut checks = Vec::new();
-    for (machine, node) in open_machines(target).await.into_iter().zip(target.nodes.database()) {
+    for (machine, node) in open_machines(target).await.into_iter().zip(target.nodes.all()) {
+        if !node.has_own_network() {
+            continue;
+        }
         match machine {
             Ok(machine) => checks.extend(of_a_machine(&machine, &node.name, local).await),
             Err(error) => checks.push(unreached(&node.name, &error)),
         }
+    }
+    if target.driver.is_none() {
+        return Ok(checks);
     }
     let probes = async {
         for node in &cluster.nodes {

@@ -12,6 +12,7 @@ use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::queue_rules;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
+use super::routes::Routes;
 use crate::faults::partition::rules::{CHAIN, table};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::{Family, all_links};
@@ -44,8 +45,13 @@ pub trait Filter: Send + Sync {
     /// As [`Filter::rules`], with the chain of link faults.
     fn rules_with_queues(&self, blocked: &Ruleset) -> Vec<Rules>;
 
-    /// A connection to try for every link, for each keeper.
+    /// A connection to try for every link, for each keeper. A further entry has those of this host.
     fn attempts(&self) -> Vec<Vec<Attempt>>;
+
+    /// `None` if every node reaches every other at its planned address.
+    fn routes(&self) -> Option<&Routes> {
+        None
+    }
 
     /// Makes sure that the nodes can be cut off.
     ///
@@ -75,9 +81,9 @@ pub fn chain(rules: &[String]) -> String {
     table(rules.iter().map(|rule| format!("-A {CHAIN} {rule}")))
 }
 
-/// A text that makes our chain, empty, and leads to it from the top of a built-in one.
-pub fn way_to_chain(from: &str, family: Family) -> String {
-    table([jump_to_chain(from, family)])
+/// A text that creates our chain, and jumps to it from the top of these built-in ones.
+pub fn way_to_chain(from: &[&str], family: Family) -> String {
+    table(from.iter().map(|from| jump_to_chain(from, family)))
 }
 
 /// The rule that leads to our chain from the top of a built-in one.
@@ -87,11 +93,11 @@ pub fn jump_to_chain(from: &str, family: Family) -> String {
 
 /// A text that makes the chain of link faults, empty, and leads to it. A packet that leaves a queue skips
 /// the rest of its table, so the jump comes after the host's own rules.
-pub fn way_to_queues(family: Family) -> String {
-    mangle([format!("-A INPUT {} -j {QUEUES}", while_heard(family))])
+pub fn way_to_queues(from: &[&str], family: Family) -> String {
+    mangle(from.iter().map(|from| format!("-A {from} {} -j {QUEUES}", while_heard(family))))
 }
 
-/// A text that replaces the chain of link faults. The selectors match packets in `INPUT`.
+/// A text that replaces the chain of link faults.
 pub fn queues(nodes: &[Name], selectors: &[(Link, Selector)]) -> String {
     let links = all_links(nodes);
     let indexed = selectors.iter().filter_map(|(link, selector)| {

@@ -11,6 +11,7 @@ use tokio::sync::Mutex;
 use super::filter::{Filter, Restart};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::peers::{self, Peers};
+use super::routes::Routes;
 use crate::backend::access::Machine;
 use crate::faults::partition::partitioner::Findings;
 use crate::faults::partition::ruleset::Ruleset;
@@ -102,6 +103,11 @@ impl Firewall {
         self.state.lock().await.filter.attempts()
     }
 
+    /// See [`Filter::routes`].
+    pub async fn routes(&self) -> Option<Routes> {
+        self.state.lock().await.filter.routes().cloned()
+    }
+
     /// Makes sure that the nodes can be cut off.
     ///
     /// # Errors
@@ -165,14 +171,14 @@ impl Firewall {
         Ok(std::mem::take(&mut state.findings))
     }
 
-    /// The peers of each node during the current partition. The nodes must have network namespaces.
+    /// The peers of the first `count` nodes during the current partition. They must have network namespaces.
     ///
     /// # Errors
     /// If they cannot be read.
-    pub async fn peers(&self) -> Result<Vec<Peers>, KeeperError> {
+    pub async fn peers(&self, count: usize) -> Result<Vec<Peers>, KeeperError> {
         // Keeps a restarted node from changing its namespace meanwhile.
         let _state = self.state.lock().await;
-        try_join_all(self.keepers.iter().map(peers::read)).await
+        try_join_all(self.keepers.iter().take(count).map(peers::read)).await
     }
 
     async fn put(&self, rules: &[Rules]) -> Result<(), KeeperError> {

@@ -92,9 +92,11 @@ pub struct Group {
 /// Keeps one machine for one run. Has to be released; a guard on the machine does that half a
 /// minute after the last word from here.
 pub struct Keeper {
-    machine: RwLock<Arc<dyn Machine>>,
+    machine: Arc<RwLock<Arc<dyn Machine>>>,
     owner: String,
     families: Vec<Family>,
+    /// See [`Keeper::guest`].
+    is_guest: bool,
 }
 
 impl Keeper {
@@ -105,7 +107,15 @@ impl Keeper {
     pub async fn claim(machine: Arc<dyn Machine>, owner: &str) -> Result<Keeper, KeeperError> {
         let said = take(&*machine, owner).await?;
         let families = said.lines().filter_map(family).collect();
-        Ok(Keeper { machine: RwLock::new(machine), owner: owner.to_string(), families })
+        let machine = Arc::new(RwLock::new(machine));
+        Ok(Keeper { machine, owner: owner.to_string(), families, is_guest: false })
+    }
+
+    /// The keeper of a node without a network namespace of its own. It shares this one's machine and journal,
+    /// and leaves the rules, the move to another namespace and the release to it.
+    pub(super) fn guest(&self) -> Keeper {
+        let (machine, owner) = (Arc::clone(&self.machine), self.owner.clone());
+        Keeper { machine, owner, families: Vec::new(), is_guest: true }
     }
 
     pub fn machine(&self) -> Arc<dyn Machine> {
@@ -140,6 +150,9 @@ impl Keeper {
         rules: &[&Rules],
     ) -> Result<(), KeeperError> {
         const NETWORK: [&str; 2] = ["readlink", "/proc/self/ns/net"];
+        if self.is_guest {
+            return Ok(());
+        }
         let (old, was) = (self.machine(), self.ask(&NETWORK).await?);
         if machine.run(&NETWORK, b"").await?.text().is_ok_and(|network| network == was) {
             return Ok(());
@@ -210,6 +223,9 @@ impl Keeper {
     /// # Errors
     /// If they are refused; some may be in effect then.
     pub async fn apply(&self, rules: &Rules) -> Result<(), KeeperError> {
+        if self.is_guest {
+            return Ok(());
+        }
         apply(&*self.machine(), &self.owner, rules).await
     }
 
@@ -240,6 +256,9 @@ impl Keeper {
         &self,
         attempts: &[Attempt],
     ) -> Result<BTreeMap<Link, Response>, KeeperError> {
+        if attempts.is_empty() {
+            return Ok(BTreeMap::new());
+        }
         let line = |Attempt { link, ip, port, group }: &Attempt| {
             let group = group.as_deref().unwrap_or_default();
             format!("{} {} {ip} {port} {group}\n", link.from, link.to)
@@ -324,6 +343,9 @@ impl Keeper {
         arguments: &[&str],
         input: &[u8],
     ) -> Result<String, KeeperError> {
+        if self.is_guest && ["beat", "counters", "release"].contains(&verb) {
+            return Ok(String::new());
+        }
         call(&*self.machine(), verb, &self.owner, arguments, input).await
     }
 

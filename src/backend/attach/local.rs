@@ -183,7 +183,7 @@ impl LocalFilter {
 #[async_trait]
 impl Filter for LocalFilter {
     fn way_in(&self) -> Vec<Rules> {
-        vec![Rules::of(&self.families, |family| way_to_chain("OUTPUT", family))]
+        vec![Rules::of(&self.families, |family| way_to_chain(&["OUTPUT"], family))]
     }
 
     fn rules(&self, blocked: &Ruleset) -> Vec<Rules> {
@@ -194,7 +194,7 @@ impl Filter for LocalFilter {
     fn way_to_queues(&self) -> Vec<Rules> {
         vec![Rules::of(&self.families, |family| {
             let jump = jump_to_chain("INPUT", family);
-            format!("*filter\n{jump}\nCOMMIT\n{}", way_to_queues(family))
+            format!("*filter\n{jump}\nCOMMIT\n{}", way_to_queues(&["INPUT"], family))
         })]
     }
 

@@ -5,6 +5,7 @@
 //!   them if the heartbeat stops.
 //! - `filter` (`local`, `addresses`): rules that identify links. `processes` and `sockets` find the
 //!   listeners, `detours` detects NAT between nodes, and `marks` clears connection marks.
+//! - `routes`: which containers share a network
 //! - `firewall`: the current partition, reapplied to restarted servers
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
 //! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
@@ -34,6 +35,7 @@ mod preflight;
 mod probers;
 mod processes;
 mod rounds;
+mod routes;
 mod server;
 mod show;
 mod sockets;
@@ -58,7 +60,7 @@ use crate::compat::backend::owner;
 pub use crate::faults::Servers;
 use crate::faults::{Choice, Fault, FaultSpec, FaultTarget, NodeState, RecoveredBy, Server};
 use crate::sandbox::link_log::LinkLog;
-use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec};
+use crate::spec::{NodeSpec, Nodes, RunSpec, Site, TargetSpec};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::netns;
@@ -111,7 +113,8 @@ pub(crate) async fn open_machines(
     target: &TargetSpec,
 ) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
     let nodes = &target.nodes.all()[..if target.is_local() { 1 } else { target.nodes.all().len() }];
-    join_all(nodes.iter().map(machine)).await
+    let claimant = |node| &target.nodes.all()[target.nodes.claimant(node)];
+    join_all(nodes.iter().map(claimant).map(machine)).await
 }
 
 async fn machine(node: &NodeSpec) -> Result<Arc<dyn Machine>, AccessError> {
@@ -148,19 +151,8 @@ impl AttachedCluster {
             .await
             .map_err(|reasons| KeeperError::Unattended(reasons.join("\n")))?;
         let owner = owner::line(&plan.workload.name);
-        let claims = join_all(machines.into_iter().map(|machine| Keeper::claim(machine, &owner)));
-        let (mut keepers, mut refusal) = (Vec::new(), None);
-        for claim in claims.await {
-            match claim {
-                Ok(keeper) => keepers.push(keeper),
-                Err(error) => refusal = refusal.or(Some(error)),
-            }
-        }
-        let keepers = Arc::new(keepers);
-        let made = match refusal {
-            Some(error) => Err(error),
-            None => make_firewall(&plan.target, &keepers).await,
-        };
+        let keepers = Arc::new(claim(&plan.target.nodes, machines, &owner).await?);
+        let made = make_firewall(plan, &keepers).await;
         let nodes = plan.target.nodes.all().iter().zip(keepers.iter()).filter(|_| made.is_ok());
         let mut portless = join_all(nodes.map(|(node, keeper)| Portless::of(node, keeper))).await;
         // Local processes share one keeper.
@@ -201,7 +193,15 @@ impl AttachedCluster {
         };
         let can_probe = self.nodes.iter().all(stays);
         let mut probes = match can_probe && !has_link_faults {
-            true => probers::start(&self.nodes, clock, log.share().map_err(failed)?).await,
+            true => {
+                probers::start(
+                    &self.nodes,
+                    self.firewall.routes().await,
+                    clock,
+                    log.share().map_err(failed)?,
+                )
+                .await
+            }
             false => None,
         }
         .map(Probes::Own);
@@ -211,7 +211,13 @@ impl AttachedCluster {
             None => (None, Some(log)),
         };
         let attempts = self.firewall.attempts().await;
-        let rounds = Arc::new(Rounds::new(clock, Arc::clone(&self.keepers), attempts, rounds_log));
+        let rounds = Arc::new(Rounds::new(
+            clock,
+            Arc::clone(&self.keepers),
+            plan.target.nodes.database_names(),
+            attempts,
+            rounds_log,
+        ));
         rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         if has_link_faults {
             let (keepers, firewall) = (Arc::clone(&self.keepers), Arc::clone(&self.firewall));
@@ -293,6 +299,29 @@ impl AttachedCluster {
 
 /// The supervisor of each node that the plan may signal, or one reason for each such node that would not be
 /// restarted. Changes nothing.
+/// One keeper for each machine. On an error, none is claimed.
+async fn claim(
+    nodes: &Nodes,
+    machines: Vec<Arc<dyn Machine>>,
+    owner: &str,
+) -> Result<Vec<Keeper>, KeeperError> {
+    let claim = async |(machine, node): (Arc<dyn Machine>, &NodeSpec)| match node.has_own_network()
+    {
+        true => Keeper::claim(machine, owner).await.map(Some),
+        false => Ok(None),
+    };
+    let claims = join_all(machines.into_iter().zip(nodes.all()).map(claim)).await;
+    if let Some(error) = claims.iter().find_map(|claim| claim.as_ref().err()) {
+        // The watchdogs release what cannot be released now.
+        join_all(claims.iter().flatten().flatten().map(Keeper::release)).await;
+        return Err(error.clone());
+    }
+    let own: Vec<Option<Keeper>> = claims.into_iter().flatten().collect();
+    let guest = |node| own.get(nodes.claimant(node))?.as_ref().map(Keeper::guest);
+    let guests: Vec<Option<Keeper>> = nodes.all().iter().map(guest).collect();
+    Ok(own.into_iter().zip(guests).filter_map(|(own, guest)| own.or(guest)).collect())
+}
+
 async fn supervisors(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
     let nodes = plan.target.nodes.all();
     let none = Ok(vec![None; nodes.len()]);
@@ -372,12 +401,13 @@ fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
 
 /// Finds out how links are told apart, and makes our chain on every machine.
 async fn make_firewall(
-    target: &TargetSpec,
+    plan: &RunSpec,
     keepers: &Arc<Vec<Keeper>>,
 ) -> Result<Firewall, KeeperError> {
+    let target = &plan.target;
     let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
         (true, [keeper]) => Box::new(LocalFilter::new(target.nodes.all(), keeper).await?),
-        _ => Box::new(AddressFilter::new(target.nodes.all(), keepers).await?),
+        _ => Box::new(AddressFilter::new(target.nodes.all(), keepers, plan.names_clients()).await?),
     };
     let firewall = Firewall::new(Arc::clone(keepers), filter);
     firewall.set_up().await?;

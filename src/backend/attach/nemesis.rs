@@ -50,6 +50,7 @@ pub struct AttachedNemesis {
 
 /// The ruleset that is in effect.
 struct Installed {
+    /// Without the links that have no route, which cannot be tested.
     rules: Ruleset,
     /// Its closed links, and its times.
     active: Active,
@@ -75,16 +76,22 @@ impl AttachedNemesis {
     async fn try_to_switch(&self, next: Ruleset) -> anyhow::Result<Switch> {
         let mut installed = self.installed.lock().await;
         let mut old = installed.take();
+        let routed = self.routed(&next).await;
+        let mut focus = routed.links();
+        focus.extend(old.iter().flat_map(|old| old.rules.links()));
         let findings = match &mut old {
             Some(old) => self.collect_evidence(old, !next.is_empty()).await?,
-            None => self.check_ready().await.map(|()| Findings::default())?,
+            None => self.check_ready(&focus).await.map(|()| Findings::default())?,
         };
         let peers = match self.recorder.as_ref().filter(|_| old.is_some()) {
-            Some(recorder) => Some((recorder, self.clock.now(), self.firewall.peers().await?)),
+            Some(recorder) => {
+                Some((recorder, self.clock.now(), self.firewall.peers(recorder.nodes()).await?))
+            }
             None => None,
         };
         let (commanded, applied) = self.firewall.switch(&next, self.clock).await?;
         self.rounds.expect(&next);
+        self.rounds.focus_on(&focus);
         let mut switch = Switch { commanded, applied, healed: Some(applied), findings };
         if next.is_empty() {
             self.probes.iter().for_each(Probes::hurry);
@@ -95,8 +102,8 @@ impl AttachedNemesis {
         } else {
             let rounds = Arc::clone(&self.rounds);
             *installed = Some(Installed {
-                active: switch.started(Cut { name: String::new(), links: next.closed_links() }),
-                rules: next,
+                active: switch.started(Cut { name: String::new(), links: routed.closed_links() }),
+                rules: routed,
                 closed_before: old.as_ref().map(|old| old.active.cut.links.clone()),
                 testing: tokio::spawn(async move { rounds.go_on().await }),
             });
@@ -114,7 +121,16 @@ impl AttachedNemesis {
         Ok(switch)
     }
 
-    async fn check_ready(&self) -> Result<(), KeeperError> {
+    async fn routed(&self, rules: &Ruleset) -> Ruleset {
+        let mut rules = rules.clone();
+        if let Some(routes) = self.firewall.routes().await {
+            rules.0.iter_mut().for_each(|it| it.links.retain(|link| routes.contains_key(link)));
+        }
+        rules
+    }
+
+    async fn check_ready(&self, links: &BTreeSet<Link>) -> Result<(), KeeperError> {
+        self.rounds.focus_on(links);
         follow(&self.firewall, &self.rounds, self.clock).await?;
         self.firewall.refresh().await?;
         self.rounds.make_until_whole(self.clock.now() + READY_LIMIT).await
@@ -178,10 +194,11 @@ impl AttachedNemesis {
         found: &Findings,
     ) -> io::Result<(Vec<String>, Option<Time>)> {
         let since = old.active.commanded;
-        let probes = match &self.probes {
+        let mut probes = match &self.probes {
             Some(probes) => Some(probes.log(since - verify::BEFORE).await?),
             None => None,
         };
+        probes.iter_mut().for_each(|log| log.retain(|stream, _| self.rounds.tests(&stream.link)));
         let seen = Observation {
             course: old.active.course(&self.nodes, ended),
             rules: &old.rules,

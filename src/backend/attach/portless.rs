@@ -22,9 +22,11 @@ impl Portless {
         processes::roots(node, &keeper.sockets().await.ok()?).err()?;
         let socket = engine::socket(socket.as_deref()).ok()?;
         let (name, address) = (&node.name, node.address());
-        tell(&[format!(
-            "{name}: no server listens on {address}, so faults apply to its container"
-        )]);
+        if node.service.is_none() {
+            tell(&[format!(
+                "{name}: no server listens on {address}, so faults apply to its container"
+            )]);
+        }
         Some(Portless { container: container.clone(), socket })
     }
 

@@ -1,5 +1,7 @@
 //! Rejects an existing cluster that the driver cannot use, before any machine is claimed.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -8,11 +10,13 @@ use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::examine::{PATIENCE, answers, connects, leads, request};
-use super::{keeper, processes};
+use super::keeper::{self, KeeperError};
+use super::{detours, open_machines, processes};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec};
+use crate::support::netns;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -24,7 +28,10 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 pub(crate) fn preflight(plan: &RunSpec) -> Result<(), String> {
     // Clients inside the nodes' namespaces may reach addresses that this process cannot.
     if plan.target.clients == Clients::Beside {
-        return Ok(());
+        return match plan.names_clients() {
+            true => Err("a fault names `clients`, which requires `clients: outside`".into()),
+            false => Ok(()),
+        };
     }
     let (driver, cluster) = (drivers::driver(&plan.target)?, drivers::cluster(&plan.target));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -47,6 +54,7 @@ impl Preflight<'_> {
         let (driver, cluster) = (self.driver, self.cluster);
         passed(join_all(cluster.nodes.iter().map(connects)).await)?;
         self.has_own_processes().await?;
+        self.has_direct_links().await?;
         if !self.uses_registers() {
             return self.has_leader().await;
         }
@@ -70,6 +78,26 @@ impl Preflight<'_> {
         let sockets = sockets.map_err(|error| format!("\n  {error}"))?;
         let found = processes::find(target.nodes.database(), &sockets, &processes::parents());
         found.map(drop).map_err(|error| format!("\n  {error}"))
+    }
+
+    /// Nodes in network namespaces must not reach each other through published ports. Missing privileges are
+    /// left to the run to report.
+    async fn has_direct_links(&self) -> Result<(), String> {
+        let nodes = &self.plan.target.nodes;
+        let processes = nodes.all().iter().filter(|it| it.has_own_network());
+        let known: BTreeSet<IpAddr> = processes
+            .flat_map(|it| it.site.namespace_process())
+            .flat_map(netns::addresses)
+            .collect();
+        if known.is_empty() {
+            return Ok(());
+        }
+        let machines = open_machines(&self.plan.target).await.into_iter();
+        let machines: Vec<_> = machines.take(nodes.database().len()).flatten().collect();
+        match detours::refuse(&machines, &known).await {
+            Err(error @ KeeperError::Refused { .. }) => Err(format!("\n  {error}")),
+            _ => Ok(()),
+        }
     }
 
     /// Other workloads must not depend on the table of the registers, nor create it.

@@ -3,15 +3,17 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Name, Time};
 
 use super::links::AttachedLinks;
+use super::routes::Routes;
 use crate::backend::access;
 use crate::faults::partition::verify;
+use crate::sandbox::hosts::CLIENTS;
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Family, ProbeError, ProbeLog, Prober, Station};
 use crate::spec::NodeSpec;
@@ -63,9 +65,15 @@ impl Probes {
 /// Starts a prober on every node. `None` where they cannot run: outside namespaces of this host,
 /// without root's rights in this very process, or where nodes do not let datagrams of others
 /// through. Then the rounds of connections stand alone; the log says why.
-pub async fn start(nodes: &[NodeSpec], clock: Clock, links: LinkLog) -> Option<Prober> {
-    let stations = stations(nodes)?;
-    let started = tokio::task::spawn_blocking(move || watch(&stations, clock, links));
+pub async fn start(
+    nodes: &[NodeSpec],
+    routes: Option<Routes>,
+    clock: Clock,
+    links: LinkLog,
+) -> Option<Prober> {
+    let stations = stations(nodes, routes.as_ref())?;
+    let started =
+        tokio::task::spawn_blocking(move || watch(&stations, routes.as_ref(), clock, links));
     match started.await.expect("starting a prober does not panic") {
         Ok(prober) => {
             tracing::info!("probers watch every link");
@@ -80,25 +88,41 @@ pub async fn start(nodes: &[NodeSpec], clock: Clock, links: LinkLog) -> Option<P
     }
 }
 
-fn watch(stations: &[Station], clock: Clock, mut links: LinkLog) -> Result<Prober, ProbeError> {
-    let prober = Prober::start(stations, clock, move |event| links.write(&event))?;
+fn watch(
+    stations: &[Station],
+    routes: Option<&Routes>,
+    clock: Clock,
+    mut links: LinkLog,
+) -> Result<Prober, ProbeError> {
+    let prober = Prober::start_on(stations, routes, clock, move |event| links.write(&event))?;
     match prober.wait_until_up(LINKS_UP) {
         Ok(()) => Ok(prober),
         Err(error) => prober.stop().and(Err(error)),
     }
 }
 
-fn stations(nodes: &[NodeSpec]) -> Option<Vec<Station>> {
-    let station = |node: &NodeSpec| {
-        let process = node.site.namespace_process()?;
+/// The ends of all links, in the order of their queues: the nodes with a network of their own, and `clients`.
+pub fn ends<'a>(nodes: impl Iterator<Item = &'a NodeSpec>, has_clients: bool) -> Vec<Name> {
+    let names = nodes.filter(|node| node.has_own_network()).map(|node| node.name.clone());
+    names.chain(has_clients.then(|| CLIENTS.into())).collect()
+}
+
+fn stations(nodes: &[NodeSpec], routes: Option<&Routes>) -> Option<Vec<Station>> {
+    let has_clients = routes.into_iter().flatten().any(|(link, _)| *link.to == *CLIENTS)
+        && nodes.iter().all(|node| *node.name != *CLIENTS);
+    let station = |name: Name| {
+        let (process, ip) = match nodes.iter().find(|node| node.name == name) {
+            Some(node) => (node.site.namespace_process()?, node.ip),
+            None => (std::process::id(), Ipv4Addr::UNSPECIFIED),
+        };
         let opened = access::namespace::open(process).inspect_err(|error| {
             tracing::info!("the network namespace of process {process}: {error}")
         });
         Some(Station {
-            node: node.name.clone(),
+            node: name,
             namespace: Arc::new(opened.ok()?),
-            addresses: BTreeMap::from([(Family::Ipv4, IpAddr::V4(node.ip))]),
+            addresses: BTreeMap::from([(Family::Ipv4, IpAddr::V4(ip))]),
         })
     };
-    nodes.iter().map(station).collect()
+    ends(nodes.iter(), has_clients).into_iter().map(station).collect()
 }

@@ -3,14 +3,20 @@
 //! Where probers cannot run, this is what alone shows that a link was cut and came back. A connection
 //! takes packets in both directions, so a round tells which *pairs* are cut; which direction, the
 //! counters of the rules say.
+//!
+//! Each attempt costs three processes, and a project may have dozens of containers. A link of a supporting
+//! node is therefore tested only around the partitions that affect it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures::future::try_join_all;
-use splitbrain_checkers::history::Time;
+use futures::future::{join_all, try_join_all};
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Response};
 use crate::faults::partition::ruleset::{Ruleset, reversed};
@@ -20,6 +26,8 @@ use crate::support::clock::Clock;
 
 /// Pause between two rounds while links are cut.
 const PAUSE: Duration = Duration::from_millis(500);
+/// As in the node agent's `connect`.
+const CONNECT_LIMIT: Duration = Duration::from_secs(1);
 
 /// One round.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,6 +52,8 @@ impl Round {
 pub struct Rounds {
     clock: Clock,
     keepers: Arc<Vec<Keeper>>,
+    /// The links between these nodes are always tested.
+    database: Vec<Name>,
     kept: Mutex<Kept>,
 }
 
@@ -51,6 +61,8 @@ struct Kept {
     attempts: Vec<Vec<Attempt>>,
     /// The ruleset that is in effect.
     blocked: Ruleset,
+    /// The other links that are tested.
+    focus: BTreeSet<Link>,
     rounds: Vec<Round>,
     /// Where changes of links go, unless probers see them sooner.
     links: Option<LinkLog>,
@@ -59,16 +71,17 @@ struct Kept {
 }
 
 impl Rounds {
-    /// `attempts` are those of each keeper.
+    /// `attempts` are those of each keeper, and then those of this host.
     pub fn new(
         clock: Clock,
         keepers: Arc<Vec<Keeper>>,
+        database: Vec<Name>,
         attempts: Vec<Vec<Attempt>>,
         links: Option<LinkLog>,
     ) -> Rounds {
-        let (blocked, rounds, impairments) = Default::default();
-        let kept = Mutex::new(Kept { attempts, blocked, rounds, links, impairments });
-        Rounds { clock, keepers, kept }
+        let (blocked, focus, rounds, impairments) = Default::default();
+        let kept = Mutex::new(Kept { attempts, blocked, focus, rounds, links, impairments });
+        Rounds { clock, keepers, database, kept }
     }
 
     /// Makes these attempts from now on.
@@ -79,6 +92,16 @@ impl Rounds {
     /// Sets the ruleset under which the following rounds are made.
     pub fn expect(&self, blocked: &Ruleset) {
         self.kept().blocked.clone_from(blocked);
+    }
+
+    /// Also tests these links from now on, in both directions, instead of the previous ones.
+    pub fn focus_on(&self, links: &BTreeSet<Link>) {
+        self.kept().focus = links.iter().flat_map(|link| [link.clone(), reversed(link)]).collect();
+    }
+
+    pub fn tests(&self, link: &Link) -> bool {
+        self.database.contains(&link.from) && self.database.contains(&link.to)
+            || self.kept().focus.contains(link)
     }
 
     /// Notes that a link fault is about to affect these links. Returns a ticket for its end.
@@ -104,6 +127,7 @@ impl Rounds {
         let impaired = self.impaired_since(since);
         let is_excused = |(link, port): &(Link, u16)| {
             (impaired.contains(link) || impaired.contains(&reversed(link)))
+                && self.tests(link)
                 && !blocked.blocks_connection(link, Some(*port))
         };
         self.ports().into_iter().filter(is_excused).map(|(link, _)| link).collect()
@@ -127,14 +151,18 @@ impl Rounds {
         let mut attempts = self.kept().attempts.clone();
         let blocked = self.kept().blocked.clone();
         let excused = self.excused(&blocked, began);
-        attempts.iter_mut().for_each(|all| all.retain(|it| !excused.contains(&it.link)));
+        attempts
+            .iter_mut()
+            .for_each(|all| all.retain(|it| self.tests(&it.link) && !excused.contains(&it.link)));
         let ports = self.ports();
         let tries = self.keepers.iter().zip(&attempts);
-        let tried =
-            try_join_all(tries.map(|(keeper, attempts)| keeper.handshakes(attempts))).await?;
+        let (tried, from_here) = tokio::join!(
+            try_join_all(tries.map(|(keeper, attempts)| keeper.handshakes(attempts))),
+            join_all(attempts.iter().skip(self.keepers.len()).flatten().map(connect_from_here)),
+        );
         let (reached, rejected) = Default::default();
         let mut round = Round { began, ended: self.clock.now(), reached, rejected };
-        for (link, response) in tried.into_iter().flatten() {
+        for (link, response) in tried?.into_iter().flatten().chain(from_here) {
             let is_rejected =
                 response == Response::Refused && blocked.refuses(&link, ports.get(&link).copied());
             round.reached.insert(link.clone(), response != Response::Timeout && !is_rejected);
@@ -179,6 +207,16 @@ impl Rounds {
         }
         kept.rounds.push(round);
     }
+}
+
+async fn connect_from_here(attempt: &Attempt) -> (Link, Response) {
+    let connected = timeout(CONNECT_LIMIT, TcpStream::connect((attempt.ip, attempt.port))).await;
+    let response = match connected {
+        Ok(Ok(_)) => Response::Accepted,
+        Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => Response::Refused,
+        _ => Response::Timeout,
+    };
+    (attempt.link.clone(), response)
 }
 
 /// The links that went down or came up since the round before. A link goes down when it was first
@@ -231,7 +269,13 @@ mod tests {
         let keeper = Keeper::claim(Arc::new(Busy::default()), "test").await.unwrap();
         let link = Link { from: "n1".into(), to: "n2".into() };
         let attempt = Attempt { link, ip: [10, 0, 0, 2].into(), port: 1, group: None };
-        Rounds::new(Clock::start(), Arc::new(vec![keeper]), vec![vec![attempt]], None)
+        Rounds::new(
+            Clock::start(),
+            Arc::new(vec![keeper]),
+            vec!["n1".into(), "n2".into()],
+            vec![vec![attempt]],
+            None,
+        )
     }
 
     fn whole(rounds: &Rounds) -> Vec<bool> {
@@ -247,6 +291,14 @@ mod tests {
         let hurried = rounds().await;
         hurried.make_until_whole(Time(0)).await.unwrap();
         assert_eq!(whole(&hurried), [false]);
+    }
+
+    #[tokio::test]
+    async fn a_supporting_node_is_tested_only_for_a_partition_that_affects_it() {
+        let rounds = Rounds { database: vec!["n1".into()], ..rounds().await };
+        assert!(rounds.make().await.unwrap().reached.is_empty());
+        rounds.focus_on(&[Link { from: "n2".into(), to: "n1".into() }].into());
+        assert_eq!(rounds.make().await.unwrap().reached.len(), 1);
     }
 
     #[tokio::test]

@@ -27,6 +27,7 @@ use crate::sandbox::ProbeLog;
 pub struct Observation<'a> {
     /// Its `cut` has the links on which all traffic is blocked.
     pub course: Course<'a>,
+    /// Without the links that have no route.
     pub rules: &'a Ruleset,
     /// The closed links of the ruleset that it replaced. `None` if nothing was blocked.
     pub closed_before: Option<&'a BTreeSet<Link>>,
@@ -49,11 +50,15 @@ pub fn doubts(seen: &Observation) -> Vec<String> {
     let during: Vec<&Round> = seen.rounds.iter().filter(inside).collect();
     let rule = |link: Link| {
         let dropped = seen.dropped.get(&link);
-        // The traffic of a port may use only some of the links.
-        let must_count = cut.links.contains(&link) && !is_masked(seen, &link);
+        // The traffic of a port may use only some of the links, and no connection is tried to `clients`.
+        let must_count =
+            cut.links.contains(&link) && seen.ports.contains_key(&link) && !is_masked(seen, &link);
         verify::rule_doubt(&link, dropped).filter(|_| dropped.is_none() || must_count)
     };
     let mut doubts: Vec<String> = seen.rules.links().into_iter().filter_map(rule).collect();
+    if seen.rules.links().is_empty() && seen.dropped.values().all(|packets| *packets == 0) {
+        doubts.push("the nodes share no network, and no packet between them was blocked".into());
+    }
     if seen.closed_before.is_none() {
         doubts.extend(doubts_of_before(seen));
     }
@@ -277,6 +282,16 @@ mod tests {
         assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 dropped no packets");
         scene.dropped.remove(&link("n1", "n3"));
         assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 is missing");
+    }
+
+    #[test]
+    fn nodes_without_a_route_are_partitioned_only_if_a_packet_was_blocked() {
+        let mut scene = Scene::new();
+        scene.cut.links.clear();
+        scene.rounds.iter_mut().for_each(|round| round.reached.clear());
+        assert_eq!(scene.judge().proof, Proof::Confirmed, "through a published port");
+        scene.dropped.clear();
+        assert!(scene.reason().starts_with("the nodes share no network"));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use super::loading::{Planned, with_registry};
 use super::refuse;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
-use crate::spec::{RunRequest, RunSpec};
+use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
@@ -115,7 +115,13 @@ fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
     let RunRequest { target, set, .. } = &plan.request;
     let now = with_registry(|registry| load_target_spec(target, set, registry))?;
     let (before, names) = (plan.target.nodes.all_names(), now.nodes.all_names());
-    if before != names {
+    // Supporting nodes may be new: earlier releases recorded none, and a setup job may be running.
+    let is_gone = |name| {
+        plan.target.nodes.topology().role(name) != Some(NodeRole::Job)
+            && now.nodes.get(name).is_none()
+    };
+    let is_new = |node: &NodeSpec| !before.contains(&node.name);
+    if before.iter().any(|name| is_gone(name)) || now.nodes.database().iter().any(is_new) {
         return Err(refuse(format!(
             "cannot reproduce the run: {target} now has the nodes {}, but the run had {}",
             names.join(", "),

@@ -12,7 +12,7 @@ use super::{outlook, refuse, runtime};
 use crate::backend::attach;
 use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
-use crate::plan::ignored_containers;
+use crate::plan::stopped_containers;
 use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -81,8 +81,8 @@ fn announcement(
     let nodes: Vec<String> = target.nodes.all().iter().map(node).collect();
     let container = target.nodes.all().iter().find(|node| matches!(node.site, Site::Docker { .. }));
     let socket = container.and_then(|node| engine::socket(node.site.engine_socket()).ok());
-    let ignored = ignored_containers(plan);
-    let ignored = (!ignored.is_empty()).then(|| format!("containers {}", ignored.join(", ")));
+    let stopped = stopped_containers(plan);
+    let stopped = (!stopped.is_empty()).then(|| stopped.join(", "));
     let partitions = per_phase(plan, |fault| {
         fault.shape()?;
         let is_known =
@@ -124,7 +124,7 @@ fn announcement(
     let rows = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", Some(nodes.join(", "))),
-        ("not nodes", ignored),
+        ("not running", stopped),
         ("faults", (!is_planned).then(|| "those that you inject".to_string())),
         ("partitions", partitions.or(Some("none".to_string())).filter(|_| is_planned)),
         ("links", links.filter(|_| is_planned)),

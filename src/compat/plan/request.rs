@@ -73,7 +73,9 @@ impl From<&str> for TargetRef {
         let sources: [fn(String) -> TargetSource; 3] =
             [TargetSource::Attach, TargetSource::Compose, TargetSource::Node];
         let first = sources.into_iter().filter_map(split).min_by_key(|it| it.base.len());
-        first
+        let alone =
+            text.strip_prefix("--compose ").map(|value| TargetSource::Compose(value.into()));
+        (alone.map(|source| TargetRef { base: String::new(), source }).or(first))
             .filter(|_| !Path::new(text).is_file())
             .unwrap_or_else(|| TargetRef { base: text.into(), source: TargetSource::Recipe })
     }

@@ -75,7 +75,7 @@ pub fn open_target(
 /// The arguments that select a target, with the positions of its name and of its source flag's value.
 fn as_line(target: &TargetRef) -> (String, Range<usize>, Range<usize>) {
     let text = target.words().join(" ");
-    let base = "--target ".len();
+    let base = if target.base.is_empty() { 0 } else { "--target ".len() };
     let value = text.len() - target.source.flag().map_or(0, |(_, value)| value.len())..text.len();
     (text, base..base + target.base.len(), value)
 }
@@ -126,6 +126,7 @@ pub fn read_recipe(
     let folder = file.found.folder.clone();
     file.read(|reader, root, name| {
         let recipe = match target.attaches() {
+            true if target.has_no_driver() => Recipe::without_driver(),
             true => attached::read_without_nodes(reader, root, registry),
             false => recipe::read(reader, root, registry),
         };
@@ -137,7 +138,12 @@ pub fn read_recipe(
         let mut name = name.to_string();
         match &target.source {
             TargetSource::Attach(addresses) => flag.attach(addresses, &mut recipe),
-            TargetSource::Compose(project) => flag.compose(project, &mut recipe),
+            TargetSource::Compose(selection) => {
+                let project = flag.compose(selection, &mut recipe);
+                if target.has_no_driver() {
+                    name = project.unwrap_or_else(|| selection.clone());
+                }
+            }
             TargetSource::Node(program) => {
                 name = use_program(&line, &flag.bytes, program, &mut recipe).unwrap_or(name);
             }

@@ -13,6 +13,9 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
     let backend = match cluster.attached {
+        true if cluster.nodes.as_ref().is_some_and(|it| !it.services().is_empty()) => {
+            Capabilities::PROJECT
+        }
         true => Capabilities::attached(cluster.remote),
         false => Capabilities::SANDBOX,
     };

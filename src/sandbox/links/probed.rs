@@ -12,6 +12,7 @@ use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{self, Impairment, Layer, Links, LinksError, Receiver};
 
 use super::verify::{ObservedLink, Window, silence};
+use crate::sandbox::hosts::CLIENTS;
 use crate::sandbox::{PROBE_PORT, Probe, Prober, Station, TICK};
 use crate::support::clock::Clock;
 
@@ -94,7 +95,8 @@ impl ProbedLinks {
         let place = |name: &Name| hosts.iter().position(|host| host == name).expect("a host");
         let pairs = all_links(&hosts);
         let link = |link: &Link| links::Link {
-            to: place(&link.to),
+            // No rule is added to the host of an attached cluster, so its packets wait at the sender.
+            to: place(if *link.to == *CLIENTS { &link.from } else { &link.to }),
             sources: sources(&stations[place(&link.from)]),
         };
         let receivers = stations.iter().map(receiver).collect();

@@ -15,6 +15,7 @@ mod state;
 mod station;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -33,7 +34,7 @@ pub use station::Station;
 use crate::support::clock::Clock;
 use socket::Arrival;
 use state::LinkWatch;
-use station::Ends;
+use station::{Ends, Peer};
 
 /// From one probe to the next.
 pub const TICK: Duration = Duration::from_millis(10);
@@ -96,18 +97,32 @@ impl Prober {
         clock: Clock,
         observe: impl FnMut(LinkEvent) + Send + 'static,
     ) -> Result<Prober, ProbeError> {
-        let ends = stations.iter().map(Station::open).collect::<Result<Vec<Ends>, _>>()?;
+        Prober::start_on(stations, None, clock, observe)
+    }
+
+    /// As [`Prober::start`]. With `routes`, only those links are probed, each at the given address of its
+    /// receiver. The reverse link must have the address from which the probes are sent.
+    pub(crate) fn start_on(
+        stations: &[Station],
+        routes: Option<&BTreeMap<Link, Ipv4Addr>>,
+        clock: Clock,
+        observe: impl FnMut(LinkEvent) + Send + 'static,
+    ) -> Result<Prober, ProbeError> {
+        let open = |station: &Station| station.open(routes.is_some());
+        let ends = stations.iter().map(open).collect::<Result<Vec<Ends>, _>>()?;
+        let peers: Vec<Vec<Peer>> = stations.iter().map(|it| it.peers(stations, routes)).collect();
         let families: Vec<Family> = stations
             .first()
             .into_iter()
             .flat_map(|first| first.addresses.keys().copied())
             .collect();
         let nodes: Vec<Name> = stations.iter().map(|station| station.node.clone()).collect();
-        let records = Mutex::new(Records::new(nodes.len(), &families));
+        let records = Mutex::new(Records::new(&peers));
         let stopping = AtomicBool::new(false);
         let hasty_until = AtomicU64::new(0);
         let shared = Arc::new(Shared { clock, stopping, hasty_until, nodes, families, records });
-        let worker = Worker { shared: Arc::clone(&shared), ends, observe: Box::new(observe) };
+        let worker =
+            Worker { shared: Arc::clone(&shared), ends, peers, observe: Box::new(observe) };
         let thread = thread::Builder::new()
             .name("prober".to_string())
             .spawn(move || worker.run())
@@ -250,16 +265,16 @@ impl Shared {
 }
 
 impl Records {
-    fn new(nodes: usize, families: &[Family]) -> Records {
+    fn new(peers: &[Vec<Peer>]) -> Records {
         let mut arrived = BTreeMap::new();
         let mut watches = BTreeMap::new();
-        for from in 0..nodes {
-            for to in (0..nodes).filter(|to| *to != from) {
-                watches.insert((from, to), LinkWatch::default());
-                arrived.extend(families.iter().map(|&family| ((from, to, family), Vec::new())));
+        for (from, peers) in peers.iter().enumerate() {
+            for peer in peers {
+                watches.insert((from, peer.station), LinkWatch::default());
+                arrived.insert((from, peer.station, peer.family), Vec::new());
             }
         }
-        let sent = vec![Vec::new(); nodes];
+        let sent = vec![Vec::new(); peers.len()];
         let (held_back, were_held_back) = Default::default();
         Records { discarded: 0, sent, arrived, watches, held_back, were_held_back }
     }
@@ -279,6 +294,8 @@ impl Records {
 struct Worker {
     shared: Arc<Shared>,
     ends: Vec<Ends>,
+    /// By station.
+    peers: Vec<Vec<Peer>>,
     observe: Box<dyn FnMut(LinkEvent) + Send>,
 }
 
@@ -306,7 +323,7 @@ impl Worker {
         let clock = self.shared.clock;
         let until = clock.now() + length;
         while !self.shared.lock().held_back.is_empty() && clock.now() < until {
-            let sockets = self.ends.iter().flat_map(BTreeMap::values).map(|end| &end.socket);
+            let sockets = self.ends.iter().flat_map(BTreeMap::values);
             socket::wait(sockets, until.since(clock.now()));
             self.look()?;
         }
@@ -329,10 +346,8 @@ impl Worker {
                 sent[from].push(self.shared.clock.now());
                 *discarded + sent[from].len() as u64 - 1
             };
-            for (family, end) in ends {
-                for (_, other) in self.ends.iter().enumerate().filter(|(to, _)| *to != from) {
-                    end.socket.send(other[family].ip, number);
-                }
+            for peer in &self.peers[from] {
+                ends[&peer.family].send(peer.ip, number);
             }
         }
     }
@@ -343,11 +358,11 @@ impl Worker {
         let mut events = Vec::new();
         let mut records = self.shared.lock();
         for (to, ends) in self.ends.iter().enumerate() {
-            for (&family, end) in ends {
+            for (&family, socket) in ends {
                 let failed = |error| ProbeError::Socket(self.shared.nodes[to].clone(), error);
-                while let Some(arrival) = end.socket.receive().map_err(failed)? {
-                    let from = self.ends.iter().position(|ends| ends[&family].ip == arrival.from);
-                    if let Some(from) = from {
+                while let Some(arrival) = socket.receive().map_err(failed)? {
+                    let from = self.peers[to].iter().find(|peer| peer.ip == arrival.from);
+                    if let Some(&Peer { station: from, .. }) = from {
                         let change = self.record(&mut records, from, to, family, &arrival, offset);
                         events.extend(change.map(|change| self.event(from, to, change)));
                     }
@@ -383,7 +398,7 @@ impl Worker {
         let is_held_back = records.held_back.contains_key(&(from, to))
             || records.were_held_back.get(&(from, to)).is_some_and(|end| sent <= *end);
         let time = if is_held_back { now } else { stamped.clamp(sent, now) };
-        let arrived = records.arrived.get_mut(&(from, to, family)).expect("a link between nodes");
+        let arrived = records.arrived.get_mut(&(from, to, family))?;
         if arrived.len() <= number {
             arrived.resize(number + 1, NEVER);
         }

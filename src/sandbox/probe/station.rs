@@ -1,13 +1,14 @@
 //! Where the probes of a node are sent from and received.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::{AsFd, OwnedFd};
 use std::sync::Arc;
 use std::thread;
 
 use nix::sched::{CloneFlags, setns};
 use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Link;
 
 use super::ProbeError;
 use super::log::Family;
@@ -22,24 +23,46 @@ pub struct Station {
     pub addresses: BTreeMap<Family, IpAddr>,
 }
 
-/// One node's address and socket in one family.
-pub(super) struct End {
+/// Another station, as one station addresses it in one family.
+pub(super) struct Peer {
+    /// Its index.
+    pub station: usize,
+    pub family: Family,
     pub ip: IpAddr,
-    pub socket: ProbeSocket,
 }
 
-pub(super) type Ends = BTreeMap<Family, End>;
+pub(super) type Ends = BTreeMap<Family, ProbeSocket>;
 
 impl Station {
-    /// Opens its sockets, from a thread of its own that moves into the namespace.
-    pub(super) fn open(&self) -> Result<Ends, ProbeError> {
+    /// The stations that it probes: those with a route, or all others.
+    pub(super) fn peers(
+        &self,
+        all: &[Station],
+        routes: Option<&BTreeMap<Link, Ipv4Addr>>,
+    ) -> Vec<Peer> {
+        let mut peers = Vec::new();
+        for (station, other) in all.iter().enumerate().filter(|(_, it)| it.node != self.node) {
+            let peer = |(&family, &ip): (&Family, &IpAddr)| Peer { station, family, ip };
+            let link = Link { from: self.node.clone(), to: other.node.clone() };
+            match routes {
+                Some(routes) => {
+                    peers.extend(routes.get(&link).map(|&ip| peer((&Family::Ipv4, &ip.into()))))
+                }
+                None => peers.extend(other.addresses.iter().map(peer)),
+            }
+        }
+        peers
+    }
+
+    /// Opens its sockets, from a thread that moves into the namespace. `is_routed`: on all IPv4 addresses.
+    pub(super) fn open(&self, is_routed: bool) -> Result<Ends, ProbeError> {
         let failed = |error| ProbeError::Socket(self.node.clone(), error);
         let open = || {
             let entered = setns(self.namespace.as_fd(), CloneFlags::CLONE_NEWNET);
             entered.map_err(|errno| failed(errno.into()))?;
             let open = |(&family, &ip): (&Family, &IpAddr)| {
-                let socket = ProbeSocket::open(ip).map_err(failed)?;
-                Ok((family, End { ip, socket }))
+                let ip = if is_routed { Ipv4Addr::UNSPECIFIED.into() } else { ip };
+                Ok((family, ProbeSocket::open(ip).map_err(failed)?))
             };
             self.addresses.iter().map(open).collect()
         };

@@ -1,7 +1,7 @@
 //! The response to `GET /containers/{name}/json`. Engines send `null` for what is empty, and Podman omits
 //! some fields.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -26,6 +26,8 @@ pub struct Inspected {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct State {
+    /// `running`, `exited`, `restarting`, ...
+    pub status: String,
     pub running: bool,
     pub pid: u32,
     pub exit_code: i32,
@@ -60,6 +62,7 @@ pub struct HealthResult {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Config {
+    hostname: String,
     /// `NAME=VALUE`. May contain secrets.
     #[serde(deserialize_with = "or_default")]
     pub env: Vec<String>,
@@ -114,15 +117,26 @@ pub struct NetworkSettings {
     /// By name.
     #[serde(deserialize_with = "or_default")]
     pub networks: BTreeMap<String, Attachment>,
+    /// By the container's port, such as `5432/tcp`.
+    #[serde(deserialize_with = "or_default")]
+    ports: BTreeMap<String, Option<Vec<Binding>>>,
     /// The default network, where old engines report nothing else.
     #[serde(flatten)]
     default: Attachment,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+struct Binding {
+    host_port: String,
 }
 
 /// A container's place in one network. The addresses are empty while it is stopped.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Attachment {
+    #[serde(rename = "Aliases", deserialize_with = "or_default")]
+    aliases: Vec<String>,
     #[serde(rename = "IPAddress")]
     ipv4: String,
     #[serde(rename = "IPPrefixLen")]
@@ -143,6 +157,24 @@ pub struct Endpoint {
 }
 
 impl Inspected {
+    /// Its host name, and its aliases in all networks.
+    pub fn host_names(&self) -> impl Iterator<Item = &String> {
+        let aliases = self.network_settings.networks.values().flat_map(|it| &it.aliases);
+        aliases.chain([&self.config.hostname]).filter(|name| !name.is_empty())
+    }
+
+    /// Each TCP port of the host that is forwarded to it, with its own port.
+    pub fn published_ports(&self) -> BTreeSet<(u16, u16)> {
+        let mut published = BTreeSet::new();
+        for (own, bindings) in &self.network_settings.ports {
+            let own: Option<u16> = own.strip_suffix("/tcp").and_then(|port| port.parse().ok());
+            published.extend(
+                bindings.iter().flatten().filter_map(|it| it.host_port.parse().ok().zip(own)),
+            );
+        }
+        published
+    }
+
     /// Its first process, as the engine's PID namespace sees it. `None` unless it is running.
     pub fn process(&self) -> Option<u32> {
         Some(self.state.pid).filter(|pid| self.state.running && *pid > 0)
@@ -150,7 +182,7 @@ impl Inspected {
 
     /// Its addresses, ordered by the name of the network, with IPv4 first in each.
     pub fn endpoints(&self) -> Vec<Endpoint> {
-        let NetworkSettings { networks, default } = &self.network_settings;
+        let NetworkSettings { networks, default, .. } = &self.network_settings;
         let named: Vec<Endpoint> =
             networks.iter().flat_map(|(network, it)| it.endpoints(network)).collect();
         if named.is_empty() { default.endpoints("").collect() } else { named }

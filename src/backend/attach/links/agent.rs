@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use super::protocol::{Host, LEASE, Measured, Message, Request};
 use crate::backend::access::namespace;
+use crate::backend::attach::routes::Routes;
 use crate::faults::partition::verify::is_probed;
 use crate::sandbox::{Family, PROBE_PORT, ProbeError, ProbedLinks, Prober, Station, Worse};
 use crate::support::clock::Clock;
@@ -54,8 +55,10 @@ pub fn serve() -> Result<(), String> {
             serde_json::from_str(&line).map_err(|error| format!("malformed request: {error}"))?;
         match (&mut agent, request) {
             (Some(agent), request) => agent.handle(id, request),
-            (None, Request::Open { hosts, clock_origin, seed }) => {
-                let opened = Agent::open(&hosts, Clock::with_origin(clock_origin), seed);
+            (None, Request::Open { hosts, routes, clock_origin, seed }) => {
+                let routes = routes.map(Routes::from_iter);
+                let opened =
+                    Agent::open(&hosts, routes.as_ref(), Clock::with_origin(clock_origin), seed);
                 respond(id, opened.map(|opened| agent = Some(opened)));
             }
             (None, _) => return Err("the first request must be `Open`".into()),
@@ -64,9 +67,15 @@ pub fn serve() -> Result<(), String> {
 }
 
 impl Agent {
-    fn open(hosts: &[Host], clock: Clock, seed: u64) -> Result<Agent, String> {
+    fn open(
+        hosts: &[Host],
+        routes: Option<&Routes>,
+        clock: Clock,
+        seed: u64,
+    ) -> Result<Agent, String> {
         let stations = hosts.iter().map(station).collect::<Result<Vec<_>, _>>()?;
-        let prober = Prober::start(&stations, clock, |event| send(&Message::Event(event)));
+        let prober =
+            Prober::start_on(&stations, routes, clock, |event| send(&Message::Event(event)));
         let prober = Arc::new(prober.map_err(|error| error.to_string())?);
         prober.wait_until_up(LINKS_UP).map_err(|error| match error {
             ProbeError::NotUp { links, .. } => format!(

@@ -11,6 +11,7 @@ pub mod support;
 
 use std::collections::BTreeSet;
 use std::io;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -22,9 +23,10 @@ use tokio::sync::Mutex;
 
 use super::filter::probe_address;
 use super::firewall::Firewall;
-use super::follow;
 use super::keeper::Keeper;
 use super::rounds::Rounds;
+use super::routes::Routes;
+use super::{follow, probers};
 use crate::faults::{Heal, Impairer};
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Observed, ObservedLink, Probe, ProbeLog, QualityError, Stream};
@@ -44,6 +46,8 @@ pub struct AttachedLinks {
 /// What an agent is started with.
 struct Cluster {
     nodes: Vec<NodeSpec>,
+    has_clients: bool,
+    routes: Option<Routes>,
     keepers: Arc<Vec<Keeper>>,
     clock: Clock,
     seed: u64,
@@ -60,14 +64,20 @@ impl Cluster {
         // A watchdog is in its node's current network namespace, even while the node is down.
         let watchdogs = try_join_all(self.keepers.iter().map(Keeper::watchdog)).await;
         let watchdogs = watchdogs.map_err(io::Error::other)?;
-        let host = |(index, node): (usize, &NodeSpec)| Host {
-            node: node.name.clone(),
-            process: watchdogs[index.min(watchdogs.len() - 1)],
-            ip: probe_address(index, node),
+        let host = |node: Name| match self.nodes.iter().position(|it| it.name == node) {
+            Some(index) => Host {
+                node,
+                process: watchdogs[index.min(watchdogs.len() - 1)],
+                ip: probe_address(index, &self.nodes[index]),
+            },
+            None => Host { node, process: std::process::id(), ip: Ipv4Addr::UNSPECIFIED },
         };
-        let hosts = self.nodes.iter().enumerate().map(host).collect();
+        let ends = probers::ends(self.nodes.iter(), self.has_clients);
+        let (hosts, routes) =
+            (ends.into_iter().map(host).collect(), self.routes.clone().map(Vec::from_iter));
         let agent = LinkAgent::spawn(log)?;
-        let open = Request::Open { hosts, clock_origin: self.clock.origin(), seed: self.seed };
+        let open =
+            Request::Open { hosts, routes, clock_origin: self.clock.origin(), seed: self.seed };
         agent.ask::<()>(open).await?;
         Ok(Arc::new(agent))
     }
@@ -84,8 +94,14 @@ impl AttachedLinks {
         rounds: Arc<Rounds>,
         log: Option<LinkLog>,
     ) -> io::Result<AttachedLinks> {
-        let cluster =
-            Cluster { nodes: plan.target.nodes.all().to_vec(), keepers, clock, seed: plan.seed };
+        let cluster = Cluster {
+            nodes: plan.target.nodes.all().to_vec(),
+            has_clients: plan.names_clients(),
+            routes: firewall.routes().await,
+            keepers,
+            clock,
+            seed: plan.seed,
+        };
         // The agent comes first, so that no rule leads to another program's queue.
         let agent = cluster.start_agent(log).await?;
         firewall.add_queues().await.map_err(io::Error::other)?;
@@ -141,7 +157,14 @@ impl AttachedLinks {
 
 #[async_trait]
 impl Impairer for AttachedLinks {
-    async fn impair(self: Arc<Self>, impairments: Vec<(Link, Impairment)>) -> io::Result<Heal> {
+    async fn impair(self: Arc<Self>, mut impairments: Vec<(Link, Impairment)>) -> io::Result<Heal> {
+        if let Some(routes) = &self.cluster.routes {
+            impairments.retain(|(link, _)| routes.contains_key(link));
+        }
+        if impairments.is_empty() {
+            let doubt = QualityError::Unlike(vec!["the selected nodes share no network".into()]);
+            return Ok(Box::pin(async { Ok(Observed { links: Vec::new(), doubt: Some(doubt) }) }));
+        }
         let earlier = self.restarts().await?.len();
         let agent = self.agent_after(earlier).await?;
         let links: BTreeSet<Link> = impairments.iter().map(|(link, _)| link.clone()).collect();

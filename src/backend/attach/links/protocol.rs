@@ -22,8 +22,13 @@ pub const LEASE: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Request {
-    /// Comes first. Responds once probes cross every link.
-    Open { hosts: Vec<Host>, clock_origin: Duration, seed: u64 },
+    /// Comes first. Responds once probes cross every link, or every one that has a route.
+    Open {
+        hosts: Vec<Host>,
+        routes: Option<Vec<(Link, Ipv4Addr)>>,
+        clock_origin: Duration,
+        seed: u64,
+    },
     /// Responds with the fault's ID, which is that of the request.
     Inject(Vec<(Link, Impairment)>),
     /// Responds with [`Measured`] when the fault's last packets have arrived.

@@ -1,22 +1,20 @@
-//! The containers of a Compose project, found by their labels. [`select`] decides which are nodes.
+//! The nodes of a running Compose project.
+//!
+//! - `project` finds its containers, and `container` describes each.
+//! - `select` decides which are database nodes, and `nodes` makes a node of every one that is running.
 
+mod container;
+mod nodes;
+mod project;
 mod select;
 
-use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
-use crate::spec::{RunSpec, Site, TargetSource};
+use crate::spec::{NodeSpec, RunSpec, Site, TargetSource};
 use crate::support::engine::{self, Engine, Listed};
-use crate::support::netns;
-use select::{Container, Running};
-
-// Docker Compose and podman-compose both set these labels.
-const PROJECT: &str = "com.docker.compose.project";
-const SERVICE: &str = "com.docker.compose.service";
-/// `True` on the containers of `docker compose run`.
-const ONE_OFF: &str = "com.docker.compose.oneoff";
+use container::Container;
+pub use select::DriverPort;
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Rejection {
@@ -30,51 +28,79 @@ impl Rejection {
     }
 }
 
-/// The name and client port of each node's container. `selection` is `PROJECT` or
-/// `PROJECT/SERVICE[:PORT],...`, and `port` is the driver's default.
-pub fn nodes(
+/// The project's name and its nodes. `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
+pub fn discover(
     selection: &str,
     socket: Option<&Path>,
-    port: Option<u16>,
+    port: DriverPort,
     registry: &Registry,
-) -> Result<Vec<(String, u16)>, Vec<Rejection>> {
-    let (project, services) = split(selection);
-    let listed = list(project, socket).map_err(|error| vec![error])?;
-    let container = |listed: Listed| {
-        let name = listed.name();
-        Ok(Container {
-            name: name.into(),
-            service: listed.label(SERVICE).unwrap_or(name).into(),
-            state: (registry.find_container)(socket, name).map(|(process, _)| running(process)),
-            has_joined: query(socket, async |engine| engine.joins_network(name).await)?,
-            image: listed.image.clone(),
-            command: listed.command.clone(),
-        })
-    };
-    let containers: Result<Vec<Container>, Rejection> = listed.into_iter().map(container).collect();
-    let containers = containers.map_err(|error| vec![error])?;
-    select::nodes(project, services, port, containers)
+) -> Result<(String, Vec<NodeSpec>), Vec<Rejection>> {
+    let all = query(socket, async |engine| engine.list(true).await).map_err(|it| vec![it])?;
+    let (project, services) = split(selection, &all).map_err(|it| vec![it])?;
+    let containers = describe(&project, &all, socket, registry).map_err(|it| vec![it])?;
+    let selected = select::nodes(&project, services, port, &containers)?;
+    let nodes = nodes::build(&project, &containers, &selected, socket)?;
+    Ok((project, nodes))
 }
 
-/// The containers of the plan's Compose project that are not nodes. Empty without `--compose`.
-pub fn ignored_containers(plan: &RunSpec) -> Vec<String> {
+/// The containers of the plan's Compose project that were not running, and therefore are no nodes.
+pub fn stopped_containers(plan: &RunSpec) -> Vec<String> {
     let TargetSource::Compose(selection) = &plan.request.target.source else {
         return Vec::new();
     };
-    let (mut nodes, mut engine) = (BTreeSet::new(), None);
-    for node in plan.target.nodes.all() {
-        if let Site::Docker { container, socket, .. } = &node.site {
-            nodes.insert(&**container);
-            engine = socket.as_deref();
-        }
-    }
-    let listed = list(split(selection).0, engine).unwrap_or_default();
-    let names: BTreeSet<&str> = listed.iter().map(Listed::name).collect();
-    names.difference(&nodes).map(ToString::to_string).collect()
+    let nodes = plan.target.nodes.all();
+    let is_node = |name: &str| {
+        nodes
+            .iter()
+            .any(|it| matches!(&it.site, Site::Docker { container, .. } if container == name))
+    };
+    let socket = nodes.iter().find_map(|node| node.site.engine_socket());
+    let all = query(socket, async |engine| engine.list(true).await).unwrap_or_default();
+    let Ok((project, _)) = split(selection, &all) else { return Vec::new() };
+    let names = project::containers(&project, &all).into_iter().map(Listed::name);
+    let mut names: Vec<String> = names.filter(|name| !is_node(name)).map(String::from).collect();
+    names.sort();
+    names
 }
 
-fn split(selection: &str) -> (&str, Option<&str>) {
-    selection.split_once('/').map_or((selection, None), |(project, rest)| (project, Some(rest)))
+/// The project's name, and the services that the selection lists.
+fn split<'a>(selection: &'a str, all: &[Listed]) -> Result<(String, Option<&'a str>), Rejection> {
+    if TargetSource::is_compose_path(selection) {
+        return Ok((project::started_from(Path::new(selection), all)?, None));
+    }
+    let split = selection.split_once('/');
+    Ok(split.map_or((selection.into(), None), |(project, rest)| (project.into(), Some(rest))))
+}
+
+/// The project's containers in the order of their services.
+fn describe(
+    project: &str,
+    all: &[Listed],
+    socket: Option<&Path>,
+    registry: &Registry,
+) -> Result<Vec<Container>, Rejection> {
+    let mut containers = Vec::new();
+    for listed in project::containers(project, all) {
+        let name = listed.name();
+        // It may have been removed since it was listed.
+        let Some(inspected) = query(socket, async |engine| engine.inspect(name).await)? else {
+            continue;
+        };
+        containers
+            .push(Container::new(listed, &inspected, || (registry.find_container)(socket, name)));
+    }
+    if containers.is_empty() {
+        let socket = resolved(socket)?;
+        let mut advice = project::how_to_start(all);
+        if Path::new(project).exists() {
+            advice += &format!(". A path starts with a dot, as in `./{project}`");
+        }
+        let message =
+            format!("the engine at {} has no Compose project `{project}`", socket.display());
+        return Err(Rejection::new(message, advice));
+    }
+    select::sort(&mut containers);
+    Ok(containers)
 }
 
 fn resolved(socket: Option<&Path>) -> Result<PathBuf, Rejection> {
@@ -95,34 +121,4 @@ fn query<T>(
         request(&engine).await
     });
     response.map_err(failed)
-}
-
-/// The project's containers, running or not.
-fn list(project: &str, socket: Option<&Path>) -> Result<Vec<Listed>, Rejection> {
-    let all = query(socket, async |engine| engine.list(true).await)?;
-    let (mut own, others): (Vec<_>, Vec<_>) =
-        all.into_iter().partition(|it| it.label(PROJECT) == Some(project));
-    own.retain(|it| !it.label(ONE_OFF).is_some_and(|value| value.eq_ignore_ascii_case("true")));
-    if !own.is_empty() {
-        return Ok(own);
-    }
-    let projects: BTreeSet<&str> = others.iter().filter_map(|it| it.label(PROJECT)).collect();
-    let advice = match projects.is_empty() {
-        true => "use `docker compose up -d` to start it".to_string(),
-        false => format!(
-            "use `docker compose up -d` to start it, or use one of: {}",
-            Vec::from_iter(projects).join(", ")
-        ),
-    };
-    let socket = resolved(socket)?;
-    let message = format!("the engine at {} has no Compose project `{project}`", socket.display());
-    Err(Rejection::new(message, advice))
-}
-
-fn running(process: u32) -> Running {
-    let arguments = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
-    Running {
-        ports: netns::listening_ports(process),
-        arguments: String::from_utf8_lossy(&arguments).replace('\0', " "),
-    }
 }

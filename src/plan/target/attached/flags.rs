@@ -1,16 +1,20 @@
-//! `--attach` and `--compose`. Each builds the `access` and `nodes` of a target file, which are then read
-//! like any other.
+//! `--attach` and `--compose`, which replace the `access` and `nodes` of a target file.
 
 use std::net::SocketAddrV4;
 use std::ops::Range;
 use std::path::Path;
 
+use serde_json::Value;
+
+use super::compose::{self, DriverPort};
+use super::nodes::DOCKER;
 use super::values::address_of;
-use super::{FIELDS, compose, read_nodes};
+use super::{Access, Attached, FIELDS, clients, read_nodes};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::yaml::fields::{Reader, Schema};
+use crate::spec::Clients;
 use crate::support::netns;
 
 /// A flag that supplies the nodes of an existing cluster.
@@ -60,21 +64,38 @@ impl Flag<'_> {
         }
     }
 
-    /// `selection` is `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
-    pub fn compose(&self, selection: &str, recipe: &mut Recipe) {
-        let socket = self.file.entry("docker").and_then(|it| it.value.entry("socket"));
-        let socket = socket.and_then(|it| it.value.as_text()).map(Path::new);
-        match compose::nodes(selection, socket, client_port(recipe), self.registry) {
-            Ok(nodes) => {
-                let node = |(container, port)| text(&format!("{container}:{port}"), &self.bytes);
-                self.read("docker", nodes.into_iter().map(node), recipe);
+    /// `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`. Returns the project's name.
+    pub fn compose(&self, selection: &str, recipe: &mut Recipe) -> Option<String> {
+        let docker = self.kept("docker");
+        let fields =
+            docker.as_ref().and_then(|it| self.line.fields(&it.value, &self.bytes, &DOCKER));
+        let socket = fields.as_ref().and_then(|fields| fields.get("socket"));
+        let socket = socket.and_then(|it| self.line.text(&it.value, "socket", "/run/docker.sock"));
+        let clients = match self.kept("clients") {
+            Some(entry) => clients(self.line, &entry, Access::Docker)?,
+            None => Clients::Outside,
+        };
+        let socket = socket.as_deref().map(Path::new);
+        match compose::discover(selection, socket, driver_port(recipe), self.registry) {
+            Ok((project, nodes)) => {
+                recipe.base.nodes = Some(nodes.len());
+                recipe.attached = Some(Attached { nodes, clients });
+                Some(project)
             }
             Err(errors) => {
                 for compose::Rejection { message, advice } in errors {
                     self.line.refuse(&self.bytes, message, advice);
                 }
+                None
             }
         }
+    }
+
+    /// A field of the target file that applies to the flag's nodes.
+    fn kept(&self, field: &str) -> Option<Entry> {
+        let mut entry = self.file.entry(field)?.clone();
+        entry.place_at(&self.bytes);
+        Some(entry)
     }
 
     fn address(&self, node: &Node) -> Option<SocketAddrV4> {
@@ -115,11 +136,7 @@ impl Flag<'_> {
             entry("access", text(access, &self.bytes)),
             entry("nodes", map(nodes.collect(), &self.bytes)),
         ];
-        let docker = self.file.entry("docker").filter(|_| access == "docker");
-        for mut kept in self.file.entry("clients").into_iter().chain(docker).cloned() {
-            kept.place_at(&self.bytes);
-            entries.push(kept);
-        }
+        entries.extend(self.kept("clients"));
         let (root, schema) =
             (map(entries, &self.bytes), Schema { what: "a target", fields: &FIELDS });
         if let Some(fields) = self.line.fields(&root, &self.bytes, &schema) {
@@ -128,12 +145,16 @@ impl Flag<'_> {
     }
 }
 
-/// The driver's default port, if it has one.
-fn client_port(recipe: &Recipe) -> Option<u16> {
+fn driver_port(recipe: &Recipe) -> DriverPort {
+    if recipe.driver.is_empty() {
+        return DriverPort::NoDriver;
+    }
     let settings = recipe.choose([]);
-    splitbrain_targets::make_driver(&recipe.driver, &recipe.section(), &settings)
-        .ok()?
-        .client_port()
+    let driver = splitbrain_targets::make_driver(&recipe.driver, &recipe.section(), &settings);
+    // An invalid section is reported elsewhere, and should not also hide the port.
+    let driver = driver
+        .or_else(|_| splitbrain_targets::make_driver(&recipe.driver, &Value::Null, &settings));
+    driver.ok().and_then(|it| it.client_port()).map_or(DriverPort::Unknown, DriverPort::Known)
 }
 
 fn text(text: &str, bytes: &Range<usize>) -> Node {

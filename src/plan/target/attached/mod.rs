@@ -17,7 +17,7 @@ use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::{Shape, names as words};
 use crate::spec::{Clients, NodeSpec};
 use crate::support::names::instead_of;
-pub(crate) use compose::ignored_containers;
+pub(crate) use compose::stopped_containers;
 pub(crate) use flags::{Flag, driver_only};
 use nodes::Nodes;
 pub(crate) use values::at_home;

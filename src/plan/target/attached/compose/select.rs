@@ -1,11 +1,12 @@
 //! Decides which containers of a Compose project are database nodes. Pure.
 //!
-//! A missing node would carry data around a partition, and an extra one would make partitions ineffective.
-//! So a doubtful project is rejected, and the user names its services.
+//! A missing database node would have no clients and no checks, and an extra one would fail them. So a
+//! doubtful project is rejected, and the user names its services.
 
 use std::collections::BTreeSet;
 
 use super::Rejection;
+use super::container::Container;
 use crate::support::names::instead_of;
 
 /// Programs, subcommands, images and services that accept clients on behalf of the nodes.
@@ -33,47 +34,59 @@ const PROXIES: [&str; 18] = [
 const LAUNCHERS: [&str; 8] =
     ["bash", "catatonit", "docker-init", "dumb-init", "env", "podman-init", "sh", "tini"];
 
-#[derive(Debug, Clone)]
-pub struct Container {
-    pub name: String,
-    pub service: String,
-    pub image: String,
-    /// As configured, with the entrypoint.
-    pub command: String,
-    /// Whether it runs in the network namespace of another container (`network_mode: service:NAME`).
-    pub has_joined: bool,
-    /// On `Err`, why it cannot be a node.
-    pub state: Result<Running, String>,
+/// The port on which the target's driver connects by default.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DriverPort {
+    NoDriver,
+    Unknown,
+    Known(u16),
 }
 
-#[derive(Debug, Clone)]
-pub struct Running {
-    /// The ports on which its network namespace listens.
-    pub ports: BTreeSet<u16>,
-    /// The command line of its first process.
-    pub arguments: String,
+/// A container that is called n1, n2, ...
+#[derive(Debug, Clone, Copy)]
+pub struct Selected<'a> {
+    pub container: &'a Container,
+    pub port: u16,
+    /// If not, it is a supporting node that the selection lists.
+    pub is_database: bool,
 }
 
-type Nodes = Result<Vec<(String, u16)>, Vec<Rejection>>;
+type Nodes<'a> = Result<Vec<Selected<'a>>, Vec<Rejection>>;
 
-/// `services` is `SERVICE[:PORT],...`, and `port` is the driver's default.
-pub fn nodes(
-    project: &str,
-    services: Option<&str>,
-    port: Option<u16>,
-    mut containers: Vec<Container>,
-) -> Nodes {
+pub fn sort(containers: &mut [Container]) {
     // By length, so that `db-10` follows `db-9`.
     containers.sort_by_key(|it| (it.stem().to_string(), it.name.len(), it.name.clone()));
+}
+
+/// `services` is `SERVICE[:PORT],...`. The containers are [sorted](sort).
+pub fn nodes<'a>(
+    project: &str,
+    services: Option<&str>,
+    port: DriverPort,
+    containers: &'a [Container],
+) -> Nodes<'a> {
     match (services, port) {
-        (Some(services), _) => named(project, services, port, &containers),
-        (None, Some(port)) => discovered(project, port, &containers),
-        (None, None) => Err(vec![no_port(project)]),
+        (None, DriverPort::NoDriver) => Ok(Vec::new()),
+        (None, DriverPort::Unknown) => Err(vec![no_port(project)]),
+        (None, DriverPort::Known(port)) => discovered(project, port, containers),
+        (Some(_), DriverPort::NoDriver) => Err(vec![Rejection::new(
+            "a list of services selects the database nodes, which requires `--target`",
+            format!("add `--target`, or use `--compose {project}` and name services in the faults"),
+        )]),
+        (Some(services), DriverPort::Unknown) => named(project, services, None, containers),
+        (Some(services), DriverPort::Known(port)) => {
+            named(project, services, Some(port), containers)
+        }
     }
 }
 
-fn named(project: &str, services: &str, port: Option<u16>, containers: &[Container]) -> Nodes {
-    let (mut nodes, mut errors) = (Vec::new(), Vec::new());
+fn named<'a>(
+    project: &str,
+    services: &str,
+    port: Option<u16>,
+    containers: &'a [Container],
+) -> Nodes<'a> {
+    let (mut nodes, mut errors) = (Vec::<Selected>::new(), Vec::new());
     for item in services.split(',').map(str::trim) {
         let (service, port) = match item.split_once(':') {
             Some((service, written)) => {
@@ -89,17 +102,31 @@ fn named(project: &str, services: &str, port: Option<u16>, containers: &[Contain
             let message = format!("the project `{project}` has no service `{service}`");
             errors.push(Rejection::new(message, instead_of(service, known)));
         }
+        if nodes.iter().any(|it| it.container.service == service) {
+            errors.push(Rejection::new(format!("`{service}` is listed twice"), "list it once"));
+        }
         match port {
-            Ok(port) => nodes.extend(own.iter().map(|it| (it.name.clone(), port))),
+            Ok(port) => nodes.extend(own.iter().map(|it| Selected::database(it, port))),
             Err(error) => errors.push(error),
         }
     }
     errors.dedup();
+    // A coordinator may be listed with the database, as in `patroni1,patroni2,etcd:2379`.
+    if let Some(database) = nodes.iter().find(|it| Some(it.port) == port).copied() {
+        for node in &mut nodes {
+            let (own, other) = (node.container, database.container);
+            let is_same_program = own.program().first() == other.program().first()
+                && own.is_sentinel() == other.is_sentinel();
+            node.is_database =
+                node.port == database.port || own.stem() == other.stem() || is_same_program;
+        }
+    }
     if errors.is_empty() { Ok(nodes) } else { Err(errors) }
 }
 
-fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
-    let candidates = containers.iter().filter(|it| !it.is_proxy() && !it.has_joined);
+fn discovered<'a>(project: &str, port: u16, containers: &'a [Container]) -> Nodes<'a> {
+    let candidates =
+        containers.iter().filter(|it| !it.is_proxy() && !it.has_joined() && !it.is_sentinel());
     let (nodes, others): (Vec<_>, Vec<_>) = candidates.partition(|it| it.listens_on(port));
     let Some(first) = nodes.first() else {
         let states: Vec<String> =
@@ -113,7 +140,11 @@ fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
         )]);
     };
     let naming = |nodes: &[&Container]| {
-        let mut services: Vec<&str> = nodes.iter().map(|it| &*it.service).collect();
+        let item = |it: &&Container| match it.nearest_port(port) {
+            Some(own) if own != port => format!("{}:{own}", it.service),
+            _ => it.service.clone(),
+        };
+        let mut services: Vec<String> = nodes.iter().map(item).collect();
         services.dedup();
         format!("`--compose {project}/{}`", services.join(","))
     };
@@ -126,24 +157,29 @@ fn discovered(project: &str, port: u16, containers: &[Container]) -> Nodes {
             format!("remove all but the database's services from {}", naming(&nodes)),
         )]);
     }
-    let missing = others.iter().filter(|it| nodes.iter().any(|node| it.resembles(node)));
-    let rejection = |it: &&Container| {
-        Rejection::new(
-            format!(
-                "{} looks like a node, but does not listen on port {port}: {}",
-                it.name,
-                it.status()
-            ),
-            format!(
-                "check its state, or name the nodes as SERVICE[:PORT]. The others are {}",
-                naming(&nodes)
-            ),
-        )
+    let resembles = |it: &&Container| nodes.iter().any(|node| it.resembles(node));
+    let missing: Vec<&Container> = others.into_iter().filter(resembles).collect();
+    if missing.is_empty() {
+        return Ok(nodes.iter().map(|it| Selected::database(it, port)).collect());
+    }
+    let states: Vec<String> =
+        missing.iter().map(|it| format!("{} ({})", it.name, it.status())).collect();
+    let listening = missing.iter().copied().filter(|it| it.nearest_port(port).is_some());
+    let all: Vec<&Container> = nodes.iter().copied().chain(listening).collect();
+    let advice = match all.len() == nodes.len() + missing.len() {
+        true => format!("name the nodes with their ports: {}", naming(&all)),
+        false => format!("check its state, or name the other nodes: {}", naming(&all)),
     };
-    let errors: Vec<Rejection> = missing.map(rejection).collect();
-    match errors.is_empty() {
-        true => Ok(nodes.iter().map(|it| (it.name.clone(), port)).collect()),
-        false => Err(errors),
+    let message = format!(
+        "a container looks like a node, but does not listen on port {port}: {}",
+        states.join(", ")
+    );
+    Err(vec![Rejection::new(message, advice)])
+}
+
+impl<'a> Selected<'a> {
+    fn database(container: &'a Container, port: u16) -> Selected<'a> {
+        Selected { container, port, is_database: true }
     }
 }
 
@@ -157,6 +193,12 @@ fn no_port(project: &str) -> Rejection {
 impl Container {
     fn listens_on(&self, port: u16) -> bool {
         self.state.as_ref().is_ok_and(|it| it.ports.contains(&port))
+    }
+
+    /// The open port that most likely replaces this one: 27018 for 27017, or 12379 for 2379.
+    fn nearest_port(&self, usual: u16) -> Option<u16> {
+        let distance = |port: &u16| (port % 1000 != usual % 1000, port.abs_diff(usual));
+        self.state.as_ref().ok()?.ports.iter().copied().min_by_key(distance)
     }
 
     /// The service without its number: `etcd` of `etcd-2`.
@@ -197,6 +239,7 @@ impl Container {
 
     fn status(&self) -> String {
         match &self.state {
+            Ok(_) if self.has_joined() => "no network of its own".to_string(),
             Ok(running) if running.ports.is_empty() => "no open port".to_string(),
             Ok(running) => {
                 let ports: Vec<String> = running.ports.iter().map(u16::to_string).collect();

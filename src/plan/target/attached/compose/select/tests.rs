@@ -1,18 +1,10 @@
+use super::super::container::NetworkMode;
 use super::*;
 
 const PORT: u16 = 2379;
 
-/// A running container with a network namespace of its own.
 fn container(service: &str, image: &str, command: &str, ports: &[u16]) -> Container {
-    let (ports, arguments) = (ports.iter().copied().collect(), command.to_string());
-    Container {
-        name: format!("kv-{service}-1"),
-        service: service.into(),
-        image: image.into(),
-        command: command.into(),
-        has_joined: false,
-        state: Ok(Running { ports, arguments }),
-    }
+    Container::running(service, image, command, ports)
 }
 
 fn etcd(service: &str) -> Container {
@@ -24,18 +16,27 @@ fn stopped(container: Container) -> Container {
 }
 
 fn select(services: Option<&str>, more: Vec<Container>) -> Result<Vec<String>, String> {
-    let containers = [vec![etcd("etcd-2"), etcd("etcd-1")], more].concat();
-    match nodes("kv", services, Some(PORT), containers) {
-        Ok(nodes) => Ok(nodes.iter().map(|(name, port)| format!("{name}:{port}")).collect()),
+    let mut containers = [vec![etcd("etcd-2"), etcd("etcd-1")], more].concat();
+    sort(&mut containers);
+    let describe = |it: &Selected| {
+        format!(
+            "{}:{}{}",
+            it.container.name,
+            it.port,
+            if it.is_database { "" } else { " supporting" }
+        )
+    };
+    match nodes("kv", services, DriverPort::Known(PORT), &containers) {
+        Ok(nodes) => Ok(nodes.iter().map(describe).collect()),
         Err(errors) => Err(format!("{errors:?}")),
     }
 }
 
 #[test]
-fn sidecars_are_not_nodes() {
+fn sidecars_are_not_database_nodes() {
     let exporter = container("exporter", "exporter", "exporter", &[PORT, 9100]);
     let sidecars = vec![
-        Container { has_joined: true, ..exporter },
+        Container { network: NetworkMode::Container("etcd-1".into()), ..exporter },
         container("web", "shop", "node server.js", &[80]),
         container("shell", "etcd", "sleep infinity", &[]),
         stopped(container("etcd-init", "etcd", "sh -c 'etcdctl put a b'", &[])),
@@ -57,8 +58,10 @@ fn nodes_may_differ_in_version_or_image_and_are_in_natural_order() {
 
 #[test]
 fn a_node_that_is_down_or_on_another_port_is_not_left_out() {
-    let other_port = container("etcd-3", "etcd", "etcd --name x", &[12379]);
-    for missing in [stopped(etcd("etcd-3")), stopped(etcd("gamma")), other_port] {
+    let other_port = container("etcd-3", "etcd", "etcd --name x", &[12379, 2380]);
+    let error = select(None, vec![other_port]).unwrap_err();
+    assert!(error.contains("`--compose kv/etcd-1,etcd-2,etcd-3:12379`"), "{error}");
+    for missing in [stopped(etcd("etcd-3")), stopped(etcd("gamma"))] {
         let name = missing.name.clone();
         let error = select(None, vec![missing]).unwrap_err();
         assert!(error.contains(&name) && error.contains("--compose kv/etcd-1,etcd-2`"), "{error}");
@@ -77,7 +80,29 @@ fn another_program_on_the_port_has_to_be_excluded_by_name() {
 fn all_errors_of_a_selection_are_reported() {
     let error = select(Some("etcd-1:x,ectd-2"), Vec::new()).unwrap_err();
     assert!(error.contains("invalid port") && error.contains("no service `ectd-2`"), "{error}");
-    let errors = nodes("kv", None, Some(5432), vec![etcd("etcd-1")]).unwrap_err();
+    let errors = rejected(None, DriverPort::Known(5432));
     assert!(errors[0].message.ends_with("5432: kv-etcd-1-1 (open: 2379 and 2380)"), "{errors:?}");
-    assert_eq!(nodes("kv", None, None, vec![etcd("etcd-1")]), Err(vec![no_port("kv")]));
+    assert_eq!(rejected(None, DriverPort::Unknown), [no_port("kv")]);
+    assert!(rejected(Some("etcd-1"), DriverPort::NoDriver)[0].advice.contains("`--compose kv`"));
+    assert!(select(Some("etcd-1,etcd-1"), Vec::new()).unwrap_err().contains("listed twice"));
+}
+
+fn rejected(services: Option<&str>, port: DriverPort) -> Vec<Rejection> {
+    nodes("kv", services, port, &[etcd("etcd-1")]).unwrap_err()
+}
+
+#[test]
+fn a_listed_service_with_another_program_and_port_gets_no_clients() {
+    let more = vec![
+        container("consul", "example.org/etcd:3.5", "consul agent", &[8500]),
+        container("gamma", "etcd", "etcd --name y", &[12379]),
+    ];
+    let expected = ["kv-consul-1:8500 supporting", "kv-etcd-1-1:2379", "kv-gamma-1:12379"];
+    assert_eq!(select(Some("consul:8500,etcd-1,gamma:12379"), more).unwrap(), expected);
+}
+
+#[test]
+fn a_sentinel_does_not_look_like_a_node() {
+    let sentinel = container("etcd-9", "etcd", "etcd --sentinel", &[26379]);
+    assert_eq!(select(None, vec![sentinel]).unwrap().len(), 2);
 }
