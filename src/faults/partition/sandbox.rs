@@ -17,7 +17,7 @@ use super::ruleset::Ruleset;
 use super::verify::{self, Circumstances, Observation};
 use super::{Active, rules};
 use crate::sandbox::hosts::node_of_client_host;
-use crate::sandbox::{Family, Network, Prober, Stream, ask_for_short_slices};
+use crate::sandbox::{Family, Network, ProbeLog, Prober, Stream, ask_for_short_slices};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -90,6 +90,9 @@ impl SandboxNemesis {
             (armed.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause)), evidence)
         });
         let (armed, evidence) = (armed?, evidence.transpose()?);
+        // The kernel stamps a probe before the firewall sees it. One that is read later may have waited
+        // in a queue until the old rules were gone, and would look like a leak.
+        let probes = old.as_ref().map(|old| self.prober.log(old.active.commanded - verify::BEFORE));
         if next.is_empty() {
             self.prober.hurry();
         }
@@ -108,9 +111,9 @@ impl SandboxNemesis {
             let handshakes = handshakes::start(&self.network, &next);
             *installed = Some(Installed { rules: next, active, closed_before, handshakes });
         }
-        if let Some((old, (blocked, findings))) = old.zip(evidence) {
+        if let Some(((old, probes), (blocked, findings))) = old.zip(probes).zip(evidence) {
             switch.findings = findings;
-            switch.findings.doubts.extend(self.doubts(old, commanded, &blocked));
+            switch.findings.doubts.extend(self.doubts(old, commanded, &blocked, &probes));
         }
         Ok(switch)
     }
@@ -145,15 +148,20 @@ impl SandboxNemesis {
         Ok((blocked, findings))
     }
 
-    fn doubts(&self, old: Installed, ended: Time, blocked: &BTreeMap<Stream, u64>) -> Vec<String> {
+    fn doubts(
+        &self,
+        old: Installed,
+        ended: Time,
+        blocked: &BTreeMap<Stream, u64>,
+        probes: &ProbeLog,
+    ) -> Vec<String> {
         let (nodes, since) = (self.network.names(), old.active.commanded - verify::BEFORE);
-        let probes = self.prober.log(since);
         let circumstances = Circumstances {
             closed_before: old.closed_before,
             impaired: self.prober.held_back_since(since),
         };
         let course = old.active.course(&nodes, ended);
-        let seen = Observation { course, dropped: blocked, probes: &probes };
+        let seen = Observation { course, dropped: blocked, probes };
         let mut doubts = verify::doubts(&seen, &circumstances);
         for link in old.rules.links().difference(&old.active.cut.links) {
             let stream = |&family: &Family| Stream { link: link.clone(), family };
