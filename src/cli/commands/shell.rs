@@ -4,12 +4,19 @@ use std::path::{Path, PathBuf};
 
 use super::refuse;
 use crate::cli::ShellArguments;
+use crate::run::console::protocol;
 use crate::sandbox::{Running, shell as enter};
-use crate::store::PLAN;
+use crate::spec::{Site, quoted};
+use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
 pub fn shell(arguments: &ShellArguments) -> Exit {
     let run = arguments.run.clone().or_else(|| newest(Path::new("results"), &arguments.node));
+    if run.as_ref().is_none_or(|run| !Running::path(run).exists())
+        && let Some(rejection) = existing_cluster(arguments)
+    {
+        return refuse(rejection);
+    }
     let Some(run) = run else {
         return refuse("no active run under results. Specify its directory with --run DIR");
     };
@@ -18,6 +25,35 @@ pub fn shell(arguments: &ShellArguments) -> Exit {
         Ok(code) => std::process::exit(code),
         Err(error) => refuse(error),
     }
+}
+
+/// The rejection, if `up` is attached to an existing cluster. It has the command that works there.
+fn existing_cluster(ShellArguments { node, run, command }: &ShellArguments) -> Option<String> {
+    let runs = run_directories(run.as_deref().unwrap_or(Path::new("results")));
+    let active = runs.iter().filter(|run| protocol::connect(run).is_ok());
+    let mut targets = active.filter_map(|run| Some(RunFolder::open(run).ok()?.spec().ok()?.target));
+    let nodes = targets.find(|target| target.is_attached())?.nodes;
+    let named = nodes.topology().lookup(node);
+    let advice = match named.first().and_then(|name| nodes.get(name)) {
+        Some(node) => format!("Use: {}", alternative(&node.site, command)),
+        None => format!("Its nodes are {}", nodes.all_names().join(", ")),
+    };
+    Some(format!("`shell` requires the sandbox, but this is an existing cluster. {advice}"))
+}
+
+/// The command line that runs `command`, or else a shell, at a node of an existing cluster.
+fn alternative(site: &Site, command: &[String]) -> String {
+    let launcher = match site {
+        Site::Docker { container, .. } => {
+            let terminal = if command.is_empty() { "-it " } else { "" };
+            format!("docker exec {terminal}{} ", quoted(container))
+        }
+        Site::Namespace { process } => format!("nsenter --target {process} --net "),
+        Site::Ssh(ssh) => format!("ssh {} ", quoted(&ssh.host)),
+        Site::Local { .. } | Site::Sandbox(_) => String::new(),
+    };
+    let words: Vec<String> = command.iter().map(|word| quoted(word)).collect();
+    launcher + &if words.is_empty() { "sh".into() } else { words.join(" ") }
 }
 
 /// The run under `results` that is up and was started last, if there is one among those that have
