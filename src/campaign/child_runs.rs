@@ -21,6 +21,7 @@ use crate::analysis::Summary;
 use crate::campaign::interrupt::Interrupt;
 use crate::plan;
 use crate::spec::RunRequest;
+use crate::spec::command::UserCommand;
 use crate::support::progress::{self, Update};
 use crate::support::screen::shows_progress;
 
@@ -36,6 +37,7 @@ pub struct ChildRun {
     /// What its bar is called.
     pub name: String,
     pub request: RunRequest,
+    pub command: Option<UserCommand>,
     /// Verdicts that would be right; if there are none its exit code says only what was refuted.
     pub expect: Vec<Kind>,
     /// Where its results are kept.
@@ -131,7 +133,7 @@ fn bar(bars: &MultiProgress, run: &ChildRun) -> ProgressBar {
 }
 
 impl ChildRun {
-    /// The words of its command behind the program's name.
+    /// Its arguments, without the user's command.
     pub fn words(&self) -> Vec<String> {
         let mut words = self.request.words();
         for kind in &self.expect {
@@ -145,6 +147,7 @@ impl ChildRun {
     fn play(&self, bar: &ProgressBar, interrupt: &Interrupt) -> Option<Outcome> {
         let mut command = command(&self.words());
         command.args(["--json", "--progress-json"]).stderr(Stdio::piped());
+        command.args(self.command.iter().flat_map(UserCommand::words));
         let outcome = interrupt.start(&mut command)?.and_then(|mut child| {
             let said = child.stderr.take().map(|stderr| follow(stderr, bar)).unwrap_or_default();
             let printed = interrupt.wait(child)?;

@@ -2,6 +2,7 @@
 
 pub mod audit;
 pub mod child_runs;
+pub mod control;
 pub mod hunt;
 pub mod interrupt;
 pub mod matrix;

@@ -23,7 +23,7 @@ use crate::support::screen::{Screen, say};
 pub(crate) use check::CheckFlags;
 pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
 pub(crate) use options::{COST_EXIT_CODES, CostArgs, DriverTestArgs, HuntArgs, PlanArgs, RunArgs};
-pub use options::{HuntOptions, RunOptions};
+pub use options::{CommandOptions, HuntOptions, RunOptions};
 pub use target::{ExistingCluster, TargetSource};
 pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};
 

@@ -8,6 +8,7 @@ use clap::builder::PossibleValuesParser;
 
 use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource};
 use crate::campaign::hunt::FAMILIES;
+use crate::spec::command::UserCommand;
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
 
@@ -45,6 +46,24 @@ pub struct RunOptions {
     pub command: Vec<String>,
 }
 
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct CommandOptions {
+    /// Time limit of the command in each run, from its start [default: until 60s after the schedule]
+    #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
+    pub command_timeout: Option<Duration>,
+    /// Run this test during each schedule, as `run` does. It must pass without faults, and should
+    /// continue until the file $SPLITBRAIN_DONE exists
+    #[arg(last = true, value_name = "COMMAND")]
+    pub command: Vec<String>,
+}
+
+impl CommandOptions {
+    pub(crate) fn given(&self) -> Option<UserCommand> {
+        UserCommand::new(&self.command, self.command_timeout)
+    }
+}
+
 fn timeout(text: &str) -> Result<Duration, String> {
     Some(super::duration(text)?).filter(|it| !it.is_zero()).ok_or("must not be zero".into())
 }
@@ -74,6 +93,11 @@ pub struct HuntOptions {
         value_parser = PossibleValuesParser::new(FAMILIES.iter().map(|family| family.name))
     )]
     pub exclude: Vec<String>,
+    /// Skip the confirmation on an existing cluster
+    #[arg(long)]
+    pub yes: bool,
+    #[command(flatten)]
+    pub command: CommandOptions,
 }
 
 #[derive(Debug, Args)]

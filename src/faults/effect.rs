@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::{Call, Damage, Trouble};
 
-use super::FileEvent;
+use super::{FaultRecord, FileEvent};
 use crate::support::text;
 
 /// How many damaged files are recorded for one power cut, and how many of them are printed.
@@ -67,6 +67,16 @@ struct DroppedFile {
 impl Effect {
     pub(super) fn unverified(unverified: Option<Unverified>) -> Effect {
         Effect { unverified, ..Effect::default() }
+    }
+}
+
+impl FaultRecord {
+    /// Whether it is a power cut of nodes that had written nothing.
+    pub(crate) fn had_nothing_to_discard(&self) -> bool {
+        self.options
+            .effect
+            .as_ref()
+            .is_some_and(|it| it.unverified == Some(Unverified::NoDiskWrite))
     }
 }
 

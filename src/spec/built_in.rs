@@ -7,6 +7,9 @@ use crate::workload::TYPES;
 /// What the names of the built-in audit schedules begin with.
 pub const AUDIT_PREFIX: &str = "audit/";
 
+/// What the names of the audit schedules for supporting services end with.
+const SERVICES_SUFFIX: &str = "-services";
+
 /// After the name of a schedule: plan it as if the target had no leader query.
 pub const EVERY_NODE: &str = "@every-node";
 
@@ -120,7 +123,7 @@ const MAELSTROM: &[(&str, &str)] = &[
     ("txn-rw-register", include_str!("../../workloads/maelstrom/txn-rw-register.yaml")),
 ];
 
-/// The schedules of `splitbrain audit`, in the order of its scorecard.
+/// The schedules of `splitbrain audit`, in the order of its batteries.
 const AUDIT: &[(&str, &str)] = &[
     ("audit/clean-partitions", include_str!("../../workloads/audit/clean-partitions.yaml")),
     ("audit/partial-partition", include_str!("../../workloads/audit/partial-partition.yaml")),
@@ -136,6 +139,13 @@ const AUDIT: &[(&str, &str)] = &[
     ("audit/leadership-transfer", include_str!("../../workloads/audit/leadership-transfer.yaml")),
     ("audit/membership-change", include_str!("../../workloads/audit/membership-change.yaml")),
     ("audit/rolling-restart", include_str!("../../workloads/audit/rolling-restart.yaml")),
+    ("audit/isolate-services", include_str!("../../workloads/audit/isolate-services.yaml")),
+    ("audit/slow-services", include_str!("../../workloads/audit/slow-services.yaml")),
+    ("audit/pause-services", include_str!("../../workloads/audit/pause-services.yaml")),
+    ("audit/kill-services", include_str!("../../workloads/audit/kill-services.yaml")),
+    ("audit/skew-services", include_str!("../../workloads/audit/skew-services.yaml")),
+    ("audit/power-cut-services", include_str!("../../workloads/audit/power-cut-services.yaml")),
+    ("audit/restart-services", include_str!("../../workloads/audit/restart-services.yaml")),
 ];
 
 /// The general workloads: neither findings, which name their target, nor audit schedules.
@@ -146,6 +156,11 @@ pub fn for_any_target() -> impl Iterator<Item = &'static (&'static str, &'static
 /// Whether lists and suggestions show this name.
 pub fn is_listed(name: &str) -> bool {
     VARIANTS.iter().all(|(variant, _)| *variant != name)
+}
+
+/// Whether the audit schedule of this name has an episode for each supporting service.
+pub fn is_for_services(schedule: &str) -> bool {
+    base_name(schedule).ends_with(SERVICES_SUFFIX)
 }
 
 /// The name of a schedule without [`EVERY_NODE`]. Any other name is returned as it is.

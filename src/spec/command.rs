@@ -11,7 +11,7 @@ use crate::support::duration;
 /// How long a command without a time limit of its own may outlast the schedule.
 pub(crate) const OVERTIME: Duration = Duration::from_secs(60);
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct UserCommand {
     pub program: String,
@@ -21,7 +21,7 @@ pub(crate) struct UserCommand {
 }
 
 /// A time limit that counts from the command's start.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Timeout(#[serde(with = "duration")] pub Duration);
 
 impl UserCommand {
@@ -30,6 +30,13 @@ impl UserCommand {
         let (program, arguments) = words.split_first()?;
         let (program, arguments) = (program.clone(), arguments.to_vec());
         Some(UserCommand { program, arguments, timeout: timeout.map(Timeout) })
+    }
+
+    /// The last arguments of a command line that asks for it.
+    pub fn words(&self) -> Vec<String> {
+        let limit = self.timeout.map(|it| ["--command-timeout".into(), duration::format(it.0)]);
+        let head = limit.into_iter().flatten().chain(["--".into(), self.program.clone()]);
+        head.chain(self.arguments.iter().cloned()).collect()
     }
 
     /// The end of a `splitbrain run` line that asks for it: `-- pytest tests/`.
@@ -48,6 +55,14 @@ impl UserCommand {
             Some(Timeout(limit)) => duration::format(limit),
             None => format!("{} after the schedule", duration::format(OVERTIME)),
         }
+    }
+}
+
+/// A `splitbrain` command line, followed by the user's command if there is one.
+pub(crate) fn with_command(line: String, command: Option<&UserCommand>) -> String {
+    match command {
+        Some(command) => format!("{line} {}", command.as_options()),
+        None => line,
     }
 }
 

@@ -4,6 +4,8 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use crate::plan::AUDIT_PREFIX;
+use crate::spec::Topology;
+use crate::spec::built_in::is_for_services;
 use crate::spec::expect::{Limit, Quantity};
 
 /// A row of the scorecard.
@@ -46,11 +48,13 @@ pub struct Schedule {
 /// The schedule that measures availability.
 pub const CLEAN_PARTITIONS: &str = "clean-partitions";
 
+const fn schedule(name: &'static str, class: FaultClass, when: &'static str) -> Schedule {
+    Schedule { name, class, when }
+}
+
+/// The schedules for database nodes.
 pub const BATTERY: &[Schedule] = {
     use FaultClass::{Clock, Disk, Network, Operations, Process};
-    const fn schedule(name: &'static str, class: FaultClass, when: &'static str) -> Schedule {
-        Schedule { name, class, when }
-    }
     &[
         schedule(CLEAN_PARTITIONS, Network, "with clean partitions"),
         schedule("partial-partition", Network, "with a partial partition"),
@@ -69,14 +73,41 @@ pub const BATTERY: &[Schedule] = {
     ]
 };
 
+/// The schedules for supporting services.
+const SERVICES: &[Schedule] = {
+    use FaultClass::{Clock, Disk, Network, Operations, Process};
+    &[
+        schedule("isolate-services", Network, "with an isolated service"),
+        schedule("slow-services", Network, "with slow links to a service"),
+        schedule("pause-services", Process, "after a pause of a service"),
+        schedule("kill-services", Process, "after a kill of a service"),
+        schedule("skew-services", Clock, "with clock skew in a service"),
+        schedule("power-cut-services", Disk, "after a power cut of a service"),
+        schedule("restart-services", Operations, "after a restart of a service"),
+    ]
+};
+
+/// The schedules for a cluster, by class. Only a command can test its supporting services.
+pub fn battery(topology: &Topology, has_command: bool) -> Vec<&'static Schedule> {
+    let has_services = has_command && !topology.supporting_services().is_empty();
+    let of_database = BATTERY.iter().filter(|_| !topology.database().is_empty());
+    let mut all: Vec<_> = of_database.chain(SERVICES.iter().filter(|_| has_services)).collect();
+    all.sort_by_key(|schedule| schedule.class);
+    all
+}
+
 impl Schedule {
     pub fn named(name: &str) -> Option<&'static Schedule> {
-        BATTERY.iter().find(|schedule| schedule.name == name)
+        BATTERY.iter().chain(SERVICES).find(|schedule| schedule.name == name)
     }
 
     /// The name of its built-in workload.
     pub fn workload(&self) -> String {
         format!("{AUDIT_PREFIX}{}", self.name)
+    }
+
+    pub fn is_for_services(&self) -> bool {
+        is_for_services(self.name)
     }
 
     pub fn measures_availability(&self) -> bool {

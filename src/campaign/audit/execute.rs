@@ -10,10 +10,11 @@ use super::battery::Schedule;
 use super::episodes;
 use super::remaining::{self, Remaining};
 use super::report;
-use super::result::{Cause, Finding, ScheduleResult, Unsupported};
+use super::result::{Anomaly, Cause, Finding, ScheduleResult, Unsupported};
 use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
 use crate::campaign::child_runs::{self, ChildRun, Outcome};
+use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::interrupt::Interrupt;
 use crate::compat::messages::run_errors;
 use crate::plan::maelstrom;
@@ -110,7 +111,9 @@ impl Audit<'_> {
         let state = State { subject, results, remaining, found_no_leader: false };
         let execution =
             Execution { audit: self, started: Instant::now(), state: Mutex::new(state) };
-        execution.run(jobs);
+        if let Err(stop) = execution.run(&jobs) {
+            execution.abandon(&jobs, &stop);
+        }
         execution.scorecard()
     }
 }
@@ -126,22 +129,84 @@ impl<'a> Execution<'a> {
         Scorecard::new(state.subject.clone(), state.schedules(), seconds)
     }
 
-    fn run(&self, jobs: Vec<Job<'a>>) {
+    fn run(&self, jobs: &[Job<'a>]) -> Result<(), Stop> {
         jobs.iter().for_each(|job| self.state().remaining.add(job.guess()));
         let count =
             text::count(jobs.iter().filter(|job| job.run == 0).count(), "schedule", "schedules");
         say(format!("splitbrain: auditing {}: {count}{}", self.audit.subject.name(), self.left()));
+        if let Some(controls) = jobs.first().and_then(|job| self.controls(job)) {
+            let earliest = jobs.iter().map(|job| time_before_faults(&job.plan.workload)).min();
+            controls.baseline(earliest.unwrap_or_default())?;
+        }
         // A second cluster on the same CPUs could distort the measurement of availability.
         let (first, mut others): (Vec<Job<'a>>, Vec<Job<'a>>) =
-            jobs.into_iter().partition(|job| job.schedule.measures_availability());
-        self.attempt_twice(&first, 1);
+            jobs.iter().partition(|job| job.schedule.measures_availability());
+        self.attempt_with_controls(&first, 1)?;
         // A cluster that does not start would fail every schedule in the same way.
         if first.iter().any(|job| self.cause(job) == Some(Cause::Error)) {
-            return;
+            return Ok(());
         }
         // With the longest first, the parallel runs end at about the same time.
         others.sort_by_key(|job| std::cmp::Reverse(job.guess()));
-        self.attempt_twice(&others, self.audit.at_once);
+        self.attempt_with_controls(&others, self.audit.at_once)
+    }
+
+    /// `None` without a command: the clients of each run have keys of their own.
+    fn controls(&self, job: &Job<'a>) -> Option<Controls<'a>> {
+        let (plan, Audit { folder, interrupt, .. }) = (job.plan, self.audit);
+        let (set, directory) = (plan.request.set.clone(), folder.path());
+        plan.command.as_ref().map(|_| Controls { plan, set, directory, interrupt })
+    }
+
+    /// On an existing cluster, a schedule may break the command for all later ones, so each is followed
+    /// by its control runs.
+    fn attempt_with_controls(&self, jobs: &[Job<'a>], at_once: usize) -> Result<(), Stop> {
+        let Some(first) = jobs.first() else { return Ok(()) };
+        let is_shared = first.plan.target.is_attached() && first.plan.command.is_some();
+        for batch in jobs.chunks(if is_shared { 1 } else { jobs.len() }) {
+            self.attempt_twice(batch, at_once);
+            self.control(batch)?;
+        }
+        Ok(())
+    }
+
+    /// Withdraws the failures of the command if it also fails without faults.
+    fn control(&self, jobs: &[Job<'a>]) -> Result<(), Stop> {
+        let Some(controls) = self.controls(&jobs[0]) else { return Ok(()) };
+        let result = |job: &Job<'_>| self.state().results[job.position][job.run].clone();
+        let has_failed = |job: &&Job<'_>| result(job).anomalies().contains(&Anomaly::CommandFailed);
+        let failed: Vec<&Job<'_>> = jobs.iter().filter(has_failed).collect();
+        let exits = failed.iter().filter_map(|job| {
+            let run = RunFolder::latest(&self.directory(job), job.plan).ok()?;
+            Some((job.plan, CommandExit::read(&run).ok()??))
+        });
+        // The longest control run covers the shorter ones.
+        let attributed = match exits.max_by_key(|(_, exit)| (exit.precedes_faults, exit.length)) {
+            Some((plan, exit)) => controls.attribute(&exit, &plan.workload, &controls.set),
+            None if jobs.iter().all(|job| result(job).finding == Finding::Clean) => Ok(()),
+            None => controls.recovered(),
+        };
+        if let Err(stop @ Stop::CommandFails(_)) = &attributed {
+            for job in failed {
+                self.state().results[job.position][job.run]
+                    .withdraw_command_failure(&stop.to_string());
+            }
+        }
+        attributed
+    }
+
+    /// Gives the jobs that have not run the reason why they never will.
+    fn abandon(&self, jobs: &[Job<'_>], stop: &Stop) {
+        let cause = match stop {
+            Stop::Interrupted => return,
+            Stop::Error(_) => Cause::Error,
+            _ => Cause::Undecided,
+        };
+        let why = text::plain(&stop.to_string());
+        say(format!("splitbrain: {why}"));
+        for job in jobs.iter().filter(|job| self.cause(job) == Some(Cause::Interrupted)) {
+            self.keep(job, ScheduleResult::not_tested(job.schedule, cause, &why));
+        }
     }
 
     fn cause(&self, job: &Job<'_>) -> Option<Cause> {
@@ -211,6 +276,7 @@ impl<'a> Execution<'a> {
                     .collect(),
                 ..job.plan.request.clone()
             },
+            command: job.plan.command.clone(),
             expect: Vec::new(),
             results: self.directory(job),
         };
@@ -296,6 +362,6 @@ impl<'a> Execution<'a> {
             self.state().subject.version.clone_from(&data.scope.version);
         }
         let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
-        Ok(result.requiring_failover(&self.state().schedules()))
+        Ok(result.quoting(CommandExit::read(&run)?).requiring_failover(&self.state().schedules()))
     }
 }

@@ -22,7 +22,7 @@ mod scorecard;
 #[cfg(test)]
 mod tests;
 
-pub use battery::{BATTERY, FaultClass, Schedule};
+pub use battery::{BATTERY, FaultClass, Schedule, battery};
 pub use execute::{Audit, Planned};
 pub use result::{Anomaly, Cause, Unsupported};
 pub use scorecard::{Scorecard, Subject};

@@ -22,6 +22,9 @@ const UNTESTED: &str = "no schedule was tested";
 /// Availability comes from the clean partitions. Any network schedule can violate consistency, and a
 /// consistent verdict requires all that the target supports.
 pub fn cap(results: &[ScheduleResult]) -> (Kind, String) {
+    if !results.is_empty() && results.iter().all(ScheduleResult::is_for_services) {
+        return (Kind::Inconclusive, "the target has no driver".into());
+    }
     if results.iter().any(ScheduleResult::has_own_checks) {
         return (Kind::Inconclusive, "a Maelstrom workload has only its own checks".into());
     }
@@ -115,8 +118,8 @@ fn reasons_of(result: &ScheduleResult, is_requested: bool) -> Vec<Reason> {
     of_run().filter(|reason| reason.source != Source::Verdict).cloned().chain(gap).collect()
 }
 
-/// No expected verdict excuses a crash, a failure to recover, a logged error, a limit, an unverified
-/// fault, or a violation of `durable` in a schedule that ends nodes.
+/// No expected verdict excuses a crash, a failure to recover, a logged error, the command, a limit, an
+/// unverified fault, or a violation of `durable` in a schedule that ends nodes.
 fn excuses(expected: Kind, observed: Kind, result: &ScheduleResult, reason: &Reason) -> bool {
     let implies_it = match expected {
         Kind::AP | Kind::Mixed | Kind::Neither => true,
@@ -125,7 +128,8 @@ fn excuses(expected: Kind, observed: Kind, result: &ScheduleResult, reason: &Rea
     };
     let is_loss = (reason.role(), reason.status) == (Some(Role::Durability), Status::Fail)
         && !result.run.as_ref().is_some_and(|run| run.nodes_stayed_up);
-    implies_it && !is_loss && reason.source == Source::Check && !reason.is_of_server()
+    let is_of_clients = !reason.is_of_server() && reason.role() != Some(Role::Command);
+    implies_it && !is_loss && reason.source == Source::Check && is_of_clients
 }
 
 fn of_verdict(

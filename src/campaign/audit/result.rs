@@ -15,6 +15,8 @@ use crate::analysis::{
     CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
     faults_of,
 };
+use crate::campaign::control::CommandExit;
+use crate::store::command::CommandStatus;
 use crate::support::text;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -78,6 +80,7 @@ pub enum Anomaly {
     NotLinearizable,
     /// A violation of a Maelstrom workload's own model.
     InvariantViolated,
+    CommandFailed,
     /// A cluster that does not serve does not converge either.
     NoRecovery,
     NotConvergent,
@@ -92,6 +95,7 @@ impl Anomaly {
             Anomaly::StaleReads => "stale reads",
             Anomaly::NotLinearizable => "not linearizable",
             Anomaly::InvariantViolated => "a violated invariant",
+            Anomaly::CommandFailed => "a failed command",
             Anomaly::NotConvergent => "not convergent",
             Anomaly::Crash => "a crash",
             Anomaly::NoRecovery => "no recovery",
@@ -116,6 +120,12 @@ pub struct Run {
     /// Episodes in which the faults made the target unavailable, so that it refused the operation under
     /// test. They are not in the score.
     pub refused_episodes: usize,
+    /// Power cuts of services that had written nothing. They are not in the score.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub stateless_episodes: usize,
+    /// The command exited with 0 before the last episode.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub command_exited_early: bool,
     /// The leader was unknown, so every node took its place in turn.
     #[serde(default)]
     pub leader_unknown: bool,
@@ -130,11 +140,19 @@ pub struct Run {
     pub command: String,
 }
 
+fn is_zero(count: &usize) -> bool {
+    *count == 0
+}
+
+pub(super) const EARLY_EXIT: &str = "the command exited before the last episode. Repeat it until the \
+                                     file $SPLITBRAIN_DONE exists";
+
 /// The cells of a row of the scorecard.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Score {
     pub linearizable: Held,
-    /// The worst result among the checks of a Maelstrom workload. `None` in the audit of any other target.
+    /// The worst result among the checks of a Maelstrom workload, or of a run without clients. Otherwise
+    /// `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checks: Option<Held>,
     /// `None` if unknown.
@@ -214,9 +232,17 @@ impl ScheduleResult {
         let mut outcome = data.outcome.clone();
         outcome.reasons.retain(|reason| !is_moot(data, reason));
         let refused_episodes = refused_episodes(data);
-        outcome.reasons.retain(|reason| refused_episodes == 0 || reason.source != Source::Fault);
+        let stateless_episodes =
+            if schedule.is_for_services() { stateless_episodes(data) } else { 0 };
+        let untested = refused_episodes + stateless_episodes;
+        outcome.reasons.retain(|reason| untested == 0 || reason.source != Source::Fault);
         let mut score = score(data, &outcome);
-        score.effort.episodes = score.effort.episodes.saturating_sub(refused_episodes);
+        score.effort.episodes = score.effort.episodes.saturating_sub(untested);
+        let command_end = data.diagnosis.command.as_ref().and_then(|command| command.ended());
+        let command_exited_early =
+            command_end.zip(data.partitions.last()).is_some_and(|(end, last)| {
+                end.status == CommandStatus::Code(0) && end.time < last.began
+            });
         // A limit is the user's expectation. It says nothing on whether the schedule was tested.
         let own = || outcome.reasons.iter().filter(|reason| reason.source != Source::Limit);
         let violations = own().filter(|reason| reason.status == Status::Fail);
@@ -226,12 +252,21 @@ impl ScheduleResult {
         let finding = match own().next() {
             _ if !anomalies.is_empty() => Finding::Violated { anomalies },
             Some(doubt) => Finding::NotTested { cause: Cause::Undecided, reason: describe(doubt) },
+            None if command_exited_early && data.plan.workload.clients == 0 => {
+                Finding::NotTested { cause: Cause::Undecided, reason: EARLY_EXIT.into() }
+            }
+            None if stateless_episodes > 0 && score.effort.episodes == 0 => {
+                let reason = "no supporting service wrote to its disk".into();
+                Finding::NotTested { cause: Cause::Unsupported, reason }
+            }
             None => Finding::Clean,
         };
         let run = Run {
             cap_reason: data.verdict.reason.clone(),
             score,
             refused_episodes,
+            stateless_episodes,
+            command_exited_early,
             leader_unknown: data.plan.rotates_leader(),
             nodes_stayed_up: !data.plan.workload.ends_nodes(),
             counterexample: counterexample(data),
@@ -245,6 +280,30 @@ impl ScheduleResult {
             finding,
             unsupported_by_host: false,
             run: Some(run),
+        }
+    }
+
+    /// Adds the command's last line to the counterexample, if its failure is the only one.
+    pub fn quoting(mut self, exit: Option<CommandExit>) -> ScheduleResult {
+        let exit = exit.filter(|_| self.anomalies() == [Anomaly::CommandFailed]);
+        if let Some((run, exit)) = self.run.as_mut().zip(exit) {
+            run.counterexample = Some(exit.explain(&format!("{}.", run.outcome.headline)));
+        }
+        self
+    }
+
+    /// Makes the failure of the command an unknown result, for a reason other than the faults.
+    pub fn withdraw_command_failure(&mut self, why: &str) {
+        let Finding::Violated { anomalies } = &mut self.finding else { return };
+        anomalies.retain(|anomaly| *anomaly != Anomaly::CommandFailed);
+        let is_withdrawn = anomalies.is_empty();
+        let reasons = self.run.iter_mut().flat_map(|run| &mut run.outcome.reasons);
+        for reason in reasons.filter(|reason| reason.role() == Some(Role::Command)) {
+            (reason.status, reason.message) = (Status::Unknown, why.into());
+            if is_withdrawn {
+                self.finding =
+                    Finding::NotTested { cause: Cause::Undecided, reason: describe(reason) };
+            }
         }
     }
 
@@ -279,7 +338,11 @@ impl ScheduleResult {
         }
     }
 
-    /// Whether it ran with the checks of a Maelstrom workload, which give no CAP verdict.
+    pub fn is_for_services(&self) -> bool {
+        Schedule::named(&self.name).is_some_and(Schedule::is_for_services)
+    }
+
+    /// Whether it ran without clients or with the checks of a Maelstrom workload, so without a CAP verdict.
     pub fn has_own_checks(&self) -> bool {
         self.run.as_ref().is_some_and(|run| run.score.checks.is_some())
     }
@@ -323,6 +386,12 @@ fn refused_episodes(data: &RunData) -> usize {
     explained_refusals(&episodes.collect::<Vec<_>>(), data.unverified.len())
 }
 
+/// Many services keep no data. Zero unless that explains every unverified fault.
+fn stateless_episodes(data: &RunData) -> usize {
+    let stateless = data.faults.iter().filter(|fault| fault.had_nothing_to_discard()).count();
+    if stateless == data.unverified.len() { stateless } else { 0 }
+}
+
 /// `episodes` says of each whether the operation was refused, and whether writes were mostly down.
 pub(super) fn explained_refusals(episodes: &[(bool, bool)], unverified: usize) -> usize {
     let refused = episodes.iter().filter(|episode| **episode == (true, true)).count();
@@ -350,9 +419,10 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
             _ => Anomaly::NotLinearizable,
         },
         Some(Role::Durability) => Anomaly::LostWrites,
+        Some(Role::Command) => Anomaly::CommandFailed,
         _ if lost_by_replicas(data) > 0 => Anomaly::LostWrites,
         Some(Role::Convergence) => Anomaly::NotConvergent,
-        Some(Role::Model(ModelKind::Other) | Role::Availability | Role::Command) | None => {
+        Some(Role::Model(ModelKind::Other) | Role::Availability) | None => {
             Anomaly::InvariantViolated
         }
     }
@@ -381,7 +451,7 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let operations = data.history.operations.iter();
     Score {
         linearizable: data.result(Role::LINEARIZABILITY).map_or(Held::Unknown, held),
-        checks: (data.plan.target.is_maelstrom())
+        checks: (data.plan.target.is_maelstrom() || data.plan.workload.clients == 0)
             .then(|| data.findings.iter().map(held).max())
             .flatten(),
         lost_writes: Some(lost(data)).filter(|lost| *lost > 0 || nothing_is_lost),

@@ -100,6 +100,11 @@ impl Scorecard {
         self.schedules.iter().filter(move |result| result.class == class)
     }
 
+    /// Whether the target has a driver. Otherwise only the command tests it.
+    pub fn has_clients(&self) -> bool {
+        !self.schedules.iter().all(ScheduleResult::is_for_services)
+    }
+
     /// A failure outweighs an error of the harness.
     pub fn exit(&self) -> Exit {
         let is_error = |it: &ScheduleResult| matches!(it.gap(), Some((Cause::Error, _)));

@@ -12,6 +12,7 @@ use super::report::{self, junit, page, terminal};
 use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals, leader_changes};
 use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject, Unsupported};
 use crate::analysis::{Held, LeaderSpan, LimitView, RunData, synthetic};
+use crate::store::command::CommandStatus;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 use crate::support::text;
@@ -63,6 +64,38 @@ fn junit_counts(card: &Scorecard) -> (usize, usize, usize) {
     let suite = &report.test_suites[0];
     assert_eq!(suite.tests, card.schedules.len() + 1);
     (suite.failures, suite.errors, suite.disabled)
+}
+
+#[test]
+fn only_a_control_run_excuses_a_failed_command() {
+    let data = crate::analysis::checks::command::tests::run(8_000, CommandStatus::Code(1));
+    let mut failed = result("kill-all", data);
+    assert_eq!(failed.anomalies(), [Anomaly::CommandFailed]);
+    let expected = card(&[failed.clone()], &[Kind::CP, Kind::AP]);
+    assert_eq!(expected.exit(), Exit::Invalid);
+    assert!(expected.outcome.headline.contains("a failed command after all nodes were killed"));
+    let mut lenient = expected.subject.clone();
+    lenient.expected = vec![Kind::AP];
+    let outcome = Scorecard::new(lenient, vec![failed.clone()], 1).outcome;
+    assert!(outcome.excused.is_empty(), "{outcome:?}");
+    failed.withdraw_command_failure("it fails without any fault");
+    assert_eq!(card(&[failed], &[]).exit(), Exit::Unknown);
+}
+
+#[test]
+fn without_clients_the_command_must_see_every_episode() {
+    let scorecard = |exit_ms| {
+        let mut data =
+            crate::analysis::checks::command::tests::run(exit_ms, CommandStatus::Code(0));
+        data.plan.workload.clients = 0;
+        Scorecard::new(Subject::default(), vec![result("kill-services", data)], 1)
+    };
+    assert_eq!([8_000, 60_000].map(|it| scorecard(it).exit()), [Exit::Unknown, Exit::Valid]);
+    let printed = terminal(&scorecard(60_000), Path::new(""), Screen::PLAIN);
+    assert!(
+        printed.contains("checks hold  episodes") && !printed.contains("operations"),
+        "{printed}"
+    );
 }
 
 #[test]

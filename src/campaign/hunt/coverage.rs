@@ -49,8 +49,9 @@ pub struct Coverage {
     unknown: BTreeMap<String, (String, usize)>,
 }
 
-/// The verified faults of a run, each with its name and the time in which it was in effect.
-pub fn verified_faults(run: &Recorded) -> Vec<(String, Range<Time>)> {
+/// The verified faults of a run that began before `end`, each with its name and the time in which it was
+/// in effect.
+pub fn verified_faults(run: &Recorded, end: Time) -> Vec<(String, Range<Time>)> {
     let name = |fault: &FaultRecord| match fault.options.text("operation") {
         Some(operation) => format!("{} {operation}", fault.fault),
         None => fault.fault.clone(),
@@ -60,6 +61,7 @@ pub fn verified_faults(run: &Recorded) -> Vec<(String, Range<Time>)> {
     let partitions = run.partitions.iter().filter(|it| !matches!(it.proof, Proof::Missing { .. }));
     faults
         .chain(partitions.map(|it| ("partition".into(), it.commanded..it.heal_commanded)))
+        .filter(|(_, time)| time.start < end)
         .collect()
 }
 
@@ -72,10 +74,11 @@ impl Coverage {
         Coverage { faults: faults.map(|name| (name, 0)).collect(), skipped, ..Coverage::default() }
     }
 
-    /// `unverified` is the number of its faults that do not count.
+    /// `faults` are those of its faults that count, and `unverified` is the number that had no effect.
     pub fn add_run(
         &mut self,
         run: &Recorded,
+        faults: &[(String, Range<Time>)],
         points: &[CrashPoint],
         unverified: usize,
         excused: &[Excused],
@@ -89,7 +92,8 @@ impl Coverage {
                 .any(|it| it.check == check.as_str() && it.role() == Some(Role::Durability))
         };
         self.checks.extend(workload.checks.iter().filter(is_decided).map(|it| it.as_str().into()));
-        self.add_faults(&verified_faults(run));
+        self.checks.extend(run.plan.command.as_ref().map(|_| "command".into()));
+        self.add_faults(faults);
         self.unverified += unverified;
         self.crash_points.extend(points.iter().map(|it| format!("{} {}", it.call, it.file)));
         let fired = run.triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some());
@@ -100,6 +104,9 @@ impl Coverage {
         }
         for (name, value) in &target.settings {
             self.settings.entry(name.clone()).or_default().insert(value.clone());
+        }
+        if workload.clients == 0 {
+            return;
         }
         let clients = (workload.clients * target.nodes.database().len()) as f64;
         self.rates.extend(workload.rate.map(|rate| (rate * clients).round() as u64));
@@ -170,6 +177,8 @@ impl Coverage {
         if self.operations > 0 {
             let operations = text::count(self.operations, "operation", "operations");
             rows.push(("checked", format!("{operations} for {}", joined(self.checks.iter()))));
+        } else {
+            rows.push(("checked", joined(self.checks.iter())));
         }
         rows.push((
             "faults",

@@ -4,11 +4,12 @@
 use std::time::Duration;
 
 use rand::Rng;
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::faults::{Family, Random, Variant, millis};
 use super::menu::Menu;
 use super::novelty::Novelty;
+use super::services;
 use crate::faults::admin::TRANSFER_LEADER;
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerEvent};
 use crate::plan::in_yaml;
@@ -39,13 +40,25 @@ pub enum Pattern {
     Burst,
     /// Exactly before or after a file operation.
     CrashPoint,
+    /// While another service is paused, so that work for it has piled up.
+    Backlog,
 }
 
 impl Pattern {
     /// The patterns for a fault, each with a weight.
-    pub fn of(family: &Family) -> Vec<(Pattern, u32)> {
-        use Pattern::{Alone, Audit, Burst, CrashPoint, Overlap, Recovery};
+    pub fn of(family: &Family, has_services: bool) -> Vec<(Pattern, u32)> {
+        use Pattern::{Alone, Audit, Backlog, Burst, CrashPoint, Overlap, Recovery};
         match family.name {
+            "kill" | "power-cut" if has_services => {
+                vec![
+                    (Backlog, 8),
+                    (Alone, 5),
+                    (Overlap, 2),
+                    (Recovery, 1),
+                    (Burst, 1),
+                    (CrashPoint, 2),
+                ]
+            }
             "kill" => vec![(Audit, 1), (Overlap, 3), (Recovery, 2), (Burst, 5), (CrashPoint, 6)],
             "power-cut" => {
                 vec![(Alone, 5), (Overlap, 1), (Recovery, 1), (Burst, 4), (CrashPoint, 6)]
@@ -78,6 +91,7 @@ impl Episodes<'_> {
             Pattern::Recovery => self.recovery(family)?,
             Pattern::Burst => vec![self.burst(family)?],
             Pattern::CrashPoint => vec![self.crash_points(family)?],
+            Pattern::Backlog => self.backlog(family)?,
         };
         if family.name == "power-cut" && self.menu.has("disk") && self.random.random_bool(0.7) {
             phases = phases.iter().map(|phase| self.on_slow_disks(phase)).collect::<Option<_>>()?;
@@ -87,9 +101,13 @@ impl Episodes<'_> {
     }
 
     fn fault(&mut self, name: &str) -> Option<FaultSpec> {
-        let describe = |it: &Variant| (format!("{name}: {}", it.value), it.weight);
+        let describe = |it: &Variant| (format!("{name}: {} {:?}", it.value, it.service), it.weight);
         let variants = self.menu.variants(name);
         self.novelty.choose(&variants, describe, self.random)?.draw(self.space, self.random)
+    }
+
+    fn has_driver(&self) -> bool {
+        self.space.plan.target.driver.is_some()
     }
 
     /// Another fault of the run's subset. A membership change needs a working cluster to begin.
@@ -101,7 +119,10 @@ impl Episodes<'_> {
 
     /// Too short to be noticed, about as long as a timeout, or long enough for a failover.
     fn length(&mut self, fault: &FaultSpec) -> Duration {
-        let allowance = self.space.failover_allowance().min(LONG).as_millis() as u64;
+        let allowance = match self.has_driver() {
+            true => self.space.failover_allowance().min(LONG).as_millis() as u64,
+            false => LONG.as_millis() as u64,
+        };
         let is_outage = matches!(fault.target, FaultTarget::Nodes(Choice::All | Choice::Majority));
         let (short, medium, long) = ((100, 900), (1500, 3000), (allowance, allowance * 3 / 2));
         let weights = match fault.fault.as_str() {
@@ -128,7 +149,8 @@ impl Episodes<'_> {
     fn audit(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
         let is_usable = |phase: &&PhaseSpec| {
             let faults = phase.faults();
-            faults.iter().any(|fault| fault.fault == family.name)
+            self.has_driver()
+                && faults.iter().any(|fault| fault.fault == family.name)
                 && faults.iter().all(|fault| self.menu.has(&fault.fault))
         };
         // A schedule that repeats a phase does so because the bug it is after is a race.
@@ -162,7 +184,7 @@ impl Episodes<'_> {
         let mut fault = self.fault(family.name)?;
         let (mut length, allowance) = (self.length(&fault), self.space.failover_allowance());
         // Where a failover takes longer than a long fault, the fault waits for it.
-        if length >= LONG && allowance > LONG {
+        if length >= LONG && allowance > LONG && self.has_driver() {
             let plus = millis(500, 3000, self.random);
             fault.timing.until = Some(Trigger { event: TriggerEvent::WriteElsewhere, plus });
             length = allowance + plus;
@@ -234,6 +256,29 @@ impl Episodes<'_> {
         }
     }
 
+    /// Which services hold the backlog is unknown, so the fault often hits all that are not paused.
+    fn backlog(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
+        let mut groups = services::groups(&self.space.plan.target.nodes.topology());
+        if groups.len() < 2 || !self.menu.has("pause") {
+            return None;
+        }
+        groups.shuffle(self.random);
+        let mut phases = Vec::new();
+        for paused in 0..2 {
+            let mut others = groups.clone();
+            let pause = FaultSpec::on_nodes("pause", Choice::Nodes(others.remove(paused)));
+            let nodes = match self.random.random_bool(0.6) {
+                true => others.concat(),
+                false => others.choose(self.random)?.clone(),
+            };
+            let mut crash = FaultSpec::on_nodes(family.name, Choice::Nodes(nodes));
+            (crash.timing.from, crash.timing.lasts) = (millis(1500, 2500, self.random), SECOND / 2);
+            let length = crash.timing.from + SECOND;
+            phases.extend([REST, PhaseSpec::of_faults([pause, crash], length)]);
+        }
+        Some(phases.split_off(1))
+    }
+
     /// A rare call may not occur at all, so several are armed at once. Most belong to maintenance, a
     /// shutdown or a start, which the episode provokes.
     fn crash_points(&mut self, family: &Family) -> Option<PhaseSpec> {
@@ -270,7 +315,8 @@ impl Episodes<'_> {
             |(point, at): &(&CrashPoint, &str)| (format!("{at} {} {}", point.call, point.file), 1);
         let &(point, at) = self.novelty.choose(&edges, describe, self.random)?;
         let nth = if point.count < FREQUENT { 1 } else { self.random.random_range(1..=3) };
-        let (nodes, file) = (["one", "one", "all"].choose(self.random)?, in_yaml(&point.file));
+        let nodes = if self.has_driver() { &["one", "one", "all"][..] } else { &["all"] };
+        let (nodes, file) = (nodes.choose(self.random)?, in_yaml(&point.file));
         let crash = parse_fault(&format!(
             "{}: {nodes}, when: {{ file: {file}, call: {}, at: {at}, nth: {nth} }}, for: 300ms",
             family.name, point.call

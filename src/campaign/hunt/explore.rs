@@ -16,7 +16,7 @@ use super::novelty::Novelty;
 use super::shrink::Case;
 use crate::plan::search_space::SearchSpace;
 use crate::spec::data::{Data, Preload};
-use crate::spec::{Check, PhaseSpec, WorkloadSpec};
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
 use crate::store::CrashPoint;
 use crate::workload::AUTO_WRITES_PER_KEY;
 
@@ -43,6 +43,8 @@ pub struct Explorer<'a> {
     points: Vec<CrashPoint>,
     /// The share of [`RATES`] that the target keeps up with.
     pace: f64,
+    /// How long the command takes, if it is short and does not wait for the end of the schedule.
+    command_length: Option<Duration>,
 }
 
 impl<'a> Explorer<'a> {
@@ -53,7 +55,7 @@ impl<'a> Explorer<'a> {
         excluded: &'a [String],
     ) -> Explorer<'a> {
         let (novelty, points) = Default::default();
-        Explorer { space, reload, host, excluded, novelty, points, pace: 1.0 }
+        Explorer { space, reload, host, excluded, novelty, points, pace: 1.0, command_length: None }
     }
 
     /// The faults with the target's initial settings.
@@ -65,6 +67,17 @@ impl<'a> Explorer<'a> {
     pub fn coverage(&self) -> Coverage {
         let menu = self.menu();
         Coverage::new(menu.names(self.space).into_iter(), menu.skipped)
+    }
+
+    /// A plan with an example of every fault that can be drawn.
+    pub fn examples(&self) -> RunSpec {
+        let workload = self.space.with_phases(&self.menu().examples, 0);
+        RunSpec { workload, ..self.space.plan.clone() }
+    }
+
+    /// Later cases have one episode, which begins early in a command of this length.
+    pub fn fit_to_command(&mut self, length: Duration) {
+        self.command_length = Some(length);
     }
 
     /// Later cases may crash at the points that a run has seen.
@@ -105,10 +118,18 @@ impl<'a> Explorer<'a> {
                 rejection = "a hunt for `durable` alone requires a fault that stops nodes".into();
                 continue;
             }
-            self.load(space, &mut workload, random);
-            let nodes = space.plan.target.nodes.database_names();
-            match space.rejection(&workload) {
-                None => return Ok(Case { workload, nodes, stress }),
+            if let Some(length) = self.command_length {
+                let length = Duration::from_millis(length.as_millis() as u64 / 3);
+                workload.phases[0] = PhaseSpec::Healthy { length };
+            }
+            if workload.clients > 0 {
+                self.load(space, &mut workload, random);
+            }
+            let plan = RunSpec { workload, ..space.plan.clone() };
+            // The menu has checked one example, but the nodes of an existing cluster may differ.
+            let of_host = || plan.target.is_attached().then(|| (self.host)(&plan)).flatten();
+            match space.rejection(&plan.workload).or_else(of_host) {
+                None => return Ok(Case { stress, ..Case::of(&plan) }),
                 Some(why) => rejection = why,
             }
         }
@@ -155,14 +176,15 @@ impl<'a> Explorer<'a> {
     ) -> Vec<PhaseSpec> {
         let allowance = space.failover_allowance();
         let least = Duration::from_secs(8) + 2 * allowance + space.plan.target.warm_up;
-        let Explorer { novelty, points, .. } = self;
+        let has_services = !space.plan.target.nodes.topology().supporting_services().is_empty();
+        let Explorer { novelty, points, command_length, .. } = self;
         let mut drawer = Episodes { space, menu, subset, points, novelty, random };
         let (mut episodes, mut length) = (Vec::new(), Duration::ZERO);
         for (number, family) in subset.iter().cycle().take(ATTEMPTS).enumerate() {
             if number >= subset.len() && length >= least {
                 break;
             }
-            let mut patterns = Pattern::of(family);
+            let mut patterns = Pattern::of(family, has_services);
             patterns.retain(|(it, _)| *it != Pattern::CrashPoint || !drawer.points.is_empty());
             let describe =
                 |(it, weight): &(Pattern, u32)| (format!("{} {it:?}", family.name), *weight);
@@ -174,6 +196,9 @@ impl<'a> Explorer<'a> {
             episodes.extend(episode);
         }
         episodes.shuffle(drawer.random);
+        if command_length.is_some() {
+            episodes.truncate(1);
+        }
         episodes.into_iter().flat_map(|episode| episode.into_iter().chain([REST])).collect()
     }
 
@@ -212,6 +237,10 @@ impl<'a> Explorer<'a> {
             let total = RATES[pick("rate", &[0, 1, 2, 3])] * self.pace;
             let each = total / (workload.clients * target.nodes.database().len()) as f64;
             workload.rate = Some(each.round().max(1.0));
+        }
+        // An existing cluster may have other users, and keeps what it is given.
+        if target.is_attached() {
+            return;
         }
         let data = workload.data;
         let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];

@@ -8,6 +8,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
 use crate::analysis::{Outcome, Role, ServerFailure, Source, Status};
+use crate::campaign::control::CommandExit;
 use crate::spec::PhaseSpec;
 use crate::store::node_logs::pattern;
 use crate::store::{FINDINGS, RunFolder};
@@ -23,6 +24,8 @@ pub struct Failure {
     is_of_server: bool,
     /// When it happened, on the run's clock.
     pub during: Range<Duration>,
+    /// How the user's command ended, if that is the failure.
+    pub command: Option<CommandExit>,
 }
 
 impl Failure {
@@ -30,10 +33,15 @@ impl Failure {
     pub fn of_run(outcome: &Outcome, run: &RunFolder) -> io::Result<Vec<Failure>> {
         let findings: Vec<Finding> = run.read_json(FINDINGS)?;
         let crash = run.exits()?.crashes().next().map(|exit| exit.time);
-        Ok(Failure::all(outcome, &findings, crash))
+        Ok(Failure::all(outcome, &findings, crash, CommandExit::read(run)?.as_ref()))
     }
 
-    fn all(outcome: &Outcome, findings: &[Finding], crash: Option<Time>) -> Vec<Failure> {
+    fn all(
+        outcome: &Outcome,
+        findings: &[Finding],
+        crash: Option<Time>,
+        command: Option<&CommandExit>,
+    ) -> Vec<Failure> {
         let failed = outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
         let failures = failed.map(|reason| {
             let is_its = |it: &&Finding| reason.source == Source::Check && it.check == reason.name;
@@ -43,25 +51,31 @@ impl Failure {
             let ends = operations.iter().filter_map(|operation| operation.complete).max();
             let time =
                 |time: Option<Time>| Duration::from_nanos(time.or(crash).unwrap_or_default().0);
+            let sentence = witness.map_or(&reason.message, |witness| &witness.sentence);
+            let command = command.filter(|_| reason.role() == Some(Role::Command));
             Failure {
                 name: reason.name.clone(),
-                evidence: witness.map_or(&reason.message, |witness| &witness.sentence).clone(),
+                evidence: command.map_or_else(|| sentence.clone(), |exit| exit.explain(sentence)),
                 is_of_server: matches!(
                     reason.role(),
                     Some(Role::Server(ServerFailure::Crash | ServerFailure::LoggedError))
                 ),
-                during: time(begins)..time(ends),
+                // A test may notice the effect of any earlier fault.
+                during: command
+                    .map_or(time(begins)..time(ends), |it| Duration::ZERO..time(Some(it.time))),
+                command: command.cloned(),
             }
         });
         failures.collect()
     }
 
-    /// Equal for duplicates: the check, and for a crash or a log line also the message without its
-    /// numbers.
+    /// Equal for duplicates: the check, with the exit status of a command, or with the message of a crash
+    /// or a log line without its numbers.
     pub fn signature(&self) -> String {
-        match self.is_of_server {
-            true => format!("{}: {}", self.name, pattern(&self.evidence)),
-            false => self.name.clone(),
+        match &self.command {
+            Some(exit) => format!("{}: {}", self.name, exit.status),
+            None if self.is_of_server => format!("{}: {}", self.name, pattern(&self.evidence)),
+            None => self.name.clone(),
         }
     }
 
@@ -70,11 +84,12 @@ impl Failure {
     }
 
     /// The separate findings among the failures of one run. Violated checks usually share a cause, so
-    /// only the worst counts.
+    /// only the worst of them counts.
     pub fn distinct(failures: Vec<Failure>) -> Vec<Failure> {
         let mut has_violation = false;
-        let is_separate =
-            |it: &Failure| it.is_of_server || !std::mem::replace(&mut has_violation, true);
+        let is_separate = |it: &Failure| {
+            it.is_of_server || it.command.is_some() || !std::mem::replace(&mut has_violation, true)
+        };
         failures.into_iter().filter(is_separate).collect()
     }
 }
@@ -118,7 +133,7 @@ mod tests {
         let reason =
             Reason { source: Source::Check, name: check.into(), status, message: "".into() };
         let outcome = Outcome { reasons: vec![reason], ..Outcome::default() };
-        Failure::all(&outcome, &[finding], Some(Time(7)))
+        Failure::all(&outcome, &[finding], Some(Time(7)), None)
     }
 
     #[test]

@@ -7,8 +7,10 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
+use super::services;
 use crate::faults::{FaultSpec, NodeState};
 use crate::plan::search_space::{SearchSpace, parse_fault};
+use crate::spec::Topology;
 
 pub type Random = ChaCha8Rng;
 
@@ -19,7 +21,7 @@ pub struct Family {
     pub name: &'static str,
     /// How often it is drawn, relative to the others.
     pub weight: u32,
-    /// The values of the key, each with a weight. `$NAME` is drawn from [`PARAMETERS`].
+    /// The values of the key for database nodes, each with a weight. `$NAME` is drawn from [`PARAMETERS`].
     variants: &'static [(u32, &'static str)],
 }
 
@@ -134,8 +136,22 @@ impl Family {
         crate::faults::fault(self.name).is_some_and(|kind| kind.leaves == NodeState::Ended)
     }
 
-    pub fn variants(&self) -> impl Iterator<Item = Variant> {
-        self.variants.iter().map(|&(weight, value)| Variant { name: self.name, weight, value })
+    /// Those for the database, and those for each supporting service. The database's share does not depend
+    /// on the number of services.
+    pub fn variants(&self, topology: &Topology) -> Vec<Variant> {
+        let (name, count) = (self.name, topology.supporting_services().len());
+        let of_database = self.variants.iter().filter(|_| !topology.database().is_empty());
+        let of_database = of_database.map(|&(weight, value)| Variant {
+            name,
+            weight: weight * count.max(1) as u32,
+            value,
+            service: None,
+        });
+        let of_services = services::VARIANTS.iter().filter(|(family, ..)| *family == name);
+        let of_services = of_services.flat_map(|&(_, weight, value)| {
+            (0..count).map(move |service| Variant { name, weight, value, service: Some(service) })
+        });
+        of_database.chain(of_services).collect()
     }
 }
 
@@ -144,19 +160,28 @@ pub struct Variant {
     pub name: &'static str,
     pub weight: u32,
     pub value: &'static str,
+    /// The position of its supporting service. `None` if it is for the database.
+    pub service: Option<usize>,
 }
 
 impl Variant {
     /// `None` if the target has no value for one of its parameters.
     pub fn draw(self, space: &SearchSpace, random: &mut Random) -> Option<FaultSpec> {
-        let nodes = space.plan.target.nodes.database_names();
-        let nodes: Vec<&str> = nodes.iter().map(|node| node.as_str()).collect();
-        self.filled(&nodes, &space.admin_operations(), random)
+        self.filled(&space.plan.target.nodes.topology(), &space.admin_operations(), random)
     }
 
-    fn filled(self, nodes: &[&str], operations: &[&str], random: &mut Random) -> Option<FaultSpec> {
-        let own = [("$NODE", nodes), ("$OPERATION", operations)];
-        let mut value = self.value.to_string();
+    fn filled(
+        self,
+        topology: &Topology,
+        operations: &[&str],
+        random: &mut Random,
+    ) -> Option<FaultSpec> {
+        let nodes: Vec<&str> = topology.database().iter().map(|node| node.as_str()).collect();
+        let own = [("$NODE", &nodes[..]), ("$OPERATION", operations)];
+        let mut value = match self.service {
+            Some(service) => services::fill(self.value, topology, service, random)?,
+            None => self.value.to_string(),
+        };
         for (parameter, values) in own.into_iter().chain(PARAMETERS) {
             while value.contains(parameter) {
                 value = value.replacen(parameter, values.choose(random)?, 1);
@@ -180,8 +205,12 @@ mod tests {
     #[test]
     fn every_variant_is_a_valid_fault() {
         let random = &mut Random::seed_from_u64(0);
-        for variant in FAMILIES.iter().flat_map(Family::variants).flat_map(|it| [it; 20]) {
-            let fault = variant.filled(&["n1"], &["compact"], random).expect(variant.value);
+        let topology = Topology::of_services("db* worker worker");
+        let variants: Vec<_> = FAMILIES.iter().flat_map(|it| it.variants(&topology)).collect();
+        let of_services = variants.iter().filter(|variant| variant.service.is_some());
+        assert_eq!(of_services.count(), services::VARIANTS.len());
+        for variant in variants.into_iter().flat_map(|it| [it; 20]) {
+            let fault = variant.filled(&topology, &["compact"], random).expect(variant.value);
             assert_eq!(fault.kind().unwrap().validate(&fault.options), [], "{variant:?}");
         }
     }

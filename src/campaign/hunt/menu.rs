@@ -14,6 +14,8 @@ pub type HostCheck<'a> = &'a dyn Fn(&RunSpec) -> Option<String>;
 
 pub struct Menu {
     variants: Vec<Variant>,
+    /// A phase for each variant.
+    pub examples: Vec<PhaseSpec>,
     /// The reason for each fault, or kind of `load`, that is not drawn.
     pub skipped: BTreeMap<String, String>,
 }
@@ -21,7 +23,8 @@ pub struct Menu {
 impl Menu {
     /// `excluded` has the names that the user gave.
     pub fn new(space: &SearchSpace, excluded: &[String], host: HostCheck<'_>) -> Menu {
-        let mut menu = Menu { variants: Vec::new(), skipped: BTreeMap::new() };
+        let mut menu =
+            Menu { variants: Vec::new(), examples: Vec::new(), skipped: BTreeMap::new() };
         for family in FAMILIES {
             let name = family.name.to_string();
             if excluded.contains(&name) {
@@ -37,9 +40,15 @@ impl Menu {
 
     fn add(&mut self, family: &Family, space: &SearchSpace, host: HostCheck<'_>) {
         let (mut unsupported, mut impossible) = (None, None);
-        for variant in family.variants() {
+        let variants = family.variants(&space.plan.target.nodes.topology());
+        if variants.is_empty() {
+            unsupported = Some("it requires a target with a driver".into());
+        }
+        for variant in variants {
             let Some(fault) = variant.draw(space, &mut Random::seed_from_u64(0)) else {
-                unsupported.get_or_insert("the recipe has no admin operations".into());
+                if variant.service.is_none() {
+                    unsupported.get_or_insert("the recipe has no admin operations".into());
+                }
                 continue;
             };
             let phases = [PhaseSpec::of_faults([fault], Duration::from_secs(5))];
@@ -50,6 +59,7 @@ impl Menu {
                 impossible.get_or_insert(why);
             } else {
                 self.variants.push(variant);
+                self.examples.extend(phases);
             }
         }
         // A variant that makes no sense for the target is not worth a note. One that only this machine

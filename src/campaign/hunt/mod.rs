@@ -1,6 +1,7 @@
 //! Searches for a fault schedule that fails, and shrinks it.
 //!
 //! - `explore`: draws the case of each seed, from `episodes` of the `faults` on the target's `menu`
+//! - `services`: the faults on and between supporting services
 //! - `failure`: why a run failed, and whether another fails in the same way
 //! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
 //! - `coverage`: what the runs exercised
@@ -20,6 +21,7 @@ mod minimise;
 mod nodes;
 mod novelty;
 mod record;
+mod services;
 mod shrink;
 #[cfg(test)]
 mod tests;
@@ -31,7 +33,5 @@ pub use explore::Explorer;
 pub use failure::{Failure, phase_times};
 pub use faults::FAMILIES;
 pub use minimise::{Rate, Stage, Trials, minimise};
-pub use record::{
-    Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, again, found, has_result,
-};
+pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, found, has_result};
 pub use shrink::{Case, around};

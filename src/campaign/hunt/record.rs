@@ -15,6 +15,7 @@ use super::failure::Failure;
 use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
+use crate::spec::command::{UserCommand, with_command};
 use crate::spec::{RunRequest, TargetRef};
 use crate::support::duration;
 use crate::support::text::count;
@@ -44,6 +45,9 @@ pub struct Asked {
     pub keep_going: bool,
     #[serde(default, skip_serializing_if = "Not::not")]
     pub no_shrink: bool,
+    /// It is stored only to be printed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) command: Option<UserCommand>,
 }
 
 /// One of several hunts that share their seeds: `3/8`.
@@ -62,6 +66,9 @@ pub struct Record {
     /// From 1 on.
     pub part: u64,
     pub ended: Ended,
+    /// Why the search could not continue, unless it was interrupted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<String>,
     /// The findings after the first, which is in `ended`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub more: Vec<Shown>,
@@ -154,6 +161,9 @@ impl fmt::Display for Shown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (faults, nodes) =
             (count(self.faults, "fault", "faults"), count(self.nodes, "node", "nodes"));
+        if self.clients == 0 {
+            return write!(f, "{faults}, {nodes}");
+        }
         let clients = count(self.clients, "client", "clients");
         write!(f, "{faults}, {nodes}, {clients} per node, {}", count(self.keys, "key", "keys"))
     }
@@ -212,8 +222,8 @@ impl Asked {
     /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.
     pub fn words(&self, part: Part, results: &str) -> Vec<String> {
         let mut words = vec!["hunt".to_string(), self.workload.clone()];
+        words.extend(self.target.words());
         let mut option = |name: &str, value: String| words.extend([name.into(), value]);
-        option("--target", self.target.to_string());
         self.set.iter().for_each(|setting| option("--set", setting.clone()));
         option("--for", duration::format(self.length));
         option("--seed", self.seed.to_string());
@@ -224,7 +234,15 @@ impl Asked {
         option("--results", results.to_string());
         words.extend(self.keep_going.then(|| "--keep-going".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));
+        words.extend(self.command.iter().flat_map(UserCommand::words));
         words
+    }
+
+    /// The command line that runs the workload of a finding.
+    pub fn again(&self, found: &Path, seed: u64) -> String {
+        let found = found.to_string_lossy().into_owned();
+        let line = command(&["run".into(), found, "--seed".into(), seed.to_string()]);
+        with_command(line, self.command.as_ref())
     }
 }
 
@@ -295,10 +313,4 @@ pub(super) fn is_found_name(name: &str) -> bool {
     let number = name.strip_prefix("found-").and_then(|rest| rest.strip_suffix(".yaml"));
     let number = number.and_then(|number| number.parse::<usize>().ok()).unwrap_or(1);
     name == found_name(number.saturating_sub(1))
-}
-
-/// The command that runs the workload of a finding.
-pub fn again(found: &Path, seed: u64) -> String {
-    let found = found.to_string_lossy().into_owned();
-    command(&["run".into(), found, "--seed".into(), seed.to_string()])
 }

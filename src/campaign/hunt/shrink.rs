@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Name;
 use super::nodes::with_nodes;
 use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
 use crate::spec::data::Data;
-use crate::spec::{Partition, PhaseSpec, WorkloadSpec};
+use crate::spec::{Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 /// No phase becomes shorter.
 const SHORTEST: Duration = Duration::from_secs(1);
@@ -21,11 +21,20 @@ pub struct Case {
     pub nodes: Vec<Name>,
     /// `NAME=VALUE` of the stress settings that the seed drew.
     pub stress: Vec<String>,
+    /// A command needs the healthy phases for its setup and its final checks, so they keep their length.
+    pub has_command: bool,
 }
 
 impl Case {
+    pub fn of(plan: &RunSpec) -> Case {
+        let nodes = plan.target.nodes.topology().selectable().to_vec();
+        let has_command = plan.command.is_some();
+        Case { workload: plan.workload.clone(), nodes, stress: Vec::new(), has_command }
+    }
+
+    #[cfg(test)]
     pub fn new(workload: WorkloadSpec, nodes: Vec<Name>) -> Case {
-        Case { workload, nodes, stress: Vec::new() }
+        Case { workload, nodes, stress: Vec::new(), has_command: false }
     }
 
     /// The number of fault phases.
@@ -81,7 +90,8 @@ pub fn around(case: &Case, times: &[Range<Duration>], violation: &Range<Duration
             candidates.push(candidate);
         }
     }
-    for mut led in candidates.clone() {
+    // Without clients, a finding is about the nodes that it names, and there may be no leader.
+    for mut led in candidates.clone().into_iter().filter(|it| it.workload.clients > 0) {
         led.workload.phases.iter_mut().for_each(aim_at_the_primary);
         if !candidates.contains(&led) {
             candidates.push(led);
@@ -146,19 +156,28 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
         add(&|case| *case = with_nodes(case, *size));
     }
-    add(&|case| case.workload.phases.iter_mut().for_each(halve));
-    add(&|case| case.workload.clients = (workload.clients / 2).max(1));
-    add(&|case| case.workload.keys = (workload.keys / 2).max(1));
+    let may_shorten = |phase: &&mut PhaseSpec| phase.is_fault() || !case.has_command;
+    add(&|case| case.workload.phases.iter_mut().filter(may_shorten).for_each(halve));
+    if workload.clients > 0 {
+        add(&|case| case.workload.clients = (workload.clients / 2).max(1));
+        add(&|case| case.workload.keys = (workload.keys / 2).max(1));
+    }
     candidates
 }
 
-/// Leaves out these phases, and of the rests that then meet all but the first.
+/// Removes these phases. Of the healthy phases that become adjacent, the longest stays.
 pub fn without(workload: &mut WorkloadSpec, faults: &[usize]) {
     let phases = std::mem::take(&mut workload.phases).into_iter().enumerate();
     let kept = phases.filter(|(number, _)| !faults.contains(number));
     workload.phases = kept.map(|(_, phase)| phase).collect();
     let is_rest = |phase: &PhaseSpec| matches!(phase, PhaseSpec::Healthy { .. });
-    workload.phases.dedup_by(|later, earlier| is_rest(later) && is_rest(earlier));
+    workload.phases.dedup_by(|later, earlier| {
+        let are_adjacent = is_rest(later) && is_rest(earlier);
+        if are_adjacent && later.length() > earlier.length() {
+            std::mem::swap(later, earlier);
+        }
+        are_adjacent
+    });
 }
 
 fn without_some(phase: &mut PhaseSpec, positions: Range<usize>) {
@@ -278,6 +297,19 @@ mod tests {
         let case = Case::new(workload, vec!["n1".into(), "n2".into()]);
         let found = shrink(case, &[], &mut |_| Some(true));
         assert_eq!((found.steps(), found.workload.phases.len()), (0, 2));
+    }
+
+    #[test]
+    fn a_command_keeps_its_healthy_phases_and_gets_no_clients() {
+        let mut workload = synthetic::consistent().plan.workload;
+        let healthy = |seconds| PhaseSpec::Healthy { length: Duration::from_secs(seconds) };
+        workload.phases =
+            vec![healthy(4), cut("n1"), healthy(1), cut("n2"), healthy(1), healthy(3)];
+        workload.clients = 0;
+        let case = Case { has_command: true, ..Case::new(workload, Vec::new()) };
+        let found = shrink(case, &[], &mut |case| Some(case.steps() > 0)).workload;
+        let seconds: Vec<u64> = found.phases.iter().map(|it| it.length().as_secs()).collect();
+        assert_eq!((seconds, found.clients), (vec![4, 1, 3], 0));
     }
 
     #[test]

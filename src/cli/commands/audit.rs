@@ -5,17 +5,18 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
-use super::{consent, fault, now, refuse, runtime};
+use super::{command, consent, fault, now, refuse, runtime};
 use crate::backend::attach;
 use crate::campaign::audit::{
-    Audit, BATTERY, Planned, Schedule, Scorecard, Subject, Unsupported, report,
+    Audit, Planned, Schedule, Scorecard, Subject, Unsupported, battery, report,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::audit;
 use crate::compat::cli::messages::rejection_reason;
 use crate::plan::maelstrom::{names_workload, workload_setting};
-use crate::plan::{EVERY_NODE, Mistakes, add_expectations, command, load_spec};
+use crate::plan::{EVERY_NODE, Mistakes, add_expectations, load_with_command};
+use crate::spec::command::with_command;
 use crate::spec::expect::Expectation;
 use crate::spec::{RunRequest, RunSpec, TargetSpec, quoted};
 use crate::store::RunFolder;
@@ -47,8 +48,16 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
              broadcast --node ./my-node",
         ));
     }
+    let user_command = arguments.command.given();
+    if target.driver.is_none() && user_command.is_none() {
+        return Err(refuse(
+            "the target has no driver, so the audit needs your test. End the command line with \
+             `-- COMMAND`, or select a driver with `--target`",
+        ));
+    }
+    command::executable(user_command.as_ref())?;
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
-    let mut schedules = plans(base, arguments, seed)?;
+    let mut schedules = plans(base, &target, arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
     let at_once = at_once(arguments, &target)?;
     programs_present(&target, &base.target)?;
@@ -79,7 +88,10 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
         expected,
         seed,
         date: now(),
-        command: command(&words(base, arguments, seed)),
+        command: with_command(
+            crate::plan::command(&words(base, arguments, seed)),
+            user_command.as_ref(),
+        ),
     };
     let (schedules, interrupt) = (&schedules, &Interrupt::listen().map_err(fault)?);
     let audit = Audit { subject, schedules, without_leader, folder: &folder, at_once, interrupt };
@@ -107,16 +119,24 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
 
 /// The selected schedules. The target is known to be valid, so whatever the planner rejects is a
 /// schedule that the target does not support.
-fn plans(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Result<Vec<Planned>, Exit> {
+fn plans(
+    base: &RunRequest,
+    target: &TargetSpec,
+    arguments: &AuditArguments,
+    seed: u64,
+) -> Result<Vec<Planned>, Exit> {
     let is_selected =
         |it: &&Schedule| arguments.only.is_empty() || arguments.only.contains(&it.class);
+    let command = arguments.command.given();
+    let battery = battery(&target.nodes.topology(), command.is_some());
     with_registry(|registry| {
         let plan = |schedule: &'static Schedule| {
             let request =
                 RunRequest { workload: schedule.workload(), seed: Some(seed), ..base.clone() };
-            (schedule, load_spec(&request, registry).map_err(|errors| rejection(schedule, &errors)))
+            let plan = load_with_command(&request, registry, command.clone());
+            (schedule, plan.map_err(|errors| rejection(schedule, &errors)))
         };
-        Ok(BATTERY.iter().filter(is_selected).map(plan).collect())
+        Ok(battery.into_iter().filter(is_selected).map(plan).collect())
     })
 }
 
@@ -124,10 +144,12 @@ fn plans(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Result<Vec
 fn without_leader(schedules: &[Planned]) -> Result<Vec<Planned>, Exit> {
     with_registry(|registry| {
         let replan = |(schedule, plan): &Planned| {
-            let request = &plan.as_ref().ok().filter(|plan| plan.needs_leader())?.request;
+            let RunSpec { request, command, .. } =
+                plan.as_ref().ok().filter(|plan| plan.needs_leader())?;
             let request =
                 RunRequest { workload: schedule.workload() + EVERY_NODE, ..request.clone() };
-            Some((*schedule, load_spec(&request, registry).map_err(|it| rejection(schedule, &it))))
+            let plan = load_with_command(&request, registry, command.clone());
+            Some((*schedule, plan.map_err(|it| rejection(schedule, &it))))
         };
         Ok(schedules.iter().filter_map(replan).collect())
     })
@@ -159,7 +181,7 @@ fn missing_here(plan: &RunSpec, base: &RunRequest) -> Option<Unsupported> {
 }
 
 /// Why the servers of an existing cluster would not come back from the plan's kills. One node is named.
-fn unsupervised(plan: &RunSpec) -> Option<String> {
+pub(super) fn unsupervised(plan: &RunSpec) -> Option<String> {
     let runtime = plan.target.is_attached().then(runtime)?.ok()?;
     let reasons = runtime.block_on(attach::unsupervised(plan));
     reasons.first().map(|reason| format!("requires a supervisor. {reason}"))
@@ -229,6 +251,8 @@ fn at_once(arguments: &AuditArguments, target: &TargetSpec) -> Result<usize, Exi
             "schedules cannot run in parallel on an existing cluster. Remove `--at-once`",
         )),
         (_, true) => Ok(1),
+        // Two instances of a command would share their files.
+        (None, false) if !arguments.command.command.is_empty() => Ok(1),
         (at_once, false) => Ok(at_once.map_or(cpus.min(MOST_AT_ONCE), usize::from)),
     }
 }
@@ -252,11 +276,14 @@ mod tests {
     use super::*;
     use crate::cli::{CommandArgs, Invocation, parse};
     use crate::plan::{AUDIT_PREFIX, WORKLOADS, partition_length};
+    use crate::spec::Topology;
 
     fn planned(options: &str) -> Vec<Planned> {
         let line: Invocation = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
         let CommandArgs::Audit(audit) = line.command else { panic!("{options}") };
-        plans(&base_request(&audit.target, &audit.arguments).unwrap(), &audit.arguments, 1).unwrap()
+        let base = base_request(&audit.target, &audit.arguments).unwrap();
+        plans(&base, &loading::target(&base.target, &base.set).unwrap(), &audit.arguments, 1)
+            .unwrap()
     }
 
     fn unsupported(options: &str) -> Vec<(&'static str, String)> {
@@ -267,8 +294,15 @@ mod tests {
     #[test]
     fn the_battery_is_the_built_in_audit_workloads() {
         let built_in = WORKLOADS.iter().filter_map(|(name, _)| name.strip_prefix(AUDIT_PREFIX));
-        let battery: Vec<&str> = BATTERY.iter().map(|schedule| schedule.name).collect();
-        assert_eq!(built_in.collect::<Vec<_>>(), battery);
+        let names = |services, has_command| -> Vec<&str> {
+            let schedules = battery(&Topology::of_services(services), has_command);
+            assert!(schedules.is_sorted_by_key(|schedule| schedule.class));
+            schedules.iter().map(|schedule| schedule.name).collect()
+        };
+        let (of_database, of_services) = (names("db* migrate!", true), names("web db", true));
+        assert_eq!(built_in.collect::<Vec<_>>(), [&of_database[..], &of_services].concat());
+        assert_eq!(names("web db*", false), of_database);
+        assert_eq!(names("web db*", true).len(), of_database.len() + of_services.len());
     }
 
     /// An error in a schedule's file would otherwise show only as "not tested".

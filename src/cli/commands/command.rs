@@ -1,4 +1,4 @@
-//! `-- COMMAND` of `run` and `plan`, and the hidden `splitbrain supervise`.
+//! `-- COMMAND`, and the hidden `splitbrain supervise`.
 
 use super::{fault, refuse};
 use crate::cli::{RunOptions, SuperviseArguments};
@@ -35,7 +35,13 @@ pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Res
             text::plain(&line)
         )));
     }
-    program::rejection(&command.program).map_or(Ok(()), |why| Err(refuse(why)))
+    executable(Some(command))
+}
+
+/// Rejects a command that cannot be executed.
+pub(super) fn executable(command: Option<&UserCommand>) -> Result<(), Exit> {
+    let rejection = command.and_then(|command| program::rejection(&command.program));
+    rejection.map_or(Ok(()), |why| Err(refuse(why)))
 }
 
 pub fn supervise(arguments: &SuperviseArguments) -> Exit {

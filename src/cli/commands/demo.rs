@@ -213,6 +213,7 @@ fn chosen(names: &[String], all: bool) -> Result<Vec<&'static Mode>, String> {
 /// One mode as a run of its own.
 fn child_run(mode: &Mode, seed: u64, results: &Path) -> ChildRun {
     ChildRun {
+        command: None,
         name: mode.name.into(),
         request: RunRequest {
             workload: mode.workload.into(),

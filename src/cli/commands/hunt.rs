@@ -4,6 +4,7 @@
 mod clusters;
 mod collected;
 mod findings;
+mod host;
 mod search;
 #[cfg(test)]
 mod tests;
@@ -12,25 +13,24 @@ use std::cell::OnceCell;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::loading::{
-    host_rejection, memory_groups, missing_programs, programs_present, with_registry,
-};
-use super::{fault, print_plan, refuse};
-use crate::campaign::hunt::{
-    Asked, Coverage, Explorer, HuntDirectory, Part, Shown, Subject, again,
-};
+use super::consent::{self, Faults};
+use super::loading::{programs_present, with_registry};
+use super::{command, fault, print_plan, refuse};
+use crate::backend::attach;
+use crate::campaign::control::Controls;
+use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Shown, Subject};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::{hunt, hunt_with};
-use crate::faults::admin::ADMIN;
 use crate::plan::load_target_spec;
-use crate::plan::search_space::{HuntInput, SearchSpace, load_for_hunt};
-use crate::spec::TargetRef;
-use crate::spec::{RunRequest, RunSpec, quoted};
+use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace, load_for_hunt};
+use crate::spec::command::UserCommand;
+use crate::spec::{RunRequest, RunSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text::{count, plain};
 use clusters::Clusters;
+use host::Host;
 use search::Search;
 
 pub(crate) fn execute(
@@ -68,6 +68,7 @@ fn hunted(
         exclude: options.exclude.clone(),
         keep_going: options.keep_going,
         no_shrink: options.no_shrink,
+        command: options.command.given(),
     };
     let input = loaded(&asked, is_planned)?;
     let input_copy = OnceCell::<String>::new();
@@ -75,9 +76,10 @@ fn hunted(
         let workload = input_copy.get().unwrap_or(&asked.workload).clone();
         RunRequest { workload, ..asked.request(asked.seed) }
     };
-    let reload = |stress: &[String]| with_stress(request(), stress);
+    let reload = |stress: &[String]| with_stress(request(), stress, asked.command.clone());
+    let this_host = Host::default();
     // A planned hunt runs on other machines.
-    let host = |plan: &RunSpec| if is_planned { None } else { missing_here(plan, &asked.target) };
+    let host = |plan: &RunSpec| if is_planned { None } else { this_host.rejection(plan) };
     let explorer = || match &input {
         HuntInput::Open(space) => Some(Explorer::new(space, &reload, &host, &asked.exclude)),
         HuntInput::Scheduled(_) => None,
@@ -99,6 +101,17 @@ fn hunted(
         return Ok(print_plan(&arguments.planning, &commands));
     }
     let explorer = explorer();
+    if input.plan().target.is_attached() {
+        let (plan, faults) = match &explorer {
+            Some(explorer) => (explorer.examples(), Faults::Planned),
+            None => (input.plan().clone(), Faults::Planned),
+        };
+        if let Some(why) = explorer.is_none().then(|| host(&plan)).flatten() {
+            return Err(refuse(why));
+        }
+        consent::ask(&plan, faults, options.yes)?;
+        attach::preflight(&plan).map_err(refuse)?;
+    }
     let clusters = &Clusters::of(input.plan(), explorer.is_some());
     let shared = part.folder(&arguments.results.join("hunt"));
     let unwritten = |error: io::Error| fault(format!("{}: {error}", shared.display()));
@@ -109,18 +122,31 @@ fn hunted(
         say(format!("splitbrain: note: the workload is kept as {}", plain(copy)));
     }
     let (asked, request) = (&asked, request());
-    let search =
-        Search { asked, request, part, directory, interrupt, clusters, explorer, coverage };
+    let (plan, set) = (input.plan(), clusters.settings(&Case::of(input.plan())));
+    let controls = &Controls { plan, set, directory: directory.path(), interrupt };
+    let search = Search {
+        asked,
+        request,
+        part,
+        directory,
+        interrupt,
+        clusters,
+        controls,
+        explorer,
+        coverage,
+    };
     search.run().map_err(unwritten)
 }
 
 /// Rejects what every run would reject.
 fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
-    let input = with_registry(|registry| load_for_hunt(&asked.request(asked.seed), registry))?;
+    let request = asked.request(asked.seed);
+    let input = with_registry(|registry| load_for_hunt(&request, registry, asked.command.clone()))?;
     let mut target = input.plan().target.clone();
-    if target.is_attached() {
+    if target.is_attached() && is_planned {
         return Err(refuse(
-            "`hunt` does not support existing clusters. Use a target with `start:`",
+            "the parts of a planned hunt run at the same time, but an existing cluster takes one \
+             schedule at a time. Remove `--plan`, or use a target that splitbrain starts",
         ));
     }
     match &input {
@@ -137,8 +163,15 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
         // Faults whose programs are missing are skipped.
         HuntInput::Open(_) => target.forget_members(),
     }
+    if target.driver.is_some() && input.plan().workload.clients == 0 && asked.workload == DEFAULT {
+        say(
+            "splitbrain: note: only the command tests the target. To add clients and their checks, \
+             name a data type: `hunt register`",
+        );
+    }
     if !is_planned {
         programs_present(&target, &asked.target)?;
+        command::executable(asked.command.as_ref())?;
     }
     Ok(input)
 }
@@ -153,27 +186,16 @@ fn subject(plan: &RunSpec) -> Subject {
     Subject { target: plan.absolute_target(std::fs::canonicalize).to_string(), settings }
 }
 
-fn with_stress(mut request: RunRequest, stress: &[String]) -> Option<SearchSpace> {
+fn with_stress(
+    mut request: RunRequest,
+    stress: &[String],
+    command: Option<UserCommand>,
+) -> Option<SearchSpace> {
     request.set.extend_from_slice(stress);
-    match with_registry(|registry| Ok(load_for_hunt(&request, registry))).ok()?.ok()? {
+    match with_registry(|registry| Ok(load_for_hunt(&request, registry, command))).ok()?.ok()? {
         HuntInput::Open(space) => Some(*space),
         HuntInput::Scheduled(_) => None,
     }
-}
-
-/// What this host lacks for the faults of a plan, in one line.
-fn missing_here(plan: &RunSpec, target: &TargetRef) -> Option<String> {
-    let needs_tools =
-        plan.workload.needs().members || plan.workload.faults().any(|it| it.fault == ADMIN.name);
-    let missing = missing_programs(&plan.target).first().filter(|_| needs_tools).map(|need| {
-        format!(
-            "{} is missing. Run `splitbrain targets install {}`",
-            need.program,
-            quoted(&target.base)
-        )
-    });
-    let rejection = || host_rejection(plan).or_else(|| memory_groups(plan).err());
-    missing.or_else(rejection).map(|why| why.replace('\n', ". "))
 }
 
 fn print_coverage(heading: &str, coverage: &Coverage) {
@@ -182,7 +204,7 @@ fn print_coverage(heading: &str, coverage: &Coverage) {
 }
 
 /// Prints each counterexample, the size of its case, and the command that reproduces it.
-fn print_findings(findings: &[(Shown, PathBuf)]) {
+fn print_findings(asked: &Asked, findings: &[(Shown, PathBuf)]) {
     for (position, (shown, file)) in findings.iter().enumerate() {
         let gap = if position == 0 { "" } else { "\n" };
         println!("{gap}FAIL  {}\n\nSmallest case: {shown}.", plain(&shown.witness));
@@ -196,6 +218,6 @@ fn print_findings(findings: &[(Shown, PathBuf)]) {
                 count(shown.duplicates.len(), "other seed", "other seeds")
             );
         }
-        println!("reproduce: {}", again(file, shown.seed));
+        println!("reproduce: {}", asked.again(file, shown.seed));
     }
 }

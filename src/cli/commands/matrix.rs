@@ -134,6 +134,7 @@ fn to_make(systems: &[System], arguments: &MatrixArguments, seed: u64, results: 
                     let run = ChildRun {
                         name: format!("{} {}", system.name, row.settings),
                         request,
+                        command: None,
                         expect: row.expected.iter().filter_map(|word| word.kind()).collect(),
                         results: results.to_path_buf(),
                     };

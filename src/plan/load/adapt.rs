@@ -2,9 +2,9 @@
 
 use super::Context;
 use crate::plan::rules::{Cluster, Subject, admin};
-use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale};
+use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale, services};
 use crate::plan::workload::{Draft, fault_flag};
-use crate::spec::built_in::AUDIT_PREFIX;
+use crate::spec::built_in::{AUDIT_PREFIX, is_for_services};
 
 /// Returns where on the command line the faults of `--fault` stand.
 pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_flag::Places {
@@ -13,6 +13,12 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     let is_audit = is_built_in && context.request.workload.starts_with(AUDIT_PREFIX);
     if is_audit && leaderless && arguments.fault.is_empty() {
         audit::rotate_leader(&mut draft.workload, cluster.selectable().unwrap_or_default());
+    }
+    if is_audit && is_for_services(&context.request.workload) && arguments.fault.is_empty() {
+        cluster
+            .nodes
+            .iter()
+            .for_each(|nodes| services::repeat_for_each(&mut draft.workload, nodes));
     }
     adapt::to_target(draft, cluster, is_built_in);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);

@@ -42,7 +42,7 @@ pub(crate) fn load_with_command(
 pub(crate) enum Purpose {
     Run(Option<UserCommand>),
     /// The workload may be [open](search_space::is_open).
-    Hunt,
+    Hunt(Option<UserCommand>),
 }
 
 /// A plan and what it was made from.
@@ -85,7 +85,7 @@ pub(crate) fn load_for(
 ) -> Result<Loaded, Mistakes> {
     let (command, is_hunt) = match purpose {
         Purpose::Run(command) => (command, false),
-        Purpose::Hunt => (None, true),
+        Purpose::Hunt(command) => (command, true),
     };
     let (context, mut inputs) = read::files(request, registry, is_hunt)?;
     let mut configured = read::configure(&context, &mut inputs);

@@ -8,26 +8,31 @@ use super::{Loaded, Purpose, load_for};
 use crate::document::mistakes::Mistakes;
 use crate::document::source::Source;
 use crate::document::{self, Kind, Node};
-use crate::faults::FaultSpec;
+use crate::faults::{FaultSpec, Trigger, TriggerEvent};
 use crate::plan::registry::Registry;
 use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
 use crate::plan::target::recipe::Condition;
 use crate::plan::target::resolve::holds;
 use crate::plan::workload::{self, Draft, adapt, data, phases};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::built_in::{AUDIT_PREFIX, WORKLOADS};
+use crate::spec::built_in::{AUDIT_PREFIX, WORKLOADS, is_for_services};
+use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
 
 /// The default workload of `hunt`.
-const DEFAULT: &str = "hunt";
+pub(crate) const DEFAULT: &str = "hunt";
 /// Every drawn schedule lies between these phases.
 const FRAME: &str = "phases: [{ healthy: 1500ms }, { settle: 30s }]";
+/// The time that a command gets for its setup before the first fault.
+const COMMAND_SETUP: Duration = Duration::from_secs(4);
+/// The time that the application gets after the last recovery, before the command is told to finish.
+const COMMAND_GRACE: Duration = Duration::from_secs(3);
 
 /// A workload and a target, with everything that a search for failing schedules needs to know.
 #[derive(Debug, Clone)]
 pub(crate) struct SearchSpace {
-    /// Its phases are the first and the last of every schedule. Its target has the programs of all
+    /// Every schedule goes after the first of its phases. Its target has the programs of all
     /// admin operations and membership changes among its needs.
     pub plan: RunSpec,
     pub fixed: Fixed,
@@ -39,7 +44,7 @@ pub(crate) struct SearchSpace {
     max_value_size: Option<usize>,
 }
 
-/// The fields that the user's workload sets, and that must therefore not vary.
+/// The fields that must not vary: those that the user's workload sets, and the load on an existing cluster.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Fixed {
     pub operations: bool,
@@ -66,24 +71,42 @@ impl HuntInput {
 }
 
 /// Like [`load_spec`](super::load_spec), but a workload file may omit `phases`. The phases of the default
-/// workload, and of the built-in ones that are named after a data type, are ignored.
+/// workload, and of the built-in ones that are named after a data type, are ignored. With a `command`, the
+/// default workload has no clients.
 pub(crate) fn load_for_hunt(
     request: &RunRequest,
     registry: &Registry,
+    command: Option<UserCommand>,
 ) -> Result<HuntInput, Mistakes> {
-    let Loaded { mut plan, cluster, recipe, written } = load_for(request, registry, Purpose::Hunt)?;
+    let Loaded { mut plan, cluster, recipe, written } =
+        load_for(request, registry, Purpose::Hunt(command))?;
     let Some(written) = written else { return Ok(HuntInput::Scheduled(Box::new(plan))) };
     let workload = &mut plan.workload;
     if !written.contains(&Subject::Checks) {
         workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
         workload.checks.extend(workload.data_type.stores_data().then_some(Check::Durable));
     }
+    if plan.command.is_some() {
+        let healthy = |length| PhaseSpec::Healthy { length };
+        workload.phases.splice(..1, [healthy(COMMAND_SETUP), healthy(COMMAND_GRACE)]);
+        if request.workload == DEFAULT {
+            workload.clients = 0;
+        }
+    }
+    if workload.clients == 0 {
+        workload.checks.clear();
+    }
+    let is_attached = plan.target.is_attached();
+    if is_attached && !written.contains(&Subject::Rate) {
+        workload.rate = None;
+        adapt::default_rate::set_for_attached(workload, plan.target.nodes.database().len(), None);
+    }
     let fixed = Fixed {
         operations: written.contains(&Subject::Operations),
         keys: written.contains(&Subject::Keys),
         writes_per_key: written.contains(&Subject::WritesPerKey),
-        clients: written.contains(&Subject::Clients),
-        rate: written.contains(&Subject::Rate),
+        clients: written.contains(&Subject::Clients) || is_attached,
+        rate: written.contains(&Subject::Rate) || is_attached,
     };
     let mut stress = recipe.hunt.stress.clone();
     for (name, _) in plan.request.set.iter().filter_map(|setting| setting.split_once('=')) {
@@ -136,12 +159,22 @@ pub(crate) fn parse_fault(text: &str) -> Option<FaultSpec> {
     reader.into_mistakes().is_empty().then_some(read.spec)
 }
 
-/// The fault phases of all schedules of `audit`, in their order.
+/// The fault phases of the schedules of `audit` for database nodes, in their order.
 pub(crate) static AUDIT_PHASES: LazyLock<Vec<PhaseSpec>> = LazyLock::new(|| {
     let names = WORKLOADS.iter().map(|(name, _)| name).filter(|it| it.starts_with(AUDIT_PREFIX));
+    let names = names.filter(|name| !is_for_services(name));
     let drafts = names.filter_map(|name| workload::read_built_in(name, 0));
     drafts.flat_map(|draft| draft.workload.phases).filter(PhaseSpec::is_fault).collect()
 });
+
+/// Without clients, no write shows a failover. The faults that wait for one last for their whole phase.
+fn without_client_triggers(phase: &mut PhaseSpec) {
+    let is_write = |it: &mut Trigger| it.event == TriggerEvent::WriteElsewhere;
+    phase.change_faults(|fault| drop(fault.timing.until.take_if(is_write)));
+    if !phase.faults().iter().any(FaultSpec::has_own_end) {
+        phase.change_faults(|fault| fault.timing.until = None);
+    }
+}
 
 impl SearchSpace {
     pub fn admin_operations(&self) -> Vec<&str> {
@@ -158,10 +191,14 @@ impl SearchSpace {
         let mut workload = self.plan.workload.clone();
         workload.phases.splice(1..1, phases.iter().cloned());
         admin::fill_in_nodes(&mut workload, &self.cluster);
-        if self.cluster.no_primary {
-            let nodes = self.plan.target.nodes.database_names();
+        let topology = self.plan.target.nodes.topology();
+        let nodes = topology.selectable();
+        if self.cluster.no_primary && !nodes.is_empty() {
             let leader = &nodes[leader % nodes.len()];
-            workload.phases.iter_mut().for_each(|it| adapt::without_leader(it, leader, &nodes));
+            workload.phases.iter_mut().for_each(|it| adapt::without_leader(it, leader, nodes));
+        }
+        if workload.clients == 0 {
+            workload.phases.iter_mut().for_each(without_client_triggers);
         }
         workload
     }

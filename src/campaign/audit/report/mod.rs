@@ -8,9 +8,9 @@ use std::path::Path;
 
 use splitbrain_checkers::verdict::Kind;
 
-use super::result::{Cause, Effort, Finding, ScheduleResult, Score};
+use super::result::{Cause, EARLY_EXIT, Effort, Finding, ScheduleResult, Score};
 use super::scorecard::Scorecard;
-use crate::analysis::{Held, Source, Status};
+use crate::analysis::{Held, Reason, Role, Source, Status};
 use crate::report::downtime;
 use crate::report::labels::State;
 use crate::store::{AUDIT, write_atomically};
@@ -59,19 +59,26 @@ fn state(result: &ScheduleResult) -> State {
 }
 
 /// The headings of [`cells`].
-fn columns(card: &Scorecard) -> [&'static str; 4] {
+fn columns(card: &Scorecard) -> Vec<&'static str> {
+    if !card.has_clients() {
+        return vec!["checks hold", "episodes"];
+    }
     let has_own_checks = card.schedules.iter().any(ScheduleResult::has_own_checks);
     let consistency = if has_own_checks { "checks hold" } else { "linearizable" };
-    [consistency, "lost writes", "longest outage", "episodes"]
+    vec![consistency, "lost writes", "longest outage", "episodes"]
 }
 
 /// The cells of a row, each with its state if it has one.
-fn cells(score: &Score) -> [(String, Option<State>); 4] {
+fn cells(card: &Scorecard, score: &Score) -> Vec<(String, Option<State>)> {
     let consistency = match score.checks.unwrap_or(score.linearizable) {
         Held::Valid => ("yes".into(), Some(State::Valid)),
         Held::Invalid => ("no".into(), Some(State::Refuted)),
         Held::Unknown => ("unknown".into(), Some(State::Unknown)),
     };
+    let episodes = (score.effort.episodes.to_string(), None);
+    if !card.has_clients() {
+        return vec![consistency, episodes];
+    }
     let lost = match score.lost_writes {
         Some(0) => ("0".into(), Some(State::Valid)),
         Some(lost) => (text::thousands(lost as u64), Some(State::Refuted)),
@@ -79,7 +86,7 @@ fn cells(score: &Score) -> [(String, Option<State>); 4] {
     };
     let outage = score.longest_outage.map(|it| downtime::length(it.length(), it.is_lower_bound));
     let outage = outage.unwrap_or_else(|| "unknown".into());
-    [consistency, lost, (outage, None), (score.effort.episodes.to_string(), None)]
+    vec![consistency, lost, (outage, None), episodes]
 }
 
 /// `CP: linearizable; the minority side was unavailable`.
@@ -97,10 +104,10 @@ fn effort(card: &Scorecard) -> String {
     if card.effort == Effort::default() {
         return "nothing".into();
     }
-    let counts = card.effort.counts();
+    let counts = &card.effort.counts()[..if card.has_clients() { 3 } else { 1 }];
     match (card.seconds / 60, card.seconds % 60) {
-        (0, seconds) => format!("{} in {seconds} s", text::list(&counts)),
-        (minutes, seconds) => format!("{} in {minutes} min {seconds} s", text::list(&counts)),
+        (0, seconds) => format!("{} in {seconds} s", text::list(counts)),
+        (minutes, seconds) => format!("{} in {minutes} min {seconds} s", text::list(counts)),
     }
 }
 
@@ -111,15 +118,22 @@ fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
     if let Some(run) = result.run.as_ref().filter(|_| !result.anomalies().is_empty()) {
         details.push(run.counterexample.as_ref().unwrap_or(&run.outcome.headline).clone());
         // The counterexample is about the first failure only.
+        let is_separate = |it: &&Reason| it.is_of_server() || it.role() == Some(Role::Command);
         let failures = run.outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
-        details
-            .extend(failures.skip(1).filter(|it| it.is_of_server()).map(|it| it.message.clone()));
+        details.extend(failures.skip(1).filter(is_separate).map(|it| it.message.clone()));
     }
     let refused = result.run.iter().map(|run| run.refused_episodes).filter(|count| *count > 0);
     details.extend(refused.map(|count| {
         let episodes = text::count(count, "episode", "episodes");
         format!("{episodes} not tested: the target was unavailable and refused the operation")
     }));
+    for run in result.run.iter().filter(|_| result.gap().is_none()) {
+        if run.stateless_episodes > 0 {
+            let services = text::count(run.stateless_episodes, "service", "services");
+            details.push(format!("{services} not tested: nothing was written to disk"));
+        }
+        details.extend(run.command_exited_early.then(|| EARLY_EXIT.into()));
+    }
     let reasons = card.outcome.reasons.iter().filter(|reason| reason.name == result.name);
     let is_shown = |source| source == Source::Check && result.gap().is_none();
     let others = reasons.filter(|reason| !is_shown(reason.source));

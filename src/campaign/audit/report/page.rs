@@ -53,9 +53,10 @@ struct Cell {
 pub fn page(card: &Scorecard) -> askama::Result<String> {
     let class = |class: &ClassResult| ClassRows {
         name: class.class.as_str(),
-        cells: row(class.score),
+        cells: row(card, class.score),
         schedules: card.of_class(class.class).map(|result| schedule(card, result)).collect(),
     };
+    let counts = ["leader changes", "operations"].into_iter().filter(|_| card.has_clients());
     let page = Page {
         style: STYLE,
         card,
@@ -70,13 +71,13 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
         effort: effort(card),
         leader: card.leader_unknown.then_some(UNKNOWN_LEADER),
         settings: assignments(&card.subject.settings),
-        columns: columns(card).into_iter().chain(["leader changes", "operations"]).collect(),
+        columns: columns(card).into_iter().chain(counts).collect(),
         classes: card.classes.iter().map(class).collect(),
     };
     page.render()
 }
 
-fn row(score: Option<Score>) -> Vec<Cell> {
+fn row(card: &Scorecard, score: Option<Score>) -> Vec<Cell> {
     let Some(score) = score else { return Vec::new() };
     let counts = [score.effort.leader_changes, Some(score.effort.operations)]
         .map(|count| (count.map_or("unknown".into(), |count| text::thousands(count as u64)), None));
@@ -84,7 +85,8 @@ fn row(score: Option<Score>) -> Vec<Cell> {
         text,
         style: state.map_or("", state_style),
     };
-    cells(&score).into_iter().chain(counts).map(cell).collect()
+    let counts = counts.into_iter().filter(|_| card.has_clients());
+    cells(card, &score).into_iter().chain(counts).map(cell).collect()
 }
 
 fn schedule<'c>(card: &Scorecard, result: &'c ScheduleResult) -> ScheduleRow<'c> {
@@ -101,7 +103,7 @@ fn schedule<'c>(card: &Scorecard, result: &'c ScheduleResult) -> ScheduleRow<'c>
         name: &result.name,
         mark: state(result).mark(),
         style: state_style(state(result)),
-        cells: row(result.score()),
+        cells: row(card, result.score()),
         link,
         details: details(card, result).iter().map(|detail| text::plain(detail)).collect(),
         command: result.run.as_ref().filter(|_| is_violated).map(|run| &*run.command),

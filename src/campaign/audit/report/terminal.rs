@@ -54,7 +54,7 @@ fn table(card: &Scorecard, screen: Screen) -> Vec<String> {
         let Some(score) = score else {
             return name + &screen.soft(if shown > 0 { "not tested" } else { "" });
         };
-        let cells = cells(&score).into_iter().zip(columns).take(shown);
+        let cells = cells(card, &score).into_iter().zip(&columns).take(shown);
         cells.fold(name, |line, ((cell, state), heading)| {
             let padding = " ".repeat((heading.len() + 2).saturating_sub(text::columns(&cell)));
             line + &state.map_or_else(|| cell.clone(), |state| screen.state(state, &cell))

@@ -20,7 +20,7 @@ impl Clusters {
     /// many nodes.
     pub fn of(plan: &RunSpec, is_drawn: bool) -> Clusters {
         let RunSpec { request, target, .. } = plan;
-        let count = target.nodes.database().len();
+        let count = Case::of(plan).nodes.len();
         let mut given = request.set.clone();
         // The name of a built-in workload selects a program's RPCs, but a written case has another name.
         if target.is_maelstrom() && !names_workload(&given) {
@@ -38,7 +38,9 @@ impl Clusters {
                     Ok(load_target_spec(&request.target, &settings, registry).ok())
                 };
                 let cluster = with_registry(cluster).ok().flatten();
-                if cluster.is_some_and(|cluster| cluster.nodes.database().len() == fewer) {
+                if cluster
+                    .is_some_and(|cluster| cluster.nodes.topology().selectable().len() == fewer)
+                {
                     set.insert(fewer, settings);
                 }
             }
@@ -52,13 +54,16 @@ impl Clusters {
         self.set.keys().copied().collect()
     }
 
+    /// `NAME=VALUE` of the settings of a case.
+    pub fn settings(&self, case: &Case) -> Vec<String> {
+        self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress).cloned().collect()
+    }
+
     /// Each line of `about` becomes a comment.
     pub fn written(&self, case: &Case, about: &str) -> String {
-        let set = self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress);
-        let set: Vec<String> = set.cloned().collect();
         let workload =
             WorkloadSpec { await_recovery: self.await_recovery, ..case.workload.clone() };
-        workload_yaml(&workload, &self.target, &set, about)
+        workload_yaml(&workload, &self.target, &self.settings(case), about)
     }
 }
 
@@ -93,7 +98,7 @@ mod tests {
         };
         for name in ["broadcast", "g-set", "lin-kv"] {
             let plan = load(name, "maelstrom --node /bin/sh");
-            let case = Case::new(plan.workload.clone(), plan.target.nodes.database_names());
+            let case = Case::of(&plan);
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(&file, Clusters::of(&plan, false).written(&case, "")).unwrap();
             let replayed = load(file.path().to_str().unwrap(), "");

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::{print_coverage, print_findings};
-use crate::campaign::hunt::{Collection, Together, again, collect};
+use crate::campaign::hunt::{Collection, Together, collect};
 use crate::cli::commands::refuse;
 use crate::plan::command;
 use crate::report::terminal::paragraph;
@@ -34,7 +34,7 @@ pub fn print(folders: &[PathBuf]) -> Exit {
     for (asked, shown, file) in &earlier {
         let finding = format!("{}: {}", asked.title(), shown.witness);
         paragraph("- ", &finding, 3, Screen::stdout()).iter().for_each(|line| println!("{line}"));
-        println!("  reproduce: {}", again(file, shown.seed));
+        println!("  reproduce: {}", asked.again(file, shown.seed));
     }
     let is_whole = |hunt: &Together| hunt.unknown.is_empty() && hunt.missing.is_empty();
     if hunts.iter().any(|hunt| !hunt.found.is_empty()) {
@@ -57,7 +57,7 @@ fn print_parts(hunt: &Together) {
         say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
     if !hunt.found.is_empty() {
-        return print_findings(&hunt.distinct());
+        return print_findings(asked, &hunt.distinct());
     }
     let parts = count(asked.parts as usize, "part", "parts");
     let runs = count(*runs, "run", "runs");

@@ -8,11 +8,11 @@ use std::{fs, io};
 use super::clusters::Clusters;
 use crate::analysis::{Recorded, Status, Summary};
 use crate::campaign::child_runs::{self, ChildRun, Outcome};
+use crate::campaign::control::{Controls, Stop};
 use crate::campaign::hunt::{
     Case, Ended, Failure, HuntDirectory, Rate, Record, Shown, Stage, Trials, around, found,
     minimise, phase_times,
 };
-use crate::campaign::interrupt::Interrupt;
 use crate::spec::RunRequest;
 use crate::store::RunFolder;
 use crate::support::text;
@@ -21,6 +21,8 @@ use crate::support::text;
 const LEAST_TIME: Duration = Duration::from_secs(60);
 /// Runs of a smaller case at the same time, if there is a CPU for each.
 const AT_ONCE: usize = 3;
+/// The command of a finding is run this often without faults, to detect a flaky test.
+const CONTROL_RUNS: usize = 4;
 
 pub struct Finding {
     seed: u64,
@@ -45,7 +47,7 @@ impl Finding {
 pub struct Findings<'a> {
     directory: &'a HuntDirectory,
     clusters: &'a Clusters,
-    interrupt: &'a Interrupt,
+    controls: &'a Controls<'a>,
     all: Vec<Finding>,
 }
 
@@ -53,13 +55,17 @@ impl<'a> Findings<'a> {
     pub fn new(
         directory: &'a HuntDirectory,
         clusters: &'a Clusters,
-        interrupt: &'a Interrupt,
+        controls: &'a Controls<'a>,
     ) -> Findings<'a> {
-        Findings { directory, clusters, interrupt, all: Vec::new() }
+        Findings { directory, clusters, controls, all: Vec::new() }
     }
 
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()
+    }
+
+    pub fn has(&self, failure: &Failure) -> bool {
+        self.all.iter().any(|known| known.failure.is_like(failure))
     }
 
     /// Whether it is new.
@@ -89,15 +95,19 @@ impl<'a> Findings<'a> {
             (record.ended, record.more) = (Ended::Found(first), all.collect());
         }
         let workload = |Finding { failure, case, rate, .. }: &Finding| {
-            let about =
+            let mut about =
                 format!("Found by `splitbrain hunt`. {rate}\n{}", text::plain(&failure.evidence));
+            if let Some(command) = &self.controls.plan.command {
+                about += &format!("\nRun it with: {}", text::plain(&command.as_options()));
+            }
             self.clusters.written(case, &about)
         };
         self.directory.store(record, &self.all.iter().map(workload).collect::<Vec<_>>())
     }
 
-    /// Shrinks all findings, which share the time.
-    pub fn shrink(&mut self, time: Duration, record: &Record) -> io::Result<()> {
+    /// Shrinks all findings, which share the time. A finding whose command turns out to fail without
+    /// faults is withdrawn. Returns why it stopped early, if it did.
+    pub fn shrink(&mut self, time: Duration, record: &Record) -> io::Result<Option<Stop>> {
         let end = Instant::now() + time;
         for position in 0..self.all.len() {
             let (now, left) = (Instant::now(), (self.all.len() - position) as u32);
@@ -112,12 +122,19 @@ impl<'a> Findings<'a> {
                 shrink_until: now + time * 3 / 4,
                 measure_until: now + time,
                 evidence: Vec::new(),
-                error: None,
+                control_runs: 0,
+                end: Ok(None),
             };
             minimise(&whole, first, &sizes, &mut reruns);
-            reruns.error.map_or(Ok(()), Err)?;
+            let Some(stop) = reruns.end? else { continue };
+            if let Stop::CommandFails(_) = stop {
+                self.all.remove(position);
+                self.store(record.clone())?;
+                fs::remove_file(found(self.directory.path(), self.all.len()))?;
+            }
+            return Ok(Some(stop));
         }
-        Ok(())
+        Ok(None)
     }
 }
 
@@ -130,46 +147,76 @@ struct Reruns<'a, 'b> {
     measure_until: Instant,
     /// The counterexample of each case that failed.
     evidence: Vec<(Case, String)>,
-    /// It ends the shrinking.
-    error: Option<io::Error>,
+    /// The runs of cases without faults.
+    control_runs: usize,
+    /// Anything but `Ok(None)` ends the shrinking.
+    end: io::Result<Option<Stop>>,
+}
+
+impl Reruns<'_, '_> {
+    /// The outcomes of one or more runs at the same time. `None` after an interrupt or an error.
+    fn play(&mut self, case: &Case) -> Option<Vec<Outcome>> {
+        let Findings { directory, clusters, controls, all } = &*self.findings;
+        let (folder, plan) = (directory.path(), controls.plan);
+        let path = folder.join("smaller.yaml");
+        let text = clusters.written(case, "The case that `splitbrain hunt` is trying.");
+        fs::write(&path, text).map_err(|error| self.end = Err(error)).ok()?;
+        let (workload, seed) = (path.to_string_lossy().into_owned(), Some(all[self.position].seed));
+        let request = RunRequest { workload, seed, ..RunRequest::default() };
+        let faults = text::count(case.workload.faults().count(), "fault", "faults");
+        let child = |number| ChildRun {
+            name: format!("{faults}, run {number}"),
+            request: request.clone(),
+            command: plan.command.clone(),
+            expect: Vec::new(),
+            results: folder.to_path_buf(),
+        };
+        // Two instances of a command would share their files.
+        let at_once = match plan.target.is_attached() || plan.command.is_some() {
+            true => 1,
+            false => std::thread::available_parallelism().map_or(1, usize::from).min(AT_ONCE),
+        };
+        let runs: Vec<ChildRun> = (1..=at_once).map(child).collect();
+        child_runs::play(&runs, at_once, controls.interrupt, &|_, _| {}).into_iter().collect()
+    }
 }
 
 impl Trials for Reruns<'_, '_> {
     fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate> {
         let until = if stage == Stage::Shrink { self.shrink_until } else { self.measure_until };
-        if Instant::now() >= until || self.error.is_some() {
+        if Instant::now() >= until || !matches!(self.end, Ok(None)) {
             return None;
         }
-        let Findings { directory, clusters, interrupt, all } = &*self.findings;
-        let folder = directory.path();
-        let Finding { seed, failure, .. } = &all[self.position];
-        let path = folder.join("smaller.yaml");
-        let text = clusters.written(case, "The case that `splitbrain hunt` is trying.");
-        fs::write(&path, text).map_err(|error| self.error = Some(error)).ok()?;
-        let workload = path.to_string_lossy().into_owned();
-        let request = RunRequest { workload, seed: Some(*seed), ..RunRequest::default() };
-        let faults = text::count(case.workload.faults().count(), "fault", "faults");
-        let child = |number| ChildRun {
-            name: format!("{faults}, run {number}"),
-            request: request.clone(),
-            expect: Vec::new(),
-            results: folder.to_path_buf(),
-        };
-        let at_once = std::thread::available_parallelism().map_or(1, usize::from).min(AT_ONCE);
-        let runs: Vec<ChildRun> = (1..=at_once).map(child).collect();
-        let outcomes = child_runs::play(&runs, at_once, interrupt, &|_, _| {});
-        let outcomes: Vec<Outcome> = outcomes.into_iter().collect::<Option<_>>()?;
-        let evidence = |outcome: Outcome| {
-            let summary = outcome.ok()?;
+        let failure = self.findings.all[self.position].failure.clone();
+        if failure.command.is_some() && case.workload.faults().next().is_none() {
+            if self.control_runs == CONTROL_RUNS {
+                return Some(Rate { failed: 0, runs: CONTROL_RUNS });
+            }
+            self.control_runs += 1;
+        }
+        let outcomes = self.play(case)?;
+        let status = |it: &Outcome| Some(it.as_ref().ok()?.outcome.as_ref()?.status);
+        let has_passed = outcomes.iter().all(|outcome| status(outcome) == Some(Status::Pass));
+        let same_failure = |outcome: &Outcome| {
+            let summary = outcome.as_ref().ok()?;
             let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
             // The data of the first failure is enough. An error means that none was kept.
             let _ = run.remove_data();
-            let same = failures(&summary, &run).ok()?.into_iter().find(|it| it.is_like(failure));
-            same.map(|failure| (case.clone(), failure.evidence))
+            failures(summary, &run).ok()?.into_iter().find(|it| it.is_like(&failure))
         };
-        let before = self.evidence.len();
-        self.evidence.extend(outcomes.into_iter().filter_map(evidence));
-        Some(Rate { failed: self.evidence.len() - before, runs: at_once })
+        let same: Vec<Failure> = outcomes.iter().filter_map(same_failure).collect();
+        let mut exits = same.iter().filter_map(|failure| failure.command.as_ref());
+        if let Some(exit) = exits.find(|exit| exit.precedes_faults) {
+            self.end = Ok(Some(Stop::CommandFails(exit.clone())));
+            return None;
+        }
+        // This run began on a working cluster, so it counts even if the next one cannot.
+        if !has_passed {
+            self.end = Ok(self.findings.controls.recovered().err());
+        }
+        let rate = Rate { failed: same.len(), runs: outcomes.len() };
+        self.evidence.extend(same.into_iter().map(|failure| (case.clone(), failure.evidence)));
+        Some(rate)
     }
 
     fn keep(&mut self, case: &Case, rate: Rate) {
@@ -180,7 +227,7 @@ impl Trials for Reruns<'_, '_> {
         }
         (finding.case, finding.rate) = (case.clone(), rate);
         if let Err(error) = self.findings.store(self.record.clone()) {
-            self.error = Some(error);
+            self.end = Err(error);
         }
     }
 }

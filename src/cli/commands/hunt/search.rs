@@ -1,26 +1,33 @@
 //! Runs one seed after another, and records the findings and the coverage.
 
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use std::{fs, io};
+
+use splitbrain_checkers::history::Time;
 
 use super::clusters::Clusters;
 use super::findings::{Finding, Findings, failures};
 use super::{print_coverage, print_findings};
-use crate::analysis::{self, Reason, Role, SevereLines, Source, Status, Summary};
+use crate::analysis::{self, Reason, Recorded, Role, SevereLines, Source, Status, Summary};
 use crate::campaign::child_runs::{self, ChildRun, REPEATS};
+use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::hunt::{
     Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Part, Record, has_result,
     verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
+use crate::cli::commands::fault;
 use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
-use crate::spec::{RunRequest, WorkloadSpec};
-use crate::store::{RunFolder, SUMMARY, finished_runs};
+use crate::spec::RunRequest;
+use crate::store::{CrashPoint, RunFolder, SUMMARY, finished_runs};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::text;
+
+/// A drawn schedule can be fitted to a command that takes at least this long.
+const SHORTEST_COMMAND: Duration = Duration::from_secs(1);
 
 pub struct Search<'a> {
     pub asked: &'a Asked,
@@ -30,6 +37,7 @@ pub struct Search<'a> {
     pub directory: &'a HuntDirectory,
     pub interrupt: &'a Interrupt,
     pub clusters: &'a Clusters,
+    pub controls: &'a Controls<'a>,
     /// `None` if the workload has its own schedule.
     pub explorer: Option<Explorer<'a>>,
     pub coverage: Coverage,
@@ -49,31 +57,35 @@ impl Search<'_> {
     /// # Errors
     /// If the results cannot be written or read.
     pub fn run(mut self) -> io::Result<Exit> {
-        let mut findings = Findings::new(self.directory, self.clusters, self.interrupt);
+        let mut findings = Findings::new(self.directory, self.clusters, self.controls);
+        findings.store(self.record(Ended::CutShort, None))?;
+        let mut stop = self.baseline().err();
         let (began, first) = (Instant::now(), self.part.seed(self.asked));
         let mut tally = Tally::default();
-        let mut early_end = None;
-        while tally.runs == 0 || began.elapsed() < self.asked.length {
-            findings.store(self.record(Ended::CutShort))?;
+        while stop.is_none() && (tally.runs == 0 || began.elapsed() < self.asked.length) {
             let seed = first.wrapping_add(tally.runs as u64);
-            early_end = self.run_seed(seed, &mut tally, &mut findings)?;
-            if early_end.is_some() || !findings.is_empty() && !self.asked.keep_going {
+            stop = self.run_seed(seed, &mut tally, &mut findings)?;
+            findings.store(self.record(Ended::CutShort, None))?;
+            if !findings.is_empty() && !self.asked.keep_going {
                 break;
             }
         }
         if let Some(lines) = tally.severe.in_short() {
             say(format!("splitbrain: {}", text::fit(&lines, 200)));
         }
-        let is_complete = early_end.is_none() && has_result(tally.clean, tally.runs - tally.clean);
+        // Every smaller case would fail on a cluster that has not recovered.
+        if !self.asked.no_shrink && !matches!(stop, Some(Stop::NoRecovery(_))) {
+            let record = self.record(Ended::CutShort, stop.as_ref());
+            stop = findings.shrink(self.asked.length, &record)?.or(stop);
+        }
+        let is_complete = stop.is_none() && has_result(tally.clean, tally.runs - tally.clean);
         let ended =
             if is_complete { Ended::Nothing { runs: tally.clean } } else { Ended::CutShort };
-        let record = self.record(ended);
+        let record = self.record(ended, stop.as_ref());
         findings.store(record.clone())?;
         if !findings.is_empty() {
-            if !self.asked.no_shrink {
-                findings.shrink(self.asked.length, &record)?;
-            }
-            print_findings(&findings.shown());
+            print_findings(self.asked, &findings.shown());
+            record.stopped.iter().for_each(|why| println!("\nThe hunt stopped early: {why}"));
             if self.asked.keep_going {
                 let clean = text::count(tally.clean, "run", "runs");
                 print_coverage(
@@ -86,9 +98,10 @@ impl Search<'_> {
         let runs = text::count(tally.runs, "run", "runs");
         let last = first.wrapping_add(tally.runs.saturating_sub(1) as u64);
         let seeds = format!("seeds {first} to {last}");
-        let heading = match (early_end, tally.runs - tally.clean) {
-            (Some(Exit::HarnessFault), _) => return Ok(Exit::HarnessFault),
-            (Some(_), _) => format!("interrupted after {runs} without a failure"),
+        let heading = match (stop, tally.runs - tally.clean) {
+            (Some(Stop::Error(error)), _) => return Ok(fault(error)),
+            (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
+            (Some(stop), _) => format!("UNKNOWN  {}", text::plain(&stop.to_string())),
             (None, unknown) if !is_complete => {
                 format!("UNKNOWN  {unknown} of {runs} had no result, {seeds}")
             }
@@ -100,6 +113,20 @@ impl Search<'_> {
         };
         print_coverage(&heading, &self.coverage);
         Ok(if is_complete { Exit::Valid } else { Exit::Unknown })
+    }
+
+    /// Checks that the command passes without faults, and fits the drawn schedules to it.
+    fn baseline(&mut self) -> Result<(), Stop> {
+        let Some(explorer) = &mut self.explorer else {
+            return self
+                .controls
+                .baseline(time_before_faults(&self.controls.plan.workload))
+                .map(drop);
+        };
+        if let Some(length) = self.controls.baseline(SHORTEST_COMMAND)? {
+            explorer.fit_to_command(length);
+        }
+        Ok(())
     }
 
     /// The summary of the interrupted run with this seed, if it had already recorded a violation.
@@ -118,13 +145,14 @@ impl Search<'_> {
         seed: u64,
         tally: &mut Tally,
         findings: &mut Findings<'_>,
-    ) -> io::Result<Option<Exit>> {
+    ) -> io::Result<Option<Stop>> {
         let (request, stress) = self.request(seed)?;
         let (name, results) = (format!("seed {seed}"), self.directory.path().to_path_buf());
-        let run = ChildRun { name, request, expect: Vec::new(), results };
+        let command = self.asked.command.clone();
+        let run = ChildRun { name, request, command, expect: Vec::new(), results };
         let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
         let Some(outcome) = outcome.or_else(|| self.failed_before_interrupt(seed).map(Ok)) else {
-            return Ok(Some(Exit::Unknown));
+            return Ok(Some(Stop::Interrupted));
         };
         tally.runs += 1;
         let summary = match outcome {
@@ -136,7 +164,10 @@ impl Search<'_> {
                 self.coverage.add_unknown(first.unwrap_or("the run printed no result"));
                 // One error says nothing about the next seed, but several in a row do.
                 tally.errors += 1;
-                return Ok((tally.errors > REPEATS).then_some(Exit::HarnessFault));
+                let error =
+                    || Stop::Error(format!("{} runs in a row ended in an error", tally.errors));
+                let stop = self.controls.recovered().err();
+                return Ok(stop.or_else(|| (tally.errors > REPEATS).then(error)));
             }
         };
         tally.errors = 0;
@@ -145,28 +176,19 @@ impl Search<'_> {
         let points = folder.crash_points()?;
         let run = analysis::read(&folder, folder.spec()?).map_err(io::Error::other)?;
         let reasons = summary.outcome.as_ref().map_or(&[][..], |outcome| &outcome.reasons);
-        let failures = Failure::distinct(failures(&summary, &folder)?);
-        if failures.is_empty() {
-            // A drawn fault that had no effect only fails to add to the coverage.
-            let tolerates_unverified = self.explorer.is_some() && !verified_faults(&run).is_empty();
-            match doubt(&summary, tolerates_unverified) {
-                Some(reason) => self.coverage.add_unknown(reason),
-                None => {
-                    tally.clean += 1;
-                    let unverified = reasons.iter().filter(|it| it.source == Source::Fault).count();
-                    let excused = summary.outcome.as_ref().map_or(&[][..], |it| &it.excused);
-                    self.coverage.add_run(&run, &points, unverified, excused);
-                }
-            }
+        let mut case = Case { stress, ..Case::of(&run.plan) };
+        case.workload.phases = name_drawn_nodes(&case.workload.phases, &case.nodes);
+        let mut failures = Failure::distinct(failures(&summary, &folder)?);
+        let is_clean = failures.is_empty() && self.count(&summary, &run, &folder, &points)?;
+        tally.clean += usize::from(is_clean);
+        let stop = if is_clean { None } else { self.control(&case, &failures, findings).err() };
+        if let Some(Stop::CommandFails(_)) = stop {
+            failures.retain(|failure| failure.command.is_none());
         }
         if let Some(explorer) = &mut self.explorer {
             explorer.add_points(points);
             explorer.adjust_load(reasons.iter().any(|reason| reason.source == Source::Responses));
         }
-        let nodes = run.plan.target.nodes.database_names();
-        let phases = name_drawn_nodes(&run.plan.workload.phases, &nodes);
-        let workload = WorkloadSpec { phases, ..run.plan.workload.clone() };
-        let case = Case { stress, ..Case::new(workload, nodes) };
         let has_failed = !failures.is_empty();
         let mut is_new = false;
         for failure in failures {
@@ -181,7 +203,55 @@ impl Search<'_> {
             // An error means that the run kept no data.
             let _ = folder.remove_data();
         }
-        Ok(None)
+        Ok(stop)
+    }
+
+    /// Adds a run without a failure to the coverage. Returns whether it has a result.
+    fn count(
+        &mut self,
+        summary: &Summary,
+        run: &Recorded,
+        folder: &RunFolder,
+        points: &[CrashPoint],
+    ) -> io::Result<bool> {
+        // Without clients, nothing is tested once the command has exited.
+        let exit = CommandExit::read(folder)?.filter(|_| run.plan.workload.clients == 0);
+        let faults = verified_faults(run, exit.map_or(Time::MAX, |exit| exit.time));
+        let missed = verified_faults(run, Time::MAX).len() - faults.len();
+        if missed > 0 {
+            let missed = text::count(missed, "fault", "faults");
+            say(format!(
+                "splitbrain: warning: the command exited early and missed {missed}. Repeat it \
+                 until the file $SPLITBRAIN_DONE exists"
+            ));
+        }
+        // A drawn fault that had no effect only fails to add to the coverage.
+        let tolerates_unverified = self.explorer.is_some() && !faults.is_empty();
+        if let Some(reason) = doubt(summary, tolerates_unverified) {
+            self.coverage.add_unknown(reason);
+            return Ok(false);
+        }
+        let reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
+        let unverified = reasons.filter(|it| it.source == Source::Fault).count();
+        let excused = summary.outcome.as_ref().map_or(&[][..], |it| &it.excused);
+        self.coverage.add_run(run, &faults, points, unverified, excused);
+        Ok(true)
+    }
+
+    /// Makes the control runs after a run that failed or had no result.
+    fn control(
+        &self,
+        case: &Case,
+        failures: &[Failure],
+        findings: &Findings<'_>,
+    ) -> Result<(), Stop> {
+        let mut exits = failures.iter().filter_map(|it| Some((it, it.command.as_ref()?)));
+        match exits.find(|(failure, exit)| exit.precedes_faults || !findings.has(failure)) {
+            Some((_, exit)) => {
+                self.controls.attribute(exit, &case.workload, &self.clusters.settings(case))
+            }
+            None => self.controls.recovered(),
+        }
     }
 
     /// The run of a seed, and the stress settings that it drew.
@@ -196,9 +266,19 @@ impl Search<'_> {
         Ok((RunRequest { workload, seed: Some(seed), ..RunRequest::default() }, case.stress))
     }
 
-    fn record(&self, ended: Ended) -> Record {
+    fn record(&self, ended: Ended, stop: Option<&Stop>) -> Record {
         let (asked, coverage) = (self.asked.clone(), self.coverage.clone());
-        Record { asked, part: self.part.number, ended, more: Vec::new(), coverage, origin: None }
+        let stop = stop.filter(|stop| **stop != Stop::Interrupted);
+        let stopped = stop.map(|stop| text::plain(&stop.to_string()));
+        Record {
+            asked,
+            part: self.part.number,
+            ended,
+            stopped,
+            more: Vec::new(),
+            coverage,
+            origin: None,
+        }
     }
 }
 

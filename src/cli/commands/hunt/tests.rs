@@ -12,7 +12,7 @@ use crate::store::CrashPoint;
 fn input(workload: &str, target: &str, set: &[String]) -> HuntInput {
     let (workload, target, set) = (workload.into(), target.into(), set.to_vec());
     let request = RunRequest { workload, target, set, ..RunRequest::default() };
-    with_registry(|registry| load_for_hunt(&request, registry)).expect("it is valid")
+    with_registry(|registry| load_for_hunt(&request, registry, None)).expect("it is valid")
 }
 
 fn space(workload: &str, target: &str, set: &[String]) -> SearchSpace {

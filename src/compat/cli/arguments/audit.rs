@@ -7,7 +7,7 @@ use clap::builder::PossibleValuesParser;
 use splitbrain_targets::maelstrom;
 
 use crate::campaign::audit::FaultClass;
-use crate::cli::TargetSource;
+use crate::cli::{CommandOptions, TargetSource};
 
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
@@ -18,7 +18,7 @@ pub struct AuditArguments {
     #[arg(requires = "node", value_parser = workload_names(), hide_possible_values = true)]
     pub workload: Option<String>,
     /// Built-in target (see `splitbrain list targets`) or target file
-    #[arg(long, short, required_unless_present = "node")]
+    #[arg(long, short, required_unless_present = "source")]
     pub target: Option<String>,
     #[command(flatten)]
     pub source: TargetSource,
@@ -37,7 +37,7 @@ pub struct AuditArguments {
     #[arg(long)]
     pub seed: Option<u64>,
     /// Number of clusters to run in parallel [default: one per CPU, at most 4; 1 for an existing
-    /// cluster]
+    /// cluster or with COMMAND]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub at_once: Option<u16>,
     /// Directory for the results
@@ -49,6 +49,8 @@ pub struct AuditArguments {
     /// Print the scorecard as JSON
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub command: CommandOptions,
 }
 
 fn workload_names() -> PossibleValuesParser {
@@ -60,6 +62,7 @@ Exit codes:
   0    pass: every schedule that the target supports ran, and none failed
   1    fail: a violation, or a verdict or limit that is not as expected
   2    unknown: a schedule had no result, this host cannot run a class of
-       --only, nothing was tested, or the audit was interrupted
+       --only, nothing was tested, COMMAND fails without any fault, or the
+       audit was interrupted
   254  invalid arguments or files; nothing was started
   255  the harness failed, or the cluster did not start";

@@ -14,7 +14,7 @@ use crate::cli::duration;
 #[command(after_help = EXIT_CODES)]
 pub struct HuntArguments {
     /// A data type such as `lock`, or a workload file. Each seed draws faults, settings and load,
-    /// unless the workload has its own `phases`
+    /// unless the workload has its own `phases`. With COMMAND, the default has no clients
     #[arg(default_value = "hunt")]
     pub workload: String,
     /// Built-in target (see `splitbrain list targets`) or target file
@@ -57,4 +57,5 @@ const EXIT_CODES: &str = "\
 Exit codes:
   0  no failure was found within the time limit
   1  a failure was found
-  2  the search ended early, most runs had no result, or a part is missing";
+  2  the search ended early, most runs had no result, COMMAND fails without any
+     fault, or a part is missing";

@@ -1,0 +1,299 @@
+//! Control runs: a workload without its faults.
+//!
+//! They show whether the user's command passes by itself, so that its failure can be attributed to a
+//! fault, and whether an existing cluster is fit for the next run.
+
+use std::path::Path;
+use std::time::Duration;
+use std::{fmt, fs, io};
+
+use splitbrain_checkers::history::Time;
+
+use super::child_runs::{self, ChildRun};
+use super::interrupt::Interrupt;
+use crate::analysis::{Source, Status, Summary};
+use crate::compat::messages::run_errors;
+use crate::plan::workload_yaml;
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use crate::store::RunFolder;
+use crate::store::command::{CommandRecord, CommandStatus, LOG};
+use crate::support::text;
+
+/// The least length of a control run.
+const SHORTEST: Duration = Duration::from_secs(2);
+/// An existing cluster gets this many control runs to show that it has recovered.
+const ATTEMPTS: usize = 2;
+const REPEAT_IT: &str = "Repeat it until the file $SPLITBRAIN_DONE exists: -- sh -c 'until [ -e \
+                         \"$SPLITBRAIN_DONE\" ]; do COMMAND || exit; done'";
+
+/// Why a hunt or an audit cannot continue.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Stop {
+    Interrupted,
+    /// The harness failed, or the cluster did not start.
+    Error(String),
+    /// The command failed in a run without faults, or before the first.
+    CommandFails(CommandExit),
+    /// It passed once, but not on the data that it left.
+    CommandIsNotRepeatable(CommandExit),
+    /// It exited with 0 after this time, which is before the first fault.
+    CommandIsTooShort(Duration),
+    CommandSendsNothing,
+    /// An existing cluster passed a control run earlier, and no longer does.
+    NoRecovery(String),
+}
+
+impl fmt::Display for Stop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Stop::Interrupted => f.write_str("interrupted"),
+            Stop::Error(error) => f.write_str(error),
+            Stop::CommandFails(exit) => write!(f, "the command fails without any fault: it {exit}"),
+            Stop::CommandIsNotRepeatable(exit) => write!(
+                f,
+                "the command fails without any fault when it runs again. An existing cluster is \
+                 never reset, so it must tolerate the data of earlier runs. It {exit}"
+            ),
+            Stop::CommandIsTooShort(length) => write!(
+                f,
+                "the command exits after {}, before the first fault, so it tests nothing. {REPEAT_IT}",
+                text::duration(*length)
+            ),
+            Stop::CommandSendsNothing => f.write_str(
+                "the command sent no packet to any node, so it tests nothing. It must use the \
+                 addresses in its SPLITBRAIN_* variables",
+            ),
+            Stop::NoRecovery(why) => write!(
+                f,
+                "the cluster did not recover, or its data is damaged. In a run without faults, {why}"
+            ),
+        }
+    }
+}
+
+/// How the command of a run ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CommandExit {
+    pub status: CommandStatus,
+    /// On the run's clock.
+    pub time: Time,
+    /// From its start.
+    pub length: Duration,
+    /// From its start until the last heal.
+    until_healed: Duration,
+    /// Whether it ended before the first fault.
+    pub precedes_faults: bool,
+    /// The last line of its output that is not blank.
+    pub last_line: Option<String>,
+    reached_node: Option<bool>,
+    /// The path of its output.
+    log: String,
+}
+
+impl CommandExit {
+    /// `None` if the run has no command, or its end was not recorded.
+    pub fn read(run: &RunFolder) -> io::Result<Option<CommandExit>> {
+        let Some(CommandRecord { started, ended: Some(ended) }) = run.command()? else {
+            return Ok(None);
+        };
+        let mut faults: Vec<_> =
+            run.faults()?.iter().map(|it| it.commanded..it.heal_commanded).collect();
+        faults.extend(run.partitions()?.iter().map(|it| it.commanded..it.heal_commanded));
+        let healed = faults.iter().map(|fault| fault.end).max().unwrap_or(started);
+        let last_line = run.command_output()?.into_iter().rfind(|it| !it.text.trim().is_empty());
+        Ok(Some(CommandExit {
+            status: ended.status,
+            time: ended.time,
+            length: ended.time.since(started),
+            until_healed: healed.since(started),
+            precedes_faults: faults.iter().all(|fault| ended.time < fault.start),
+            last_line: last_line.map(|line| text::fit(line.text.trim(), 120)),
+            reached_node: ended.reached_node,
+            log: run.path().join(LOG).to_string_lossy().into_owned(),
+        }))
+    }
+
+    pub fn is_failure(&self) -> bool {
+        use CommandStatus::{Code, Signal, TimedOut};
+        matches!(self.status, Code(_) | Signal(_) | TimedOut) && self.status != Code(0)
+    }
+
+    /// A sentence about the failure, followed by the command's last line.
+    pub fn explain(&self, sentence: &str) -> String {
+        let quote = self.last_line.as_ref().map(|line| format!(" Its last line: \"{line}\""));
+        format!("{sentence}{}", quote.unwrap_or_default())
+    }
+}
+
+/// Continues "the command".
+impl fmt::Display for CommandExit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} after {}", self.status, text::duration(self.length))?;
+        self.last_line.iter().try_for_each(|line| write!(f, " (\"{line}\")"))?;
+        if self.status == CommandStatus::TimedOut {
+            f.write_str(". `--command-timeout` must cover a whole schedule")?;
+        }
+        write!(f, ". See {}", self.log)
+    }
+}
+
+/// The outcome of one control run.
+struct Control {
+    command: Option<CommandExit>,
+    /// What was wrong with the cluster.
+    outage: Option<String>,
+}
+
+/// Makes the control runs of one hunt or audit.
+pub struct Controls<'a> {
+    /// Its workload is that of the baseline.
+    pub plan: &'a RunSpec,
+    /// `NAME=VALUE` of the target's settings.
+    pub set: Vec<String>,
+    pub directory: &'a Path,
+    pub interrupt: &'a Interrupt,
+}
+
+impl Controls<'_> {
+    /// Checks that the command passes without faults, and that it runs for at least `least`. Returns its
+    /// duration if it did not wait for the end of the schedule.
+    pub fn baseline(&self, least: Duration) -> Result<Option<Duration>, Stop> {
+        if self.plan.command.is_none() {
+            return Ok(None);
+        }
+        let Some(exit) = self.run_short()?.command else { return Ok(None) };
+        if exit.is_failure() {
+            return Err(Stop::CommandFails(exit));
+        }
+        // A server that crashes without a fault stops the command. The runs with faults report that.
+        if exit.status != CommandStatus::Code(0) {
+            return Ok(None);
+        }
+        let is_early = exit.length < self.short_length();
+        if is_early && exit.length < least {
+            return Err(Stop::CommandIsTooShort(exit.length));
+        }
+        if exit.reached_node == Some(false) {
+            return Err(Stop::CommandSendsNothing);
+        }
+        if self.plan.target.is_attached()
+            && let Some(again) = self.run_short()?.command.filter(CommandExit::is_failure)
+        {
+            return Err(Stop::CommandIsNotRepeatable(again));
+        }
+        Ok(is_early.then_some(exit.length))
+    }
+
+    /// Checks that an existing cluster works as it did in the baseline. Otherwise every later run would
+    /// fail, whatever its faults.
+    pub fn recovered(&self) -> Result<(), Stop> {
+        if !self.plan.target.is_attached() {
+            return Ok(());
+        }
+        let mut why = String::new();
+        for _ in 0..ATTEMPTS {
+            why = match self.run_short() {
+                Ok(Control { outage: Some(why), .. }) | Err(Stop::Error(why)) => why,
+                Ok(Control { command: Some(exit), .. }) if exit.is_failure() => {
+                    format!("the command {exit}")
+                }
+                other => return other.map(drop),
+            };
+        }
+        Err(Stop::NoRecovery(why))
+    }
+
+    /// Checks that the command needed a fault to fail as in `exit`, and would not fail in every run of
+    /// that length. Only [`Stop::CommandFails`] means that it needed none.
+    pub fn attribute(
+        &self,
+        exit: &CommandExit,
+        workload: &WorkloadSpec,
+        set: &[String],
+    ) -> Result<(), Stop> {
+        if exit.precedes_faults {
+            return Err(Stop::CommandFails(exit.clone()));
+        }
+        // Lasting damage would fail the longer control run too.
+        self.recovered()?;
+        let last = workload.phases.iter().rfind(|phase| !phase.is_settle());
+        let schedule = exit.until_healed + last.map(PhaseSpec::length).unwrap_or_default();
+        match self.run(workload, set, schedule.min(exit.length + SHORTEST)) {
+            Ok(Control { command: Some(exit), .. }) if exit.is_failure() => {
+                Err(Stop::CommandFails(exit))
+            }
+            // The recorded failure stands unless a control run contradicts it.
+            _ => Ok(()),
+        }
+    }
+
+    fn short_length(&self) -> Duration {
+        time_before_faults(&self.plan.workload).max(SHORTEST)
+    }
+
+    fn run_short(&self) -> Result<Control, Stop> {
+        self.run(&self.plan.workload, &self.set, self.short_length())
+    }
+
+    fn run(
+        &self,
+        workload: &WorkloadSpec,
+        set: &[String],
+        length: Duration,
+    ) -> Result<Control, Stop> {
+        let path = self.directory.join("control.yaml");
+        let failed = |error: io::Error| Stop::Error(format!("{}: {error}", path.display()));
+        let target = self.plan.absolute_target(std::path::absolute);
+        let workload = without_faults(workload, length);
+        fs::write(&path, workload_yaml(&workload, &target, set, "A control run, without faults."))
+            .map_err(failed)?;
+        let workload = path.to_string_lossy().into_owned();
+        let run = ChildRun {
+            name: "without faults".into(),
+            request: RunRequest { workload, seed: Some(self.plan.seed), ..RunRequest::default() },
+            command: self.plan.command.clone(),
+            expect: Vec::new(),
+            results: self.directory.to_path_buf(),
+        };
+        let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
+        let summary = outcome.ok_or(Stop::Interrupted)?.map_err(|stderr| {
+            Stop::Error(run_errors(&stderr).unwrap_or("the run printed no result".into()))
+        })?;
+        let folder = RunFolder::open(Path::new(&summary.scope.folder)).map_err(failed)?;
+        // A container that has stayed down may not be discovered at all.
+        let nodes = folder.spec().map_err(failed)?.target.nodes;
+        let expected = self.plan.target.nodes.topology();
+        let missing = (expected.long_running().len() > nodes.topology().long_running().len())
+            .then(|| "some nodes were missing".to_string());
+        let command = CommandExit::read(&folder).map_err(failed)?;
+        Ok(Control { command, outage: missing.or_else(|| outage(&summary)) })
+    }
+}
+
+/// Consistency does not matter here: a store may violate it without any fault.
+fn outage(summary: &Summary) -> Option<String> {
+    let mut reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
+    let reason = reasons.find(|reason| {
+        reason.source == Source::Responses || reason.is_of_server() && reason.status == Status::Fail
+    });
+    reason.map(|reason| reason.message.clone())
+}
+
+/// The planned time until the first fault. Without one, the length of the first phase.
+pub fn time_before_faults(workload: &WorkloadSpec) -> Duration {
+    let first_fault = workload.phases.iter().position(PhaseSpec::is_fault);
+    workload.phases.iter().take(first_fault.unwrap_or(1)).map(PhaseSpec::length).sum()
+}
+
+fn without_faults(workload: &WorkloadSpec, length: Duration) -> WorkloadSpec {
+    let mut control = WorkloadSpec { expect: Vec::new(), ..workload.clone() };
+    control.phases.retain(PhaseSpec::is_settle);
+    let length = Duration::from_millis(length.as_millis() as u64);
+    control.phases.insert(0, PhaseSpec::Healthy { length });
+    // `available` needs a partition, and clients need some check.
+    if control.checks == [Check::Available] {
+        let applicable = Check::applicable(control.data_type, control.data_type.properties());
+        control.checks = applicable.into_iter().map(|(_, check)| check).take(1).collect();
+    }
+    control
+}

@@ -1,0 +1,21 @@
+# yaml-language-server: $schema=../schema.json
+# Delays the packets of each service. Finds tight timeouts, and retries that
+# apply a request twice.
+# The planner repeats the episode with each supporting service in place of `one`.
+
+type: register
+operations: { read: 1, write: 1 }
+keys: 20
+writes-per-key: auto
+clients: 3
+rate: 15/s
+timeout: 1s
+
+phases:
+  - healthy: 4s
+  - link: { node: one, delay: 500ms }
+    for: 4s
+  - healthy: 2s
+  - settle: 30s
+
+check: [linearizable, convergent]
