@@ -38,6 +38,7 @@ pub mod sandbox;
 mod spec;
 pub mod store;
 pub mod support;
+mod variables;
 pub mod workload;
 
 #[doc(hidden)]

@@ -10,7 +10,7 @@ use splitbrain_injectors::links::LinksError;
 use splitbrain_targets::driver::ClientClock;
 
 use super::cluster::monitor::Monitor;
-use super::cluster::{Reporting, RunningCluster};
+use super::cluster::{Reporting, RunningCluster, wiring};
 use super::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
 use crate::faults::partition::SandboxNemesis;
@@ -48,8 +48,9 @@ impl<'a> Sandboxed<'a> {
         let target = &plan.target;
         let addresses: Vec<_> =
             target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
-        let network = Network::create_with(inside, &addresses, &target.sysctl, plan.hosts())
+        let mut network = Network::create_with(inside, &addresses, &target.sysctl, plan.hosts())
             .map_err(failed)?;
+        wiring::apply(target, &mut network).map_err(failed)?;
         let needs = plan.workload.needs();
         if needs.links {
             try_links(&network).map_err(no_links)?;

@@ -32,7 +32,7 @@ pub(crate) struct Configuration {
 
 /// How a server is started. Three placeholders are left for the run to fill: `{data}` (the
 /// node's data directory), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ServerSpec {
     /// Shell command that runs it in the foreground. Empty for the entry point of its image.
     pub start: String,

@@ -6,6 +6,9 @@ use std::{fmt, ops};
 
 use serde::{Deserialize, Serialize};
 
+use super::Healthcheck;
+use crate::variables::References;
+
 /// An image, and what overrides its configuration. The environment is the server's.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case", deny_unknown_fields)]
@@ -36,6 +39,12 @@ pub(crate) struct ContainerSpec {
     pub read_only: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub mounts: Vec<Mount>,
+    /// Overrides the image's `HEALTHCHECK`, field by field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health: Option<Healthcheck>,
+    /// Only a service of a Compose file has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub references: Option<References>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

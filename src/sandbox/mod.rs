@@ -13,6 +13,7 @@
 mod clock;
 pub(crate) mod data_paths;
 mod disk;
+pub(crate) mod dns;
 mod enter;
 pub(crate) mod hosts;
 pub(crate) mod link_log;

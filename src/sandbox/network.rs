@@ -41,7 +41,9 @@ pub(super) fn hosts_of(node: &str) -> String {
 /// Why the nodes' network could not be made.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
-    #[error("node name {0:?}: expected 1 to 63 of a-z, 0-9 and -, starting with a letter")]
+    #[error(
+        "node name {0:?}: expected 1 to 63 of a-z, 0-9, _ and -, starting with a letter or a digit"
+    )]
     Name(Name),
     #[error("node {0}: address {1} is outside the range 10.77.0.1 to 10.77.0.253")]
     Address(Name, Ipv4Addr),
@@ -77,6 +79,7 @@ pub struct Network {
 #[derive(Debug)]
 struct NetworkNode {
     name: Name,
+    host_name: Box<str>,
     ip: Ipv4Addr,
     namespace: Arc<OwnedFd>,
     /// Its own, where the sandbox has started clocks.
@@ -232,10 +235,32 @@ impl Network {
         NodeEntry {
             network: Arc::clone(&node.namespace),
             hosts: CString::new(hosts_of(&node.name)).expect("a name without a zero byte"),
-            host_name: Box::from(&*node.name),
+            host_name: node.host_name.clone(),
             clock: node.clock.as_ref().map(|clock| clock.entry()),
             memory: node.memory.clone(),
         }
+    }
+
+    /// Gives a node another host name and /etc/hosts. Call it before the node starts.
+    pub(crate) fn set_names(
+        &mut self,
+        node: &Name,
+        host_name: &str,
+        hosts: &str,
+    ) -> io::Result<()> {
+        for node in self.nodes.iter_mut().filter(|it| it.name == *node) {
+            node.host_name = host_name.into();
+        }
+        fs::write(hosts_of(node), hosts)
+    }
+
+    /// Applies settings to the calling thread's network namespace, which is that of `node`.
+    pub(crate) fn set_sysctl(
+        node: &Name,
+        settings: &BTreeMap<String, String>,
+    ) -> Result<(), NetworkError> {
+        sysctl::validate(settings)?;
+        settings.iter().try_for_each(|(key, value)| sysctl::write(node, key, value))
     }
 
     /// Lets look-ups of the name `of` at a node find the address of another one, or nothing. Returns
@@ -348,8 +373,8 @@ fn validate(
     sysctl: &BTreeMap<String, String>,
 ) -> Result<(), NetworkError> {
     for (name, _) in nodes {
-        let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        let begins = name.starts_with(|c: char| c.is_ascii_lowercase());
+        let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
+        let begins = name.starts_with(|c: char| c.is_ascii_alphanumeric());
         if !begins || name.len() > 63 || !name.chars().all(fits) {
             return Err(NetworkError::Name(name.clone()));
         }
@@ -385,7 +410,8 @@ fn open_host(name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
     let path = format!("/run/netns/{name}");
     let file = File::open(&path).map_err(|error| NetworkError::Io(path, error))?;
     let namespace = Arc::new(file.into());
-    Ok(NetworkNode { name: name.clone(), ip, namespace, clock: None, memory: None })
+    let host_name = name.as_str().into();
+    Ok(NetworkNode { name: name.clone(), host_name, ip, namespace, clock: None, memory: None })
 }
 
 fn open_node(inside: &Inside, name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
@@ -412,7 +438,7 @@ fn set_up_node(
     }
     let own = nodes.iter().find(|(other, _)| other == name).expect("one of the nodes").1;
     run_ip(&node_batch(own, nodes, ipv6))?;
-    sysctl.iter().try_for_each(|(key, value)| sysctl::write(name, key, value))
+    Network::set_sysctl(name, sysctl)
 }
 
 /// Runs `ip -batch` in the calling thread's network namespace.

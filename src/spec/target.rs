@@ -7,7 +7,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
-use super::{Clients, ContainerSpec, NativeTypes, Need, Nodes, Site, admin};
+use super::{Clients, ContainerSpec, NativeTypes, Need, Nodes, Site, Stack, admin};
 
 /// Stands for a missing driver in `plan.yaml` and in output.
 pub(crate) const NO_DRIVER: &str = "none";
@@ -29,6 +29,7 @@ pub(crate) struct TargetSpec {
     /// `primary: false` with an external driver, which then need not implement `primary`.
     pub no_primary: bool,
     pub nodes: Nodes,
+    pub stack: Stack,
     /// Whether each node of the sandbox has a second address.
     pub second_ip: bool,
     /// Where the clients of each node run.

@@ -7,13 +7,18 @@ pub mod command;
 pub mod family;
 mod files;
 mod home;
+mod listening;
 pub mod monitor;
 mod node;
+mod order;
 mod process;
 mod ready;
 mod server;
 mod signals;
+pub mod wiring;
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
@@ -27,6 +32,7 @@ use crate::spec::{Configuration, NodeSpec, ServerSpec, Site, TargetSpec};
 use crate::support::error::HarnessFault;
 
 pub use node::RunningNode;
+use order::Startup;
 pub use process::Reporting;
 pub use signals::ProcessSet;
 
@@ -52,39 +58,34 @@ impl RunningCluster {
             let added = network.add_second_addresses();
             added.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         }
-        let mut nodes = Vec::new();
-        for (number, (plan, server)) in servers(target).enumerate() {
-            let name = &plan.name;
-            let disk =
-                if need.disk { Some(disk(name, number as u64, reporting).await?) } else { None };
+        let mut disks = BTreeMap::new();
+        for (number, (NodeSpec { name, .. }, _)) in
+            servers(target).enumerate().filter(|_| need.disk)
+        {
+            disks.insert(name, disk(name, number as u64, reporting).await?);
+        }
+        let disks = RefCell::new(disks);
+        let start = |node: &NodeSpec| {
+            let Site::Sandbox(server) = &node.site else { unreachable!("a node of the sandbox") };
             let configuration = Configuration {
-                node: name.clone(),
+                node: node.name.clone(),
                 settings: target.settings.clone(),
                 server: server.clone(),
             };
-            let node = RunningNode::start(configuration, network, nodes_folder, disk, reporting)?;
-            tracing::info!("{name} started");
-            if let (Some(ready), true) = (&server.ready, target.in_turn) {
-                ready::wait(ready, &node).await?;
-                tracing::info!("{name} is ready");
-            }
-            nodes.push(Arc::new(node));
-        }
-        let cluster = RunningCluster { nodes };
+            let disk = disks.borrow_mut().remove(&node.name);
+            RunningNode::start(configuration, network, nodes_folder, disk, reporting)
+        };
+        let startup = Startup::new(target, network, &reporting.monitor);
+        let cluster = RunningCluster { nodes: startup.start_all(&start).await? };
         if let Some(command) = &target.prepare {
             if let Some(port) = target.listens {
-                for (plan, _) in servers(target) {
+                for plan in target.nodes.database() {
                     ready::wait_for_port(&plan.name, (plan.ip, port).into()).await?;
                 }
             }
             cluster.prepare(command, &nodes_folder.with_file_name(PREPARE_LOG)).await?;
         }
-        for ((plan, server), node) in servers(target).zip(&cluster.nodes) {
-            if let Some(ready) = &server.ready {
-                ready::wait(ready, node).await?;
-                tracing::info!("{} is ready", plan.name);
-            }
-        }
+        startup.all_ready().await?;
         for node in &cluster.nodes {
             // What recipes prepare without a sync would have been on a disk long ago.
             if let Some(disk) = node.disk() {

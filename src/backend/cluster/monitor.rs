@@ -2,6 +2,8 @@
 //!
 //! The session reports faults, process watchers report exits. A crash ends the run early.
 
+mod policy;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -80,6 +82,7 @@ struct State {
     nodes: BTreeMap<Name, Node>,
     last_response: Option<LastResponse>,
     last_heal: Time,
+    has_injected: bool,
 }
 
 #[derive(Default, Clone, Copy, PartialEq, Eq)]
@@ -99,6 +102,7 @@ struct Node {
     is_joining: bool,
     /// An earlier fault that may have damaged its files.
     damage: Option<Reason>,
+    policy: policy::Policy,
 }
 
 /// A fault in progress: the excuses that end with it.
@@ -152,6 +156,7 @@ impl Monitor {
         all: &[Name],
     ) -> Injection {
         let mut state = self.state();
+        state.has_injected = true;
         let from = state.now();
         let mut excuses = Vec::new();
         for reason in reasons(fault, options) {

@@ -257,12 +257,18 @@ impl Watched {
         reporting: &Reporting,
     ) -> bool {
         let launch = &self.launch;
+        if exit.is_some_and(|exit| exit.success())
+            && reporting.monitor.finishes_job(&launch.log.node)
+        {
+            launch.note(&format!("{status}, as a setup job"));
+            return false;
+        }
         let reaction = reporting.monitor.exited(Observed {
             node: launch.log.node.clone(),
             process: launch.log.process.clone(),
             status: status.clone(),
             kind: exit.map_or(ExitKind::Other, |exit| self.kind(exit)),
-            restarts: launch.restart,
+            restarts: launch.restart && reporting.monitor.allows_restart(&launch.log.node),
             log: log.clone(),
         });
         let by = if reaction == Reaction::AwaitHeal { "by a fault" } else { "on its own" };

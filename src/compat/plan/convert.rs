@@ -22,6 +22,7 @@ impl From<&Plan> for RunSpec {
             no_primary: _,
             services: _,
             containers: _,
+            stack: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
             request: request.into(),
@@ -134,7 +135,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
 
 impl From<&Target> for TargetSpec {
     fn from(target: &Target) -> TargetSpec {
-        let Extras { admin, no_primary, services, containers, .. } =
+        let Extras { admin, no_primary, services, containers, stack, .. } =
             Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
@@ -183,6 +184,7 @@ impl From<&Target> for TargetSpec {
             sysctl,
             driver_config: driver_section(target),
             nodes: nodes.iter().map(node).collect(),
+            stack,
             types: decode_types(&types),
             needs: needs.iter().map(Into::into).collect(),
             admin,
@@ -219,6 +221,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         needs,
         admin,
         no_primary,
+        stack,
     } = spec.clone();
     let services = nodes.all().iter().filter_map(node_extras).collect();
     let container = |node: &NodeSpec| Some((node.name.clone(), node.site.container()?.clone()));
@@ -238,7 +241,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         failover_allowance,
         warm_up,
         sysctl,
-        driver_config: Extras { admin, no_primary, services, containers, ..extras }
+        driver_config: Extras { admin, no_primary, services, containers, stack, ..extras }
             .stored_with(driver_config),
         nodes: nodes.all().iter().map(Into::into).collect(),
         types: encode_types(&types),

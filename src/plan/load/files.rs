@@ -9,6 +9,7 @@ use crate::document::encoding::{Unreadable, decode};
 use crate::document::mistakes::Mistake;
 use crate::document::source::{Place, Source};
 use crate::plan::registry::Registry;
+use crate::plan::target::compose;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::built_in::is_listed;
 use crate::support::names::nearest;
@@ -41,13 +42,14 @@ pub fn find(
     if let Some(found) = built_in(kind) {
         return Some(found);
     }
-    let path = Path::new(written);
+    let in_directory = compose::default_file(Path::new(written)).filter(|_| kind == Kind::Target);
+    let path = in_directory.as_deref().unwrap_or(Path::new(written));
     match std::fs::read(path) {
         Ok(bytes) => {
             let text = decode(&bytes).map_err(|error| line.note(not_utf8(written, error))).ok()?;
             let folder = std::path::absolute(path).ok();
             let folder = folder.and_then(|path| path.parent().map(Path::to_path_buf));
-            let source = Source::new(written, text);
+            let source = Source::new(path.to_string_lossy(), text);
             Some(Found { name: name_of(path), kind: None, folder, source })
         }
         Err(error) => built_in(kind.other()).or_else(|| {
@@ -77,7 +79,7 @@ fn not_utf8(written: &str, Unreadable { text, start }: Unreadable) -> Mistake {
     }
 }
 
-/// The file name without its ending; of a `cluster.yaml` the folder that it is in.
+/// The file name without its ending; for `cluster.yaml` and `compose.yaml`, the name of the directory.
 fn name_of(path: &Path) -> String {
     let stem = |path: &Path| path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     let folder = || {
@@ -85,7 +87,9 @@ fn name_of(path: &Path) -> String {
         Some(path.parent()?.file_name()?.to_string_lossy().into_owned())
     };
     match stem(path) {
-        Some(stem) if stem == "cluster" => folder().unwrap_or(stem),
+        Some(stem) if ["cluster", "compose", "docker-compose"].contains(&&*stem) => {
+            folder().unwrap_or(stem)
+        }
         Some(stem) => stem,
         None => path.to_string_lossy().into_owned(),
     }

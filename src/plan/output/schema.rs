@@ -41,6 +41,11 @@ pub fn schema(kind: Kind, drivers: &[&str]) -> Value {
             ),
         }),
     };
+    if let Some(service) = schema.pointer_mut("/else/properties/services/additionalProperties") {
+        let is_shared = |(name, _): &&(&str, &str)| service["properties"].get(name).is_some();
+        let shared: Vec<_> = descriptions::RECIPE.iter().filter(is_shared).copied().collect();
+        *service = describe(service.take(), &[&shared, descriptions::SERVICE]);
+    }
     schema["$schema"] = json!("http://json-schema.org/draft-07/schema#");
     schema["title"] = json!(format!("splitbrain {}", kind.as_str()));
     schema

@@ -7,8 +7,8 @@ use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
 use crate::spec::{
-    Clients, ContainerSpec, Mount, MountSource, NodeSpec, PhaseSpec, ReadyProbe, RunSpec,
-    ServerSpec, Site, SshHost, TargetSpec, WorkloadSpec, quoted,
+    Awaited, Clients, ContainerSpec, Deployment, Mount, MountSource, NodeRole, NodeSpec, PhaseSpec,
+    ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec, WorkloadSpec, quoted,
 };
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
@@ -72,7 +72,9 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     cluster(&mut page, target);
     for node in target.nodes.all() {
         page.gap();
-        node_lines(&mut page, node);
+        let deployment = target.stack.deployments.get(&node.name);
+        node_lines(&mut page, node, deployment);
+        deployment.iter().for_each(|deployment| deployment_lines(&mut page, deployment));
     }
     page.text
 }
@@ -210,6 +212,9 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     );
     line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
     line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
+    for file in &target.stack.compose_files {
+        line(page, "compose", &file.to_string_lossy());
+    }
     for need in &target.needs {
         line(page, "needs", &format!("{}: {}", need.program, need.from));
     }
@@ -226,10 +231,10 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     pairs(page, "sysctl", &target.sysctl);
 }
 
-fn node_lines(page: &mut Page, node: &NodeSpec) {
+fn node_lines(page: &mut Page, node: &NodeSpec, deployment: Option<&Deployment>) {
     line(page, &node.name, &node.address());
     let runs = match &node.site {
-        Site::Sandbox(server) => return server_lines(page, server),
+        Site::Sandbox(server) => return server_lines(page, node, server, deployment),
         Site::Local { process: None } => {
             "the local process that listens on this address".to_string()
         }
@@ -251,7 +256,12 @@ fn ssh_host(host: &SshHost) -> String {
     format!("{user}{}{port}{jump}", host.host)
 }
 
-fn server_lines(page: &mut Page, server: &ServerSpec) {
+fn server_lines(
+    page: &mut Page,
+    node: &NodeSpec,
+    server: &ServerSpec,
+    deployment: Option<&Deployment>,
+) {
     for process in &server.beside {
         line(page, "  beside", &format!("{}: {}", process.name, process.start));
     }
@@ -260,7 +270,12 @@ fn server_lines(page: &mut Page, server: &ServerSpec) {
         line(page, "  start", &server.start);
     }
     if server.restart {
-        line(page, "  restart", "processes that exit are restarted");
+        let when = if deployment.is_some_and(|it| it.restarts_only_at_start) {
+            " until the cluster is ready"
+        } else {
+            ""
+        };
+        line(page, "  restart", &format!("processes that exit are restarted{when}"));
     }
     if !server.errors.is_empty() {
         line(page, "  errors", &format!("log lines containing `{}`", server.errors.join("` or `")));
@@ -272,7 +287,7 @@ fn server_lines(page: &mut Page, server: &ServerSpec) {
         line(page, "  file", &format!("{path}, {lines} line{plural}"));
     }
     let Some(ready) = &server.ready else {
-        return line(page, "  ready", "when clients get responses");
+        return line(page, "  ready", &readiness_without_probe(node));
     };
     let probe = match &ready.probe {
         ReadyProbe::Http(url) => format!("GET {url}"),
@@ -285,10 +300,40 @@ fn server_lines(page: &mut Page, server: &ServerSpec) {
     line(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
 }
 
+fn readiness_without_probe(node: &NodeSpec) -> String {
+    let test = node.site.container().and_then(|it| it.health.as_ref()?.test.split_first());
+    let ports = node.service.iter().flat_map(|service| &service.ports);
+    match (node.role, test, &Vec::from_iter(ports.map(u16::to_string))[..]) {
+        (NodeRole::Job, ..) => "when it has exited with 0 (setup job)".into(),
+        (_, Some((_, test @ [_, ..])), _) => format!("health check: {}", test.join(" ")),
+        (NodeRole::Database, ..) => "when clients get responses".into(),
+        (_, _, []) => "when it runs".into(),
+        (_, _, ports) => format!("when it listens on port {}", ports.join(" or ")),
+    }
+}
+
+fn deployment_lines(page: &mut Page, deployment: &Deployment) {
+    for (service, awaited) in &deployment.depends_on {
+        let state = if *awaited == Awaited::Started { "has started" } else { "is ready" };
+        line(page, "  starts", &format!("when {service} {state}"));
+    }
+    for (network, names) in &deployment.networks {
+        line(page, "  network", &format!("{network}, as {}", names.join(", ")));
+    }
+    for (published, port) in &deployment.published {
+        line(page, "  port", &format!("{port}, for the command also at localhost:{published}"));
+    }
+    pairs(page, "  sysctl", &deployment.sysctl);
+}
+
 fn container_lines(page: &mut Page, container: &ContainerSpec) {
     let ContainerSpec { image, entrypoint, command, user, mounts, .. } = container;
     line(page, "  image", &image.source.to_string());
     image.digest.iter().for_each(|digest| line(page, "  digest", digest));
+    let references = container.references.as_ref();
+    for file in references.iter().flat_map(|references| &references.env_files) {
+        line(page, "  env_file", &file.path.to_string_lossy());
+    }
     for (label, words) in [("  entrypoint", entrypoint), ("  command", command)] {
         let words = words.as_ref().map(|words| Vec::from_iter(words.iter().map(|it| quoted(it))));
         words.iter().for_each(|words| line(page, label, &words.join(" ")));
@@ -298,7 +343,12 @@ fn container_lines(page: &mut Page, container: &ContainerSpec) {
         let source = match source {
             MountSource::Volume(name) => format!("volume {name}"),
             MountSource::Anonymous => "volume".into(),
-            MountSource::Bind(path) if path.exists() => format!("copy of {}", path.display()),
+            MountSource::Bind(path)
+                if path.exists()
+                    || references.is_some() && path.to_string_lossy().contains('$') =>
+            {
+                format!("copy of {}", path.display())
+            }
             MountSource::Bind(path) => format!("empty, because {} is missing", path.display()),
             MountSource::Tmpfs => "tmpfs".into(),
         };

@@ -163,7 +163,8 @@ fn host_path(folder: &Path, text: &str) -> PathBuf {
     path.components().collect()
 }
 
-fn source(folder: &Path, text: &str) -> ImageSource {
+/// An image's name, or the path of its archive or layout.
+pub(super) fn source(folder: &Path, text: &str) -> ImageSource {
     let (file, name) = match text.rsplit_once('#') {
         Some((file, name)) if is_reference(name) && !host_path(folder, text).exists() => {
             (file, Some(name.to_string()))

@@ -2,6 +2,7 @@
 
 pub mod admin;
 pub mod attached;
+pub mod compose;
 pub mod container;
 pub mod fault_options;
 pub mod layer;
@@ -12,4 +13,5 @@ pub mod needs;
 pub mod program;
 pub mod recipe;
 pub mod resolve;
+pub mod services;
 pub mod template;

@@ -14,8 +14,9 @@ use std::path::PathBuf;
 use super::attached::Attached;
 use super::layer::{LAYER, Layer};
 use super::matrix::{Claim, Labels, Row};
+use super::services::Services;
 use super::template::{Scope, Template};
-use super::{attached, container, layer, login, matrix, needs};
+use super::{attached, compose, container, layer, login, matrix, needs, services};
 use crate::document;
 use crate::document::source::Source;
 use crate::document::{Entry, Kind, Node};
@@ -33,7 +34,7 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 14] = [
+pub const OTHERS: [Field; 19] = [
     ("driver", "http", Shape::Text),
     ("about", "one-line description of the target", Shape::Text),
     ("access", "sandbox", Shape::Text),
@@ -64,6 +65,11 @@ pub const OTHERS: [Field; 14] = [
     login::FIELDS[0],
     login::FIELDS[1],
     login::FIELDS[2],
+    services::FIELDS[0],
+    services::FIELDS[1],
+    services::FIELDS[2],
+    services::FIELDS[3],
+    services::FIELDS[4],
 ];
 
 /// The fields of an entry of `when`, beside those that it changes.
@@ -93,6 +99,7 @@ pub struct Recipe {
     /// The driver's own section.
     pub section: Option<Entry>,
     pub base: Layer,
+    pub services: Services,
     /// What settings change, in the order of the file.
     pub when: Vec<When>,
     /// Name and values of each setting, the default first.
@@ -146,7 +153,12 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     if attached::is_attached(root) {
         return attached::read(reader, root, registry);
     }
-    let mut recipe = Recipe::default();
+    if compose::is_compose(&reader.source.name, root) {
+        return Recipe { services: services::of_compose_file(reader), ..Recipe::without_driver() };
+    }
+    let has_services = services::are_in(root);
+    let has_driver = !has_services || root.entry("driver").is_some();
+    let mut recipe = if has_driver { Recipe::default() } else { Recipe::without_driver() };
     let head = root.bytes.start..root.bytes.start;
     let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
     let known: Vec<Field> = OTHERS.into_iter().chain(LAYER).chain(sections).collect();
@@ -154,22 +166,31 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let Some(fields) = reader.fields(root, &head, &schema) else {
         return recipe;
     };
-    fields.require("nodes");
     let has_image = fields.get(container::IMAGE.0).is_some();
-    if !has_image {
-        fields.require("start");
+    if !has_services {
+        fields.require("nodes");
+        if !has_image {
+            fields.require("start");
+        }
+        container::reject_unused(reader, &fields, has_image);
     }
-    container::reject_unused(reader, &fields, has_image);
+    services::refuse_unused(reader, &fields, registry);
     if let Some(entry) = fields.get("about") {
         reader.text(&entry.value, "about", "one-line description of the target");
     }
     if let Some(entry) = fields.get("settings") {
         recipe.settings = settings::read(reader, entry);
     }
-    driver::read(reader, &fields, registry, &mut recipe);
+    if has_driver {
+        driver::read(reader, &fields, registry, &mut recipe);
+    }
     login::join(reader, &fields, registry, &mut recipe);
     let names = lists(reader, &fields, &mut recipe);
-    recipe.base = layer::read(reader, &fields, &names.all);
+    if has_services {
+        driver::inherit_limits(&fields, registry, &mut recipe);
+        recipe.services = services::read(reader, &fields, &names.all);
+    }
+    recipe.base = layer::read(reader, &fields, &names.all).over(recipe.base);
     if let (Some(entry), None, Some(true)) =
         (fields.get("in-turn"), fields.get("ready"), recipe.base.in_turn)
     {
@@ -177,7 +198,7 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         reader.refuse(&entry.key_bytes, "`in-turn` requires `ready`", accepted);
     }
     if let Some(entry) = fields.get("when") {
-        recipe.when = when(reader, entry, &recipe.settings, &names, has_image);
+        recipe.when = when(reader, entry, &recipe.settings, &names, has_image, has_services);
     }
     if let Some(entry) = fields.get("needs") {
         recipe.needs = needs::read(reader, entry);
@@ -246,6 +267,7 @@ fn when(
     settings: &BTreeMap<String, Vec<String>>,
     names: &Names,
     has_image: bool,
+    has_services: bool,
 ) -> Vec<When> {
     let known: Vec<Field> = CONDITIONS.into_iter().chain(LAYER).collect();
     let schema = Schema { what: "an entry of `when`", fields: &known };
@@ -262,7 +284,12 @@ fn when(
             reader.refuse(&item.bytes, "this entry of `when` changes nothing", accepted);
         }
         let layer = layer::read(reader, &fields, &names.all);
-        container::reject_unused(reader, &fields, has_image || layer.container.has_image());
+        match has_services {
+            true => services::refuse_fields_of_nodes(reader, &fields, false),
+            false => {
+                container::reject_unused(reader, &fields, has_image || layer.container.has_image())
+            }
+        }
         let requires = requires.unwrap_or_default();
         let needs = fields.get("needs").map(|entry| needs::read(reader, entry)).unwrap_or_default();
         entries.extend(setting.map(|settings| When { settings, requires, needs, layer }));

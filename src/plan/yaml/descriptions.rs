@@ -113,6 +113,18 @@ pub const TARGET: Descriptions = &[
 pub const RECIPE: Descriptions = &[
     ("hunt", "Stress settings that `splitbrain hunt` draws, and faults that it leaves out."),
     ("nodes", "Number of nodes."),
+    (
+        "services",
+        "Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.",
+    ),
+    (
+        "compose",
+        "A Compose file that describes the services, or a list of files to merge. Only a single file \
+         gets its override file by default.",
+    ),
+    ("profiles", "The Compose profiles to enable. Default: COMPOSE_PROFILES."),
+    ("env-file", "Files with the variables of the Compose file. Default: its `.env`."),
+    ("service", "The services that the driver connects to, each as NAME or NAME:PORT."),
     ("settings", "The values that `--set` can choose for each setting. The first is the default."),
     ("when", "Overrides that apply to certain settings. Later entries win."),
     ("needs", "Required programs, and where `splitbrain targets install` gets them."),
@@ -156,6 +168,21 @@ pub const RECIPE: Descriptions = &[
     ("admin", "Shell commands for `admin` faults, by the name of the operation."),
 ];
 
+/// The fields of a service that a target of identical nodes does not have.
+pub const SERVICE: Descriptions = &[
+    ("replicas", "Number of nodes. Default: 1."),
+    (
+        "depends-on",
+        "Services that must be ready, or setup jobs that must finish, before it starts.",
+    ),
+    ("job", "Whether it is a setup job, which exits with 0 before the workload starts."),
+    (
+        "ports",
+        "TCP ports that it listens on. `8080:80` also publishes one on the command's localhost.",
+    ),
+    ("aliases", "Further host names for its replicas."),
+];
+
 /// Fields of an existing cluster.
 pub const ATTACHED: Descriptions = &[
     ("nodes", "The name and address of each node."),
@@ -168,7 +195,7 @@ pub const ATTACHED: Descriptions = &[
 ///
 /// # Panics
 /// If a description is for a field that does not exist.
-pub fn describe(mut object: Value, descriptions: &[Descriptions]) -> Value {
+pub fn describe(mut object: Value, descriptions: &[&[(&str, &str)]]) -> Value {
     for (name, description) in descriptions.iter().copied().flatten() {
         let property = object["properties"].get_mut(name).expect("a described field exists");
         property["description"] = json!(description);

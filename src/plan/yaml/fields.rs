@@ -272,6 +272,11 @@ impl<'a> Fields<'a> {
         entry
     }
 
+    /// The same entries, for a reader of a larger schema.
+    pub fn within(&self, schema: &'a Schema<'a>) -> Fields<'a> {
+        Fields { schema, head: self.head.clone(), ..*self }
+    }
+
     /// How a field looks.
     pub fn example(&self, name: &str) -> &'a str {
         self.schema.example(name)

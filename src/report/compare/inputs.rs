@@ -165,6 +165,7 @@ impl Inputs {
             driver_config,
             no_primary,
             nodes,
+            stack,
             second_ip,
             clients,
             operations,
@@ -223,6 +224,9 @@ impl Inputs {
             }
         }
         self.add(Source::Recipe, "services", Some(services).filter(|it| !it.is_empty()));
+        for (node, deployment) in &stack.deployments {
+            self.add(Source::Recipe, &format!("deployment of {node}"), deployment);
+        }
         self.add_fields(Source::Recipe, json(fields));
     }
 }

@@ -147,24 +147,29 @@ impl<'a> History<'a> {
 
 /// The first difference between two targets that is fixed when the cluster starts.
 fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
-    let server = |target: &TargetSpec| -> Option<ServerSpec> {
-        match &target.nodes.all().first()?.site {
-            Site::Sandbox(server) => Some(server.clone()),
+    let parts = [
+        (old.nodes.all().len() != new.nodes.all().len(), "the number of nodes"),
+        (old.operations != new.operations, "the supported operations"),
+        (old.sysctl != new.sysctl || old.stack != new.stack, "`sysctl`"),
+        (old.second_ip != new.second_ip, "the addresses of the nodes"),
+    ];
+    let mut nodes = old.nodes.all().iter().zip(new.nodes.all());
+    parts.into_iter().find(|(differs, _)| *differs).map(|(_, part)| part).or_else(|| {
+        nodes.find_map(|(old, new)| match (&old.site, &new.site) {
+            (Site::Sandbox(one), Site::Sandbox(other)) => fixed_part_of_server(one, other),
             _ => None,
-        }
-    };
-    let (one, other) = (server(old)?, server(new)?);
+        })
+    })
+}
+
+fn fixed_part_of_server(one: &ServerSpec, other: &ServerSpec) -> Option<&'static str> {
     let [names, other_names] =
-        [&one, &other].map(|server| server.beside.iter().map(|it| &it.name).collect::<Vec<_>>());
-    let [image, other_image] = [&one, &other].map(|server| {
+        [one, other].map(|server| server.beside.iter().map(|it| &it.name).collect::<Vec<_>>());
+    let [image, other_image] = [one, other].map(|server| {
         let container = server.container.clone()?;
         Some(ContainerSpec { entrypoint: None, command: None, ..container })
     });
     let parts = [
-        (old.nodes.all().len() != new.nodes.all().len(), "the number of nodes"),
-        (old.operations != new.operations, "the supported operations"),
-        (old.sysctl != new.sysctl, "`sysctl`"),
-        (old.second_ip != new.second_ip, "the addresses of the nodes"),
         (names != other_names, "which processes run `beside` the server"),
         (image != other_image, "the image, its user or its mounts"),
         (one.restart != other.restart, "`restart`"),

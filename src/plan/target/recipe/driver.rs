@@ -47,6 +47,17 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
     }
 }
 
+/// Gives services what an existing cluster has of the built-in target that `driver:` names, such as its
+/// `failover-allowance`, so that both get the same verdict.
+pub fn inherit_limits(fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
+    let name = fields.get("driver").and_then(|entry| entry.value.as_text());
+    if let Some(other) = name.and_then(|name| inherited(name, &recipe.driver_bytes, registry)) {
+        recipe.base = other.base;
+        recipe.decided_at_start = other.decided_at_start;
+        recipe.decided_at_start.retain(|name| !recipe.settings.contains_key(name));
+    }
+}
+
 /// Whether a driver can be made without its target's settings.
 pub fn does_without_settings(driver: &str, registry: &Registry) -> bool {
     let alone = (registry.check_section)(driver, &serde_json::Value::Null, &BTreeMap::new());
@@ -112,6 +123,7 @@ impl Recipe {
             max_value_size: self.base.max_value_size,
             ..Layer::default()
         };
+        self.services = Default::default();
         self.needs.clear();
         self.version = None;
         self.matrix.clear();

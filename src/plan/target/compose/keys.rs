@@ -1,0 +1,89 @@
+//! Every key of a Compose service, and what a run does with it.
+
+use super::decoder::Decoder;
+use super::tree::{Data, Field, Value};
+
+/// Read by the other files of this directory.
+const SUPPORTED: &str = "build command configs container_name depends_on deploy domainname \
+    entrypoint env_file environment expose extends extra_hosts healthcheck hostname image init \
+    labels links network_mode networks ports profiles read_only restart scale secrets stop_grace_period \
+    stop_signal sysctls tmpfs user volumes working_dir";
+
+/// Without an effect on a service that runs in the sandbox.
+const IGNORED: &str = "annotations attach cgroup_parent develop isolation label_file logging \
+    platform pull_policy pull_refresh_after shm_size";
+
+/// The service runs without them, after a warning.
+const NOT_APPLIED: &str = "blkio_config cap_add cap_drop cgroup cpu_count cpu_percent cpu_period \
+    cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset dns dns_opt dns_search group_add \
+    mac_address mem_limit mem_reservation mem_swappiness memswap_limit oom_kill_disable \
+    oom_score_adj pids_limit security_opt stdin_open storage_opt tty ulimits userns_mode";
+
+/// The service cannot work without them.
+const REJECTED: [(&str, &str); 8] = [
+    ("privileged", "a node has no privileges on the host"),
+    ("devices device_cgroup_rules gpus runtime", "a node has no devices of the host"),
+    ("use_api_socket", "a node cannot use the container engine"),
+    ("pid ipc uts", "every node has namespaces of its own"),
+    ("external_links", "a node cannot reach containers outside the sandbox"),
+    ("volumes_from", "use a named volume in both services"),
+    ("pre_start post_start pre_stop", "use a setup job or the entry point"),
+    ("provider models credential_spec", "the sandbox runs only Linux images"),
+];
+
+/// For a service that the sandbox cannot run.
+pub const WAY_OUT: &str = "remove it, if need be with `!reset` in an override file, or test the \
+    running project with `--compose`";
+
+const DEPLOY: &str = "endpoint_mode labels mode placement replicas resources restart_policy rollback_config update_config";
+
+fn has(keys: &str, key: &str) -> bool {
+    keys.split_whitespace().any(|known| known == key)
+}
+
+/// Whether the Compose specification has this key for a service.
+pub fn is_of_a_service(key: &str) -> bool {
+    all().any(|known| known == key)
+}
+
+fn all() -> impl Iterator<Item = &'static str> {
+    let lists = [SUPPORTED, IGNORED, NOT_APPLIED].into_iter().chain(REJECTED.map(|(keys, _)| keys));
+    lists.flat_map(str::split_whitespace)
+}
+
+/// Rejects or warns about the keys that the run would not honour.
+pub fn check(decoder: &Decoder, name: &str, service: &Value) {
+    decoder.allow_keys(service, &format!("the service `{name}`"), &all().collect::<Vec<_>>());
+    let not_applied = |key: &str| decoder.warnings.add(format!("`{key}` is not applied"), name);
+    for Field { key, place, value, .. } in service.fields() {
+        let rejected = REJECTED.iter().find(|(keys, _)| has(keys, key));
+        if rejected.is_none() && !has(NOT_APPLIED, key) || is_default(decoder, value) {
+            continue;
+        }
+        match rejected {
+            Some((_, why)) => {
+                decoder.refuse(place, format!("`{key}` is not supported: {why}"), WAY_OUT);
+            }
+            None => not_applied(key),
+        }
+    }
+    if let Some(deploy) = service.get("deploy") {
+        decoder.allow_keys(deploy, "`deploy`", &DEPLOY.split_whitespace().collect::<Vec<_>>());
+        if deploy.get("resources").is_some_and(|resources| !is_default(decoder, resources)) {
+            not_applied("deploy.resources");
+        }
+    }
+}
+
+/// Whether the value asks for nothing, as in `privileged: false` or `ipc: private`.
+fn is_default(decoder: &Decoder, value: &Value) -> bool {
+    match &value.data {
+        Data::Null => true,
+        Data::List(items) => items.is_empty(),
+        Data::Map(fields) => fields.iter().all(|field| is_default(decoder, &field.value)),
+        Data::Scalar(template) => decoder.expand(template, &value.place).is_none_or(|text| {
+            ["", "0", "false", "no", "private", "shareable", "runc"]
+                .contains(&&*text.to_lowercase())
+        }),
+    }
+}

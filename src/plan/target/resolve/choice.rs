@@ -1,0 +1,129 @@
+//! Chooses the values of a recipe's settings, and rejects combinations that the recipe excludes.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use crate::faults::restart::Settings;
+use crate::plan::arguments::Arguments;
+use crate::plan::target::recipe::{Condition, Recipe};
+use crate::plan::yaml::fields::Reader;
+use crate::support::names::instead_of;
+use crate::support::text::assignments;
+
+/// Settings as a command line has them: `name=value` with the place of each.
+pub type Chosen = [(String, Range<usize>)];
+
+impl Recipe {
+    /// Every setting with its chosen value, else its default. What is chosen comes with the reader of the
+    /// command line or the workload where it stands. Nothing is chosen from a recipe that could not be
+    /// read.
+    pub fn choose<'a>(
+        &self,
+        chosen: impl IntoIterator<Item = (&'a Reader, &'a Chosen)>,
+    ) -> BTreeMap<String, String> {
+        let mut values = BTreeMap::new();
+        let each = |(reader, chosen): (&'a Reader, &'a Chosen)| {
+            chosen.iter().map(move |(argument, bytes)| (reader, argument, bytes))
+        };
+        for (reader, argument, bytes) in chosen.into_iter().flat_map(each) {
+            let Some((name, value)) = argument.split_once('=') else {
+                let message = format!("`--set {argument}` has no value");
+                reader.refuse(bytes, message, self.settings_accepted());
+                continue;
+            };
+            let (name, value) = (name.trim(), value.trim());
+            if self.decided_at_start.iter().any(|decided| decided == name) {
+                let message = format!(
+                    "cannot set `{name}` on this cluster: it applies only to the built-in \
+                     recipe's start-up"
+                );
+                reader.refuse(bytes, message, self.settings_accepted());
+                continue;
+            }
+            let Some(known) = self.settings.get(name) else {
+                reader.refuse(
+                    bytes,
+                    format!("unknown setting `{name}`"),
+                    match self.settings.is_empty() {
+                        true => self.settings_accepted(),
+                        false => instead_of(name, self.settings.keys().map(String::as_str)),
+                    },
+                );
+                continue;
+            };
+            if !known.iter().any(|known| known == value) {
+                let message = format!("unknown value `{value}` for the setting `{name}`");
+                reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
+            } else if values.insert(name.to_string(), value.to_string()).is_some() {
+                reader.refuse(
+                    bytes,
+                    format!("the setting `{name}` is given twice"),
+                    "remove one of the two",
+                );
+            }
+        }
+        for (name, known) in &self.settings {
+            if let Some(default) = known.first() {
+                values.entry(name.clone()).or_insert_with(|| default.clone());
+            }
+        }
+        values
+    }
+
+    fn settings_accepted(&self) -> String {
+        if self.settings.is_empty() {
+            return "remove it: the target has no settings".to_string();
+        }
+        self.settings
+            .iter()
+            .map(|(name, values)| format!("{name}={}", values.join("|")))
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+
+    /// Refuses settings that the recipe says do not go together, at the `--set` that is to blame.
+    pub(crate) fn refuse_combinations(
+        &self,
+        line: &Reader,
+        arguments: &Arguments,
+        settings: &BTreeMap<String, String>,
+    ) {
+        for (cause, name, accepted) in self.conflicts(settings) {
+            let is_cause = |(set, _): &&(String, Range<usize>)| {
+                set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
+            };
+            let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
+            line.refuse(
+                place.unwrap_or(&arguments.target),
+                format!(
+                    "{} cannot be combined with {name}={}",
+                    assignments(&cause),
+                    settings[name]
+                ),
+                format!("use `--set {name}={}`", accepted.join("|")),
+            );
+        }
+    }
+
+    /// Each violated `requires`: the settings that impose it, the offending one, and its allowed values.
+    pub fn conflicts(&self, settings: &Settings) -> Vec<(Settings, &String, &[String])> {
+        let mut conflicts = Vec::new();
+        for entry in self.when.iter().filter(|entry| holds(&entry.settings, settings)) {
+            for (name, accepted) in &entry.requires {
+                if settings.get(name).is_some_and(|value| !accepted.contains(value)) {
+                    let mut cause = settings.clone();
+                    cause.retain(|name, _| entry.settings.contains_key(name));
+                    conflicts.push((cause, name, &accepted[..]));
+                }
+            }
+        }
+        conflicts
+    }
+}
+
+/// Whether every setting of a condition has one of its values.
+pub fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
+    condition
+        .iter()
+        .all(|(name, values)| settings.get(name).is_some_and(|value| values.contains(value)))
+}

@@ -1,0 +1,214 @@
+//! A recipe with chosen settings becomes a [`TargetSpec`]: every placeholder filled in that is known
+//! before the run.
+
+mod choice;
+mod nodes;
+mod placeholders;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::layer::Layer;
+use super::recipe::Recipe;
+use super::services::Launch;
+use super::template::{SECOND_IP, TARGET_DIR, Template};
+use crate::drivers::password;
+use crate::faults::restart::Settings;
+use crate::plan::rules::Cluster;
+use crate::sandbox::HostPath;
+use crate::spec::admin::Commands;
+use crate::spec::{Clients, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
+use crate::support::text::assignments;
+pub use choice::holds;
+use placeholders::fill_all;
+
+/// How long clients work unrecorded if the recipe does not say.
+const DEFAULT_WARM_UP: Duration = Duration::from_secs(1);
+
+/// How long failing over may take if the recipe does not say: twice what those that we know take.
+const DEFAULT_FAILOVER_ALLOWANCE: Duration = Duration::from_secs(5);
+
+impl Recipe {
+    /// What `targets install` installs: the recipe's `needs`, and those of particular settings that have
+    /// a source and do not compete with another build for their name.
+    pub(crate) fn installable_needs(&self) -> Vec<Need> {
+        let optional = || self.when.iter().flat_map(|entry| &entry.needs);
+        let is_installable = |need: &&Need| {
+            let competes = |other: &Need| other.program == need.program && other.from != need.from;
+            !need.from.is_manual() && !self.needs.iter().chain(optional()).any(competes)
+        };
+        self.needs.iter().chain(optional().filter(is_installable)).cloned().collect()
+    }
+
+    /// What counts with these settings: the base with every entry of `when` that applies, later
+    /// ones over earlier ones.
+    fn effective(&self, settings: &BTreeMap<String, String>) -> Layer {
+        self.when
+            .iter()
+            .filter(|entry| holds(&entry.settings, settings))
+            .fold(self.base.clone(), |below, entry| entry.layer.clone().over(below))
+            .over(Layer {
+                failover_allowance: Some(DEFAULT_FAILOVER_ALLOWANCE),
+                warm_up: Some(DEFAULT_WARM_UP),
+                ..Layer::default()
+            })
+    }
+
+    /// The target's name with the settings that are not the default: `etcd (read=serializable)`.
+    fn describe(&self, name: &str, settings: &BTreeMap<String, String>) -> String {
+        let default = |name: &String| self.settings.get(name).and_then(|values| values.first());
+        let mut changed = settings.clone();
+        changed.retain(|name, value| default(name) != Some(&*value));
+        match changed.is_empty() {
+            true => name.to_string(),
+            false => format!("{name} ({})", assignments(&changed)),
+        }
+    }
+
+    /// What the rules need to know.
+    pub(crate) fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
+        let layer = self.effective(settings);
+        Cluster {
+            description: self.describe(name, settings),
+            nodes: match &self.attached {
+                Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
+                None => self.members(&layer).map(|members| {
+                    Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
+                }),
+            },
+            operations: layer.operations,
+            types: self.types.clone(),
+            failover_allowance: layer.failover_allowance,
+            no_primary: layer.primary == Some(false),
+            forgets: layer.keeps_data == Some(false),
+            may_keep_data: self.settings.contains_key("keeps-data"),
+            members: layer.members.is_some(),
+            has_command: false,
+            admin: layer
+                .admin
+                .iter()
+                .flatten()
+                .map(|(name, it)| (name.clone(), it.declared()))
+                .collect(),
+            names: layer.names == Some(true),
+            attached: self.attached.is_some(),
+            remote: self.attached.iter().flat_map(|it| &it.nodes).any(|it| it.site.is_remote()),
+        }
+    }
+
+    /// The target with these settings; `None` if the recipe is not complete.
+    pub(crate) fn resolve(&self, name: &str, settings: Settings) -> Option<TargetSpec> {
+        let layer = self.effective(&settings);
+        let mut target = TargetSpec {
+            name: name.to_string(),
+            folder: self.folder.clone(),
+            driver: self.driver(),
+            driver_config: self.driver_config(),
+            no_primary: self.driver == "external" && layer.primary == Some(false),
+            admin: Commands::new(),
+            nodes: Nodes::new(Vec::new()),
+            stack: Stack::default(),
+            second_ip: false,
+            clients: Clients::Beside,
+            operations: layer.operations.clone()?,
+            types: self.types.clone(),
+            version: None,
+            in_turn: false,
+            prepare: None,
+            listens: None,
+            failover_allowance: layer.failover_allowance?,
+            warm_up: layer.warm_up?,
+            sysctl: BTreeMap::new(),
+            needs: Vec::new(),
+            settings,
+        };
+        let Some(attached) = &self.attached else { return self.with_start(target, &layer) };
+        (target.nodes, target.clients) = (Nodes::new(attached.nodes.clone()), attached.clients);
+        Some(target)
+    }
+
+    /// Adds what starts the cluster in the sandbox.
+    fn with_start(&self, target: TargetSpec, layer: &Layer) -> Option<TargetSpec> {
+        let members = self.members(layer)?;
+        let (nodes, stack) = self.nodes(layer, &target.settings, &members)?;
+        let listed =
+            members.iter().filter(|it| it.role == NodeRole::Database || target.driver.is_none());
+        let values = self.shared_values(&target.settings, listed);
+        let fill = |template: &Option<Template>| template.as_ref().map(|it| it.fill(&values));
+        let of_services = self.services.all.iter().filter_map(|service| match &service.launch {
+            Launch::Layer(layer) => Some(&**layer),
+            Launch::Compose(_) => None,
+        });
+        Some(TargetSpec {
+            nodes: Nodes::new(nodes),
+            stack,
+            second_ip: of_services.chain([layer]).any(|layer| layer.start_needs(SECOND_IP))
+                || self.lists.values().any(|list| list.each.uses(SECOND_IP)),
+            version: fill(&self.version),
+            in_turn: layer.in_turn == Some(true),
+            prepare: fill(&layer.prepare),
+            listens: layer.listens,
+            sysctl: fill_all(&layer.sysctl, &values),
+            needs: self.needs_with(&target.settings),
+            ..target
+        })
+    }
+
+    /// The largest `value-size` that a target resolved from this recipe accepts.
+    pub(crate) fn max_value_size(&self, target: &TargetSpec) -> Option<usize> {
+        self.effective(&target.settings).max_value_size
+    }
+
+    /// The recipe's `needs`, and those of every entry of `when` that applies.
+    fn needs_with(&self, settings: &BTreeMap<String, String>) -> Vec<Need> {
+        let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
+        self.needs.iter().chain(entries.flat_map(|entry| &entry.needs)).cloned().collect()
+    }
+
+    fn driver(&self) -> Option<String> {
+        Some(self.driver.clone()).filter(|driver| !driver.is_empty())
+    }
+
+    /// The driver's section as the plan stores it.
+    fn driver_config(&self) -> serde_json::Value {
+        let mut config = password::without_password(self.section(), self.file.as_ref());
+        if let ("external", Some(folder)) = (&*self.driver, &self.folder)
+            && let Some(serde_json::Value::String(command)) = config.get_mut("command")
+        {
+            *command = external_command(command, &HostPath::target_dir(folder));
+        }
+        config
+    }
+}
+
+/// Fills in `{target-dir}`. An external driver also runs without a sandbox, where aliases do not exist.
+/// It starts in the target's directory, so an open descriptor serves as the alias.
+fn external_command(command: &str, directory: &HostPath) -> String {
+    let placeholder = format!("{{{TARGET_DIR}}}");
+    match directory.is_plain() || !command.contains(&placeholder) {
+        true => command.replace(&placeholder, &directory.plain()),
+        false => format!("exec 9<.; {}", command.replace(&placeholder, "/proc/self/fd/9")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn an_external_command_finds_its_directory_with_any_quoting() {
+        for name in ["plain", "Bob's \"new\" projects"] {
+            let root = tempfile::tempdir().unwrap();
+            let directory = root.path().join(name);
+            std::fs::create_dir(&directory).unwrap();
+            std::fs::write(directory.join("a"), "x").unwrap();
+            let command =
+                "cd /; cat {target-dir}/a '{target-dir}/a' \"{target-dir}/a\"; echo '{a}'";
+            let command = external_command(command, &HostPath::target_dir(&directory));
+            let output = Command::new("sh").args(["-c", &command]).current_dir(directory).output();
+            assert_eq!(output.unwrap().stdout, b"xxx{a}\n", "{name}");
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! The nodes that a recipe starts: their names, addresses and servers.
+
+use std::net::Ipv4Addr;
+
+use super::placeholders::{Member, Values, fill_all};
+use crate::faults::Membership;
+use crate::faults::restart::Settings;
+use crate::plan::rules::MOST_NODES;
+use crate::plan::target::layer::{Layer, Members, Probe, START};
+use crate::plan::target::recipe::Recipe;
+use crate::plan::target::services::{Launch, ServiceRecipe};
+use crate::plan::target::template::Template;
+use crate::spec::{
+    Deployment, NodeRole, NodeSpec, Process, Ready, ReadyProbe, ServerSpec, Service, Site, Stack,
+    node_names,
+};
+
+impl Recipe {
+    /// In the order of their roles. `None` if the recipe does not say how many there are.
+    pub(super) fn members(&self, layer: &Layer) -> Option<Vec<Member>> {
+        let address = |last| Ipv4Addr::new(10, 77, 0, last);
+        if self.services.all.is_empty() {
+            let member = |last| {
+                let name = format!("n{last}").into();
+                Member { name, ip: address(last), role: NodeRole::Database, service: None }
+            };
+            return Some((1..=u8::try_from(layer.nodes?).ok()?).map(member).collect());
+        }
+        let replicas = self.services.all.iter().flat_map(|recipe| {
+            let mut ports: Vec<u16> = Vec::new();
+            for port in &recipe.ports {
+                ports.extend((!ports.contains(&port.target)).then_some(port.target));
+            }
+            let replica = move |number| Service {
+                ports: ports.clone(),
+                ..Service::new(&recipe.name, number)
+            };
+            (1..=recipe.replicas).map(move |number| (replica(number), recipe.role))
+        });
+        // More have been rejected.
+        let mut replicas: Vec<(Service, NodeRole)> = replicas.take(MOST_NODES as usize).collect();
+        replicas.sort_by_key(|(_, role)| *role);
+        let names = node_names(&replicas.iter().map(|(it, role)| (it, *role)).collect::<Vec<_>>());
+        let member = |(last, (name, (service, role)))| Member {
+            name,
+            ip: address(last),
+            role,
+            service: Some(service),
+        };
+        let members: Vec<Member> = (1..).zip(names.into_iter().zip(replicas)).map(member).collect();
+        members.iter().any(|member| member.role != NodeRole::Job).then_some(members)
+    }
+
+    /// `None` if a node has nothing to start.
+    pub(super) fn nodes(
+        &self,
+        layer: &Layer,
+        settings: &Settings,
+        members: &[Member],
+    ) -> Option<(Vec<NodeSpec>, Stack)> {
+        let (compose_files, warnings) =
+            (self.services.compose_files.clone(), self.services.warnings.clone());
+        let (mut nodes, mut stack) =
+            (Vec::new(), Stack { compose_files, warnings, ..Stack::default() });
+        for (member, values) in members.iter().zip(self.node_values(settings, members)) {
+            let recipe =
+                self.services.all.iter().find(|it| Some(&it.name) == member.service_name());
+            let server = match recipe.map(|recipe| &recipe.launch) {
+                None => self.server(layer, &values)?,
+                Some(Launch::Layer(own)) => self.server(own, &values)?,
+                Some(Launch::Compose(server)) => (**server).clone(),
+            };
+            let port = recipe.and_then(|recipe| match member.role {
+                NodeRole::Database => recipe.client_port,
+                _ => recipe.ports.first().map(|port| port.target),
+            });
+            if let Some((recipe, service)) = recipe.zip(member.service.as_ref()) {
+                let deployment = self.deployment(recipe, member, service.replica, &values);
+                stack.deployments.insert(member.name.clone(), deployment);
+            }
+            let Member { name, ip, role, service } = member.clone();
+            nodes.push(NodeSpec { name, role, service, ip, port, site: Site::Sandbox(server) });
+        }
+        Some((nodes, stack))
+    }
+
+    fn server(&self, layer: &Layer, values: &Values) -> Option<ServerSpec> {
+        let entry_point = layer.container.has_image().then(Template::default);
+        let start = layer.start.as_ref().or(entry_point.as_ref())?;
+        let process = |(name, start): &(String, Template)| Process {
+            name: name.clone(),
+            start: start.fill(values),
+        };
+        Some(ServerSpec {
+            members: layer.members.as_ref().map(|members| membership(members, start, values)),
+            start: start.fill(values),
+            container: layer.container.resolve(self.folder.as_deref(), values),
+            recover: layer.recover.as_ref().map(|recover| recover.fill(values)),
+            beside: layer.beside.iter().flatten().map(process).collect(),
+            restart: layer.restart == Some(true),
+            errors: layer.errors.clone().unwrap_or_default(),
+            environment: fill_all(&layer.environment, values),
+            files: fill_all(&layer.files, values),
+            ready: layer.ready.as_ref().map(|probe| ready(probe, values)),
+        })
+    }
+
+    fn deployment(
+        &self,
+        recipe: &ServiceRecipe,
+        member: &Member,
+        replica: u32,
+        values: &Values,
+    ) -> Deployment {
+        let (service, mut deployment) = (&recipe.name, recipe.deployment.clone());
+        let numbered = format!("{service}-{replica}");
+        // A name that the file gives to another service must lead only there.
+        let is_free = |name: &String| {
+            let is_taken = |other: &ServiceRecipe| {
+                *other.name == **name
+                    || other.deployment.networks.values().flatten().any(|it| it == name)
+            };
+            !self.services.all.iter().filter(|other| other.name != *service).any(is_taken)
+        };
+        let container =
+            self.services.project.as_ref().map(|project| format!("{project}-{numbered}"));
+        let own = if recipe.replicas == 1 { service.to_string() } else { numbered.clone() };
+        if deployment.host_name.is_empty() {
+            // Some servers reject host names with other characters.
+            let is_plain = own.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+            let fallback = || format!("node-{}", member.ip.octets()[3]);
+            deployment.host_name =
+                Some(own).filter(|own| is_plain && is_free(own)).unwrap_or_else(fallback);
+        }
+        let generated =
+            [numbered, member.name.to_string()].into_iter().chain(container).filter(is_free);
+        let names: Vec<String> = [service.to_string(), deployment.host_name.clone()]
+            .into_iter()
+            .chain(generated)
+            .collect();
+        for aliases in deployment.networks.values_mut() {
+            aliases.extend(names.clone());
+            aliases.sort();
+            aliases.dedup();
+        }
+        let dependencies =
+            recipe.dependencies.iter().map(|(name, awaited, _)| (name.clone(), *awaited));
+        deployment.depends_on = dependencies.collect();
+        deployment.published = recipe.published(replica);
+        if let Launch::Layer(layer) = &recipe.launch {
+            deployment.sysctl = fill_all(&layer.sysctl, values);
+        }
+        deployment
+    }
+}
+
+fn membership(members: &Members, start: &Template, values: &Values) -> Membership {
+    // What may follow it belongs to the same line.
+    let start = start.fill(values).trim_end().to_string();
+    let mut values = values.clone();
+    values.insert(START.into(), start.clone());
+    Membership {
+        remove: members.remove.fill(&values),
+        add: members.add.as_ref().map(|add| add.fill(&values)),
+        start: members.start.as_ref().map_or(start, |start| start.fill(&values)),
+    }
+}
+
+fn ready(probe: &Probe, values: &Values) -> Ready {
+    let target = probe.target.fill(values);
+    Ready {
+        probe: if probe.http { ReadyProbe::Http(target) } else { ReadyProbe::Command(target) },
+        contains: probe.contains.as_ref().map_or_else(String::new, |text| text.fill(values)),
+        within: probe.within,
+    }
+}

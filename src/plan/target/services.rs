@@ -1,0 +1,280 @@
+//! The services of a target, whether its own `services` or a Compose file describes them.
+
+mod file;
+mod port;
+#[cfg(test)]
+mod tests;
+
+use std::path::{Path, PathBuf};
+
+use splitbrain_checkers::history::Name;
+
+use super::compose::{self, Request};
+use super::layer::Layer;
+use super::login;
+use super::recipe::texts;
+use crate::document::mistakes::Mistake;
+use crate::document::source::Place;
+use crate::document::{Entry, Kind, Node};
+use crate::plan::registry::Registry;
+use crate::plan::rules::MOST_NODES;
+use crate::plan::yaml::fields::{Field, Fields, Reader};
+use crate::plan::yaml::shape::Shape;
+use crate::spec::{Awaited, Deployment, NodeRole, ServerSpec};
+use crate::support::names::instead_of;
+use crate::variables::host_path;
+pub use port::Port;
+
+/// The network of a service that names none.
+pub const DEFAULT_NETWORK: &str = "default";
+
+/// The top-level fields of a target with services.
+pub const FIELDS: [Field; 5] = [
+    (
+        "services",
+        "{ db: { start: exec server }, worker: { start: exec worker, depends-on: [db] } }",
+        Shape::Named(&Shape::Fields(&file::SERVICE)),
+    ),
+    ("compose", "compose.yaml", Shape::List(&Shape::Text)),
+    ("profiles", "[debug]", Shape::List(&Shape::Text)),
+    ("env-file", "test.env", Shape::List(&Shape::Text)),
+    ("service", "db", Shape::List(&Shape::Text)),
+];
+
+/// Top-level fields that only a target of identical nodes has.
+const OF_IDENTICAL_NODES: [&str; 5] = ["nodes", "beside", "recover", "members", "names"];
+
+/// The services of a target. Empty if it has identical nodes instead.
+#[derive(Debug, Clone, Default)]
+pub struct Services {
+    pub all: Vec<ServiceRecipe>,
+    /// The name of the Compose project.
+    pub project: Option<String>,
+    pub compose_files: Vec<PathBuf>,
+    pub warnings: Vec<String>,
+}
+
+#[derive(Debug, Clone)]
+pub struct ServiceRecipe {
+    pub name: Name,
+    /// Of its name.
+    pub place: Place,
+    pub replicas: u32,
+    pub(crate) role: NodeRole,
+    /// Where the driver connects, if not to its default port.
+    pub client_port: Option<u16>,
+    pub ports: Vec<Port>,
+    pub(crate) launch: Launch,
+    /// What its replicas have in common. Its `networks` have only aliases, and an empty host name stands
+    /// for the replica's name.
+    pub(crate) deployment: Deployment,
+    /// Each dependency, with the place where it is named.
+    pub(crate) dependencies: Vec<(Name, Awaited, Place)>,
+}
+
+/// How the replicas of a service start.
+#[derive(Debug, Clone)]
+pub(crate) enum Launch {
+    /// With placeholders for each replica.
+    Layer(Box<Layer>),
+    /// All alike.
+    Compose(Box<ServerSpec>),
+}
+
+/// Whether a target file describes services.
+pub fn are_in(root: &Node) -> bool {
+    root.entry("services").or(root.entry("compose")).is_some()
+}
+
+/// Whether a service of a target file can have this field.
+pub fn has_field(name: &str) -> bool {
+    file::SERVICE.names().any(|field| field == name)
+}
+
+/// Reads the services of a target file. `names` are the settings and lists that templates may use.
+pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Services {
+    refuse_fields_of_nodes(reader, fields, true);
+    let (entry, services) = match (fields.get("services"), fields.get("compose")) {
+        (Some(entry), None) => {
+            (entry, Some(Services { all: file::read(reader, entry, names), ..Services::default() }))
+        }
+        (None, Some(entry)) => (entry, named_in_file(reader, fields, entry)),
+        (_, Some(entry)) => {
+            let message = "`compose` cannot be combined with `services`";
+            reader.refuse(&entry.key_bytes, message, "remove one of them");
+            (entry, None)
+        }
+        (None, None) => return Services::default(),
+    };
+    let Some(mut services) = services else { return Services::default() };
+    services.attach_driver(reader, fields);
+    services.validate(reader, &reader.place(&entry.key_bytes));
+    services
+}
+
+/// Reads the Compose file that `reader` has open, as `docker compose` does in its directory.
+pub fn of_compose_file(reader: &Reader) -> Services {
+    let (files, place) =
+        (compose::with_override(reader.source.name.as_ref()), reader.place(&(0..0)));
+    let request =
+        Request { files, first: Some(reader.source.clone()), env_files: Vec::new(), place };
+    let services = compose::read(reader, request, None);
+    services.iter().for_each(|services| services.validate(reader, &reader.place(&(0..0))));
+    services.unwrap_or_default()
+}
+
+/// Reads the Compose files that a target file names. Like `-f`, a list leaves out the override file.
+fn named_in_file(reader: &Reader, fields: &Fields, entry: &Entry) -> Option<Services> {
+    let list =
+        |name: &str| Some(texts(reader, &fields.get(name)?.value, name, fields.example(name)));
+    let directory = Path::new(&reader.source.name).parent().unwrap_or(Path::new(""));
+    let paths = |name| {
+        let paths = list(name).into_iter().flatten();
+        paths.map(|(path, _)| host_path(directory, &path)).collect::<Vec<_>>()
+    };
+    let files = match (&entry.value.kind, paths("compose")) {
+        (Kind::List(_), files) => files,
+        (_, files) => compose::with_override(files.first()?),
+    };
+    let env_files =
+        paths("env-file").iter().filter_map(|it| std::path::absolute(it).ok()).collect();
+    let request =
+        Request { files, first: None, env_files, place: reader.place(&entry.value.bytes) };
+    let placed = |(profile, bytes)| (profile, reader.place(&bytes));
+    compose::read(
+        reader,
+        request,
+        list("profiles").map(|all| all.into_iter().map(placed).collect()),
+    )
+}
+
+/// Rejects the fields that mean nothing without another one.
+pub fn refuse_unused(reader: &Reader, fields: &Fields, registry: &Registry) {
+    let has = |name| fields.get(name).is_some();
+    let has_services = has("services") || has("compose");
+    let of_driver = login::FIELDS.iter().map(|(name, ..)| name).chain(registry.drivers);
+    let of_driver = of_driver.map(|name| (*name, "`driver`", has("driver") || !has_services));
+    let others = [
+        ("service", "`services` or `compose`", has_services),
+        ("profiles", "`compose`", has("compose")),
+        ("env-file", "`compose`", has("compose")),
+    ];
+    for (name, required, is_met) in of_driver.chain(others) {
+        if let Some(entry) = fields.get(name).filter(|_| !is_met) {
+            reader.refuse(&entry.key_bytes, format!("`{name}` requires {required}"), "remove it");
+        }
+    }
+}
+
+/// Rejects the fields that describe nodes, at the top level or in an entry of `when`.
+pub fn refuse_fields_of_nodes(reader: &Reader, fields: &Fields, is_top_level: bool) {
+    for entry in fields.all() {
+        let accepted = match &*entry.key {
+            key if OF_IDENTICAL_NODES.contains(&key) => "remove it",
+            key if key == "sysctl" || !has_field(key) => continue,
+            _ if is_top_level => "move it into a service",
+            _ => "use the setting as a placeholder in a service",
+        };
+        let message = format!("`{}` cannot be used here in a target with services", entry.key);
+        reader.refuse(&entry.key_bytes, message, accepted);
+    }
+}
+
+impl Services {
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.all.iter().map(|service| service.name.as_str())
+    }
+
+    /// Makes the services that `service` names the driver's.
+    fn attach_driver(&mut self, reader: &Reader, fields: &Fields) {
+        let all = self.names().collect::<Vec<_>>().join(", ");
+        let entry = match (fields.get("driver"), fields.get("service"), &mut self.all[..]) {
+            (None, None, _) | (_, _, []) => return,
+            (Some(_), Some(entry), _) => entry,
+            (Some(_), None, [only]) => return only.role = NodeRole::Database,
+            (Some(driver), None, _) => {
+                let accepted = format!("add `service` with one or several of {all}");
+                let message = "the target does not say which service the driver connects to";
+                return reader.refuse(&driver.key_bytes, message, accepted);
+            }
+            (None, Some(entry), _) => {
+                let accepted = "add `driver`, or remove `service`";
+                return reader.refuse(&entry.key_bytes, "`service` requires a driver", accepted);
+            }
+        };
+        for (text, bytes) in texts(reader, &entry.value, "service", "db") {
+            let (name, port) = text.split_once(':').map_or((&*text, None), |(a, b)| (a, Some(b)));
+            let accepted = instead_of(name, self.names());
+            let Some(service) = self.all.iter_mut().find(|service| *service.name == *name) else {
+                reader.refuse(&bytes, format!("unknown service `{name}`"), accepted);
+                continue;
+            };
+            service.client_port = port.and_then(|port| port.parse().ok()).filter(|port| *port > 0);
+            if port.is_some() && service.client_port.is_none() {
+                reader.refuse(&bytes, "invalid port", "`SERVICE` or `SERVICE:PORT`");
+            } else if service.role == NodeRole::Job || service.replicas == 0 {
+                let message = format!("`{name}` is a setup job or has no replicas");
+                reader.refuse(&bytes, message, "a service that keeps running");
+            }
+            service.role = NodeRole::Database;
+        }
+    }
+
+    /// Checks what concerns several services. `head` is where they are described.
+    fn validate(&self, reader: &Reader, head: &Place) {
+        let refuse = |place: &Place, message: String, accepted: String| {
+            reader.note(Mistake { place: place.clone(), message, accepted });
+        };
+        let count = |is_counted: fn(&&ServiceRecipe) -> bool| -> u64 {
+            self.all.iter().filter(is_counted).map(|service| u64::from(service.replicas)).sum()
+        };
+        if count(|service| service.role != NodeRole::Job) == 0 {
+            let accepted = "at least one service that is not a setup job".into();
+            refuse(head, "the target has no service that keeps running".into(), accepted);
+        } else if count(|_| true) > MOST_NODES {
+            let message = format!("the services have {} replicas in total", count(|_| true));
+            refuse(head, message, format!("at most {MOST_NODES}"));
+        }
+        let mut published = Vec::new();
+        for service in &self.all {
+            let name = &service.name;
+            let is_valid = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+            if !name.starts_with(|c: char| c.is_ascii_alphanumeric())
+                || !name.chars().all(is_valid)
+                || name.len() > 56
+            {
+                let accepted = "up to 56 letters, digits, `.`, `_` and `-`".into();
+                refuse(&service.place, format!("invalid service name `{name}`"), accepted);
+            }
+            for (other, _, place) in &service.dependencies {
+                if self.names().all(|known| known != other.as_str()) {
+                    let message = format!("`{name}` depends on the unknown service `{other}`");
+                    refuse(place, message, instead_of(other, self.names()));
+                } else if self.depends_on(other, name, &mut Vec::new()) {
+                    let message = format!("the dependency of `{name}` on `{other}` forms a cycle");
+                    refuse(place, message, "remove one dependency of the cycle".into());
+                }
+            }
+            for port in (1..=service.replicas.min(MOST_NODES as u32))
+                .flat_map(|replica| service.published(replica).into_keys())
+            {
+                if let Some((_, other)) = published.iter().find(|(taken, _)| *taken == port) {
+                    let message =
+                        format!("`{name}` and `{other}` both publish port {port} in `ports`");
+                    refuse(&service.place, message, "choose another port for one of them".into());
+                }
+                published.push((port, name));
+            }
+        }
+    }
+
+    /// Whether `service` is `other` or depends on it, directly or not.
+    fn depends_on<'a>(&'a self, service: &'a Name, other: &Name, seen: &mut Vec<&'a Name>) -> bool {
+        if seen.contains(&service) {
+            return false;
+        }
+        seen.push(service);
+        let own = self.all.iter().filter(|it| it.name == *service).flat_map(|it| &it.dependencies);
+        service == other || own.into_iter().any(|(next, ..)| self.depends_on(next, other, seen))
+    }
+}

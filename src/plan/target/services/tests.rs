@@ -1,0 +1,72 @@
+use std::fs;
+
+use crate::plan::load::load_target_spec;
+use crate::plan::tests::registry;
+use crate::spec::{Awaited, NodeRole, Site, TargetSpec};
+
+const SHOP: &str = "\
+driver: redis
+service: queue:6380
+settings: { sync: [always, never] }
+lists: { peers: { each: \"{ip}\", join: \",\" } }
+services:
+  migrate: { start: migrate, job: true, depends-on: [queue] }
+  worker: { start: \"work {index} {peers}\", replicas: 2, depends-on: [migrate], ports: [\"90-91:80\"] }
+  queue: { image: redis, command: \"serve {sync}\", aliases: [cache] }
+";
+
+fn load(text: &str) -> Result<TargetSpec, String> {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("shop.yaml");
+    fs::write(&path, text).unwrap();
+    let loaded = load_target_spec(&path.to_str().unwrap().into(), &[], &registry(&[]));
+    loaded.map_err(|all| Vec::from_iter(all.iter().map(|it| it.message.clone())).join("\n"))
+}
+
+#[test]
+fn each_replica_is_a_node_with_its_own_placeholders() {
+    let target = load(SHOP).unwrap();
+    assert_eq!(target.nodes.all_names().join(" "), "n1 worker-1 worker-2 migrate");
+    let [queue, _, worker, migrate] = target.nodes.all() else { panic!("four nodes") };
+    assert_eq!((queue.role, queue.port), (NodeRole::Database, Some(6380)));
+    assert_eq!(queue.site.container().unwrap().command.as_ref().unwrap(), &["serve", "always"]);
+    assert_eq!(migrate.role, NodeRole::Job);
+    let Site::Sandbox(server) = &worker.site else { panic!("in the sandbox") };
+    assert_eq!(server.start, "work 2 10.77.0.2,10.77.0.3");
+
+    let of = |node: &str| &target.stack.deployments[node];
+    assert_eq!(of("n1").networks["default"], ["cache", "n1", "queue", "queue-1"]);
+    assert_eq!((&*of("n1").host_name, &*of("worker-2").host_name), ("queue", "worker-2"));
+    assert_eq!(of("worker-2").published, [(91, 80)].into());
+    assert_eq!(of("worker-2").depends_on, [("migrate".into(), Awaited::Ready)].into());
+}
+
+#[test]
+fn services_need_no_driver() {
+    let target = load("services: { a: { start: x }, b: { start: y } }").unwrap();
+    assert_eq!((target.driver, target.nodes.database().len()), (None, 0));
+}
+
+#[test]
+fn errors_name_their_cause() {
+    for (old, new, error) in [
+        ("service: queue:6380\n", "", "which service the driver connects to"),
+        ("driver: redis\n", "", "`service` requires a driver"),
+        ("queue:6380", "migrate", "`migrate` is a setup job"),
+        ("queue:6380", "queue:x", "invalid port"),
+        ("queue:6380", "qeue", "unknown service `qeue`"),
+        ("[migrate]", "[migrat]", "depends on the unknown service `migrat`"),
+        ("aliases: [cache]", "depends-on: [worker]", "forms a cycle"),
+        ("aliases: [cache]", "ports: [\"91:1\"]", "both publish port 91"),
+        ("replicas: 2", "replicas: 99", "101 replicas in total"),
+        ("start: migrate, ", "", "missing field `start` in a service"),
+        ("job: true", "jobs: true", "unknown field `jobs` in a service"),
+        ("services:", "nodes: 3\nservices:", "`nodes` cannot be used here"),
+        ("services:", "compose: c.yaml\nservices:", "`compose` cannot be combined"),
+        ("services:", "profiles: [a]\nservices:", "`profiles` requires `compose`"),
+    ] {
+        assert!(SHOP.contains(old), "{old}");
+        let errors = load(&SHOP.replacen(old, new, 1)).unwrap_err();
+        assert!(errors.contains(error), "{new}: {errors}");
+    }
+}
