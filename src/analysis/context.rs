@@ -62,7 +62,8 @@ impl<'r> Context<'r> {
         checks: &[&CheckDef],
     ) -> Context<'r> {
         let Recorded { plan, reading, partitions, faults, .. } = recorded;
-        let windows = window::windows(partitions, faults, &plan.target.nodes.database_names());
+        let windows =
+            window::windows(partitions, faults, plan.target.nodes.topology().selectable());
         let limits = Limits { steps: CHECK_STEPS, ..Limits::default() };
         let needs_replicas =
             checks.iter().any(|def| matches!(def.role, Role::Convergence | Role::Durability));

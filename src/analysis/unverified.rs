@@ -19,7 +19,7 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
         };
         Some(format!("partition \"{}\" could not be verified: {reason}", partition.name))
     });
-    let nodes = recorded.plan.target.nodes.database_names();
+    let nodes = recorded.plan.target.nodes.topology().selectable().to_vec();
     let faults = recorded.faults.iter().filter_map(|fault| {
         let reason = fault.unverified()?;
         Some(format!("fault \"{}\" could not be verified: {reason}", fault.label(&nodes)))
@@ -39,7 +39,7 @@ fn unrecorded(recorded: &Recorded) -> Vec<String> {
     if recorded.record.ending != Some(Ending::Complete) {
         return Vec::new();
     }
-    let nodes = recorded.plan.target.nodes.database_names();
+    let nodes = recorded.plan.target.nodes.topology().selectable().to_vec();
     let (mut partitions, mut others) = (0, 0);
     for (number, phase) in recorded.plan.workload.phases.iter().enumerate() {
         let mut has_partition = false;

@@ -59,14 +59,14 @@ mod tests {
     use super::*;
     use crate::analysis::{cost, synthetic};
     use crate::faults::partition::cut::union;
-    use crate::faults::{Choice, FaultSpec, Resolved, Roles};
+    use crate::faults::{Choice, FaultSpec, Resolved, Roles, Topology};
     use crate::spec::Partition as Shape;
 
     /// As a run names the fault on three nodes, of which n2 is the primary.
     fn resolved(mut spec: FaultSpec, mode: Option<&str>) -> Resolved {
         mode.into_iter().for_each(|mode| spec.options.set("mode", mode.into()));
         let roles = Roles { primary: Some("n2".into()), ..Roles::default() };
-        spec.resolve(&["n1", "n2", "n3"].map(Name::from), &roles, 0).unwrap()
+        spec.resolve(&Topology::of_database(["n1", "n2", "n3"].map(Name::from)), &roles, 0).unwrap()
     }
 
     #[test]

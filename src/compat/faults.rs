@@ -42,7 +42,9 @@ impl Fault {
 
     pub async fn begin(&self, hit: Hit) -> io::Result<Box<dyn Ongoing>> {
         let Hit { options, seed, nodes, cluster, links } = hit;
+        let names = cluster.iter().map(|(name, _)| name.clone());
         self.inject(FaultContext {
+            topology: crate::faults::Topology::of_database(names).into(),
             options,
             seed,
             nodes,

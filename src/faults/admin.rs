@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::effect::Unverified;
 use super::{
     Choice, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing,
-    Options,
+    Options, Topology,
 };
 
 pub const ADMIN: Fault = Fault {
@@ -106,8 +106,9 @@ impl Injector for Admin {
         &self,
         nodes: &Choice,
         options: &Options,
-        cluster: &[Name],
+        topology: &Topology,
     ) -> Vec<InvalidOption> {
+        let cluster = topology.database();
         if options.text(OPERATION).as_deref() != Some(TRANSFER_LEADER) {
             return Vec::new();
         }
@@ -139,9 +140,8 @@ impl Injector for Admin {
         let operation = context.options.text(OPERATION).unwrap_or_default();
         let outcome = match &context.nodes[..] {
             [node] if operation == TRANSFER_LEADER => {
-                let cluster: Vec<Name> = context.cluster.iter().map(|it| it.0.clone()).collect();
                 let to = context.options.text(TO).map(Name::from);
-                transfer(admin, node, to, &cluster, LEADER_WITHIN).await
+                transfer(admin, node, to, context.topology.database(), LEADER_WITHIN).await
             }
             nodes => run_on_all(&*admin.operator, &operation, nodes).await,
         };

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::admin::AdminContext;
 use super::partition::{ActivePartitions, Cut};
-use super::{Impairer, Options, Server, Servers};
+use super::{Impairer, Options, Server, Servers, Topology};
 
 /// The context in which a fault is injected.
 #[derive(Clone)]
@@ -21,6 +21,7 @@ pub(crate) struct FaultContext {
     pub nodes: Vec<Name>,
     /// All nodes, in cluster order.
     pub cluster: Servers,
+    pub topology: Arc<Topology>,
     /// The links between the nodes. `None` for an attached cluster whose plan has no link fault.
     pub links: Option<Arc<dyn Impairer>>,
     /// For a partition: the links to block, and the partitions that are in effect.
@@ -33,6 +34,16 @@ impl FaultContext {
     /// The affected nodes with their servers, in cluster order.
     pub fn affected(&self) -> impl Iterator<Item = &(Name, Arc<dyn Server>)> {
         self.cluster.iter().filter(|(name, _)| self.nodes.contains(name))
+    }
+
+    /// The [selectable](Topology::selectable) nodes with their servers.
+    pub fn members(&self) -> &[(Name, Arc<dyn Server>)] {
+        &self.cluster[..self.topology.selectable().len()]
+    }
+
+    /// Whether the fault affects every member.
+    pub fn is_total(&self) -> bool {
+        self.members().iter().all(|(name, _)| self.nodes.contains(name))
     }
 
     /// Applies an operation to all affected nodes at once.
@@ -52,7 +63,7 @@ impl FaultContext {
     /// one was back.
     pub async fn start(&self) -> io::Result<Option<Instant>> {
         if let Some((_, first)) = self.cluster.first()
-            && self.nodes.len() == self.cluster.len()
+            && self.is_total()
         {
             first.recover().await?;
         }

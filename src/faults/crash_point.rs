@@ -7,7 +7,7 @@ use super::kill::KILL;
 use super::partition::shape::Partition;
 use super::pause::PAUSE;
 use super::power_cut::POWER_CUT;
-use super::{At, Call, FaultSpec, FaultTarget, Roles, process};
+use super::{At, Call, FaultSpec, FaultTarget, Roles, Topology, process};
 
 /// The call that fired a `file` trigger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,14 +61,15 @@ impl FaultSpec {
     }
 
     /// The nodes whose calls fire its `when`: the trigger's `node`, or else those that the fault would
-    /// select if they fired it. All nodes for a fault that selects none.
-    pub(crate) fn watched_nodes(&self, cluster: &[Name], roles: &Roles) -> Vec<Name> {
+    /// select if they fired it. The selectable nodes for a fault that selects none.
+    pub(crate) fn watched_nodes(&self, topology: &Topology, roles: &Roles) -> Vec<Name> {
+        let cluster = topology.selectable();
         let when = self.with_roles(cluster, roles).timing.when;
         if let Some(node) = when.as_ref().and_then(|when| when.event.node()) {
-            return vec![node.clone()];
+            return topology.lookup(node);
         }
         let is_selected = |node: &&Name| {
-            let preferred = roles.preferred.clone().or(Some((*node).clone()));
+            let preferred = roles.preferred.clone().or(topology.candidate(node));
             let roles = Roles { preferred, ..roles.clone() };
             let selected = match self.with_roles(cluster, &roles).target {
                 FaultTarget::Nodes(choice) => {
@@ -81,7 +82,7 @@ impl FaultSpec {
             };
             selected.as_ref() == Some(*node)
         };
-        let nodes: Vec<Name> = cluster.iter().filter(is_selected).cloned().collect();
+        let nodes: Vec<Name> = topology.all().iter().filter(is_selected).cloned().collect();
         if nodes.is_empty() { cluster.to_vec() } else { nodes }
     }
 
@@ -123,7 +124,11 @@ mod tests {
             fault.timing.when = Some(Trigger { event, plus: Duration::ZERO });
             fault.drawn = cluster.iter().rev().cloned().collect();
             let roles = Roles { primary: Some("n2".into()), preferred: None };
-            assert_eq!(fault.watched_nodes(&cluster, &roles).join(" "), expected, "{fault}");
+            assert_eq!(
+                fault.watched_nodes(&Topology::of_database(cluster.clone()), &roles).join(" "),
+                expected,
+                "{fault}"
+            );
         }
     }
 }

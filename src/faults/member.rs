@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     Choice, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
-    Options,
+    Options, Topology,
 };
 
 pub const MEMBER: Fault = Fault {
@@ -77,8 +77,9 @@ impl Injector for Member {
         &self,
         nodes: &Choice,
         options: &Options,
-        cluster: &[Name],
+        topology: &Topology,
     ) -> Vec<InvalidOption> {
+        let cluster = topology.database();
         let option = if self.is_brief(options) { "add" } else { "remove" };
         match nodes.pick(cluster, cluster.first()).len() < cluster.len() {
             true => Vec::new(),
@@ -124,7 +125,7 @@ impl Ongoing for Outside {
 async fn at_another(context: &FaultContext, about: &Name, command: &str) -> io::Result<()> {
     let deadline = Instant::now() + AGREE_WITHIN;
     let is_other = |(name, _): &&(Name, _)| name != about && !context.nodes.contains(name);
-    let mut others = context.cluster.iter().filter(is_other).cycle();
+    let mut others = context.members().iter().filter(is_other).cycle();
     loop {
         let Some((_, other)) = others.next() else {
             return Err(io::Error::other("no other node can run the membership command"));
@@ -156,7 +157,7 @@ mod tests {
         assert_eq!(wrong(&[]), ["`member` requires `remove` or `add`"]);
         assert_eq!(wrong(&["remove", "add"]), ["`remove` and `add` cannot be combined"]);
         let cluster = ["n1", "n2", "n3"].map(Name::from);
-        let invalid = |nodes| Member.validate_for(&nodes, &told(&["add"]), &cluster);
+        let invalid = |nodes| MEMBER.validate_for(&nodes, &told(&["add"]), &cluster);
         assert!(invalid(Choice::Majority).is_empty());
         assert_eq!(invalid(Choice::All)[0].accepted, "`add: one`");
     }

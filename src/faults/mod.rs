@@ -31,6 +31,7 @@ mod resolve;
 pub(crate) mod restart;
 pub(crate) mod run;
 mod server;
+mod services;
 mod spec;
 mod stop;
 mod stutter;
@@ -178,7 +179,22 @@ impl Fault {
         options: &Options,
         cluster: &[Name],
     ) -> Vec<InvalidOption> {
-        self.injector.validate_for(nodes, options, cluster)
+        self.validate_in(nodes, options, &Topology::of_database(cluster.to_vec()))
+    }
+
+    /// As [`validate_for`](Self::validate_for), for a cluster that may have supporting nodes.
+    pub(crate) fn validate_in(
+        &self,
+        nodes: &Choice,
+        options: &Options,
+        topology: &Topology,
+    ) -> Vec<InvalidOption> {
+        self.injector.validate_for(nodes, options, topology)
+    }
+
+    /// Whether it needs the driver or the commands of a database's recipe.
+    pub(crate) fn is_for_database(&self) -> bool {
+        [member::MEMBER.name, admin::ADMIN.name].contains(&self.name)
     }
 
     /// The default nodes.
@@ -254,7 +270,7 @@ trait Injector: Sync {
         Needs::default()
     }
 
-    fn validate_for(&self, _nodes: &Choice, _: &Options, _cluster: &[Name]) -> Vec<InvalidOption> {
+    fn validate_for(&self, _nodes: &Choice, _: &Options, _: &Topology) -> Vec<InvalidOption> {
         Vec::new()
     }
 

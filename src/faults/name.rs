@@ -8,7 +8,7 @@ use splitbrain_checkers::history::Name;
 
 use super::{
     Choice, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
-    Options,
+    Options, Topology,
 };
 
 pub const NAME: Fault = Fault {
@@ -30,6 +30,10 @@ impl Injector for Look {
         Needs { names: true, ..Needs::default() }
     }
 
+    fn node_options(&self) -> &'static [&'static str] {
+        &["of", "answers"]
+    }
+
     fn default_nodes(&self, _: &Options) -> Choice {
         Choice::All
     }
@@ -38,13 +42,19 @@ impl Injector for Look {
         let is_missing = |option: &&&str| options.text(option).is_none();
         let invalid = |option: &&'static str| InvalidOption {
             option,
-            message: format!("`name` requires `{option}`"),
+            message: format!("`name` requires `{option}` with one node"),
             accepted: "`name: { of: n2, answers: nothing }`".into(),
         };
         ["of", "answers"].iter().filter(is_missing).map(invalid).collect()
     }
 
-    fn validate_for(&self, _: &Choice, options: &Options, cluster: &[Name]) -> Vec<InvalidOption> {
+    fn validate_for(
+        &self,
+        _: &Choice,
+        options: &Options,
+        topology: &Topology,
+    ) -> Vec<InvalidOption> {
+        let cluster = topology.all();
         let names = cluster.join(", ");
         let is_known = |name: &str| cluster.iter().any(|node| **node == *name);
         let mut wrong = Vec::new();
@@ -113,7 +123,7 @@ mod tests {
             let mut options = Options::default();
             options.set("of", of.into());
             options.set("answers", answers.into());
-            let invalid = Look.validate_for(&Choice::All, &options, &cluster);
+            let invalid = NAME.validate_for(&Choice::All, &options, &cluster);
             invalid.into_iter().map(|invalid| invalid.message).collect()
         };
         assert!(invalid("n1", "nothing").is_empty() && invalid("n1", "n2").is_empty());

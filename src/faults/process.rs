@@ -42,7 +42,12 @@ pub(super) fn affected(options: &Options) -> String {
 pub(super) fn select(context: FaultContext) -> io::Result<FaultContext> {
     let Some(process) = of(&context.options) else { return Ok(context) };
     let select = |(name, server): &(Name, Arc<dyn Server>)| -> io::Result<_> {
-        Ok((name.clone(), server.select(std::slice::from_ref(&process))?))
+        // Other services need not have this process.
+        let server = match context.nodes.contains(name) {
+            true => server.select(std::slice::from_ref(&process))?,
+            false => Arc::clone(server),
+        };
+        Ok((name.clone(), server))
     };
     let cluster = context.cluster.iter().map(select).collect::<io::Result<_>>()?;
     Ok(FaultContext { cluster, ..context })

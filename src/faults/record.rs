@@ -77,8 +77,10 @@ impl FaultRecord {
             return self.name.clone();
         }
         // A partition is named by its shape.
-        let is_all =
-            cluster.len() > 1 && self.nodes.len() == cluster.len() && self.fault != PARTITION.name;
+        let is_all = cluster.len() > 1
+            && self.nodes.len() == cluster.len()
+            && self.nodes.iter().all(|node| cluster.contains(node))
+            && self.fault != PARTITION.name;
         let nodes = if is_all { ALL_NODES } else { fault_names::affected(self) };
         super::label(&self.fault, nodes, &self.options)
     }

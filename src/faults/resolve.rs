@@ -4,8 +4,8 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
-use super::partition::{Cut, CutError, cut_links};
-use super::{Choice, FaultSpec, FaultTarget, Options, TriggerEvent};
+use super::partition::{Cut, CutError};
+use super::{Choice, FaultSpec, FaultTarget, Options, Topology, TriggerEvent};
 
 const PRIMARY: &str = "primary";
 /// One follower.
@@ -32,7 +32,7 @@ pub(crate) struct Roles {
 pub(crate) struct Resolved {
     /// `kill n1 (primary)`, `isolate n2`.
     pub name: String,
-    /// The affected nodes. Of a partition: those outside the largest component.
+    /// The affected nodes. Of a partition: those outside the largest side.
     pub nodes: Vec<Name>,
     pub options: Options,
     /// The links to block, if it is a partition.
@@ -144,10 +144,11 @@ impl FaultSpec {
     /// If it is a partition that does not fit the cluster.
     pub(crate) fn resolve(
         &self,
-        cluster: &[Name],
+        topology: &Topology,
         roles: &Roles,
         turn: usize,
     ) -> Result<Resolved, CutError> {
+        let cluster = topology.selectable();
         let FaultSpec { target, options, .. } = self.with_roles(cluster, roles);
         match &target {
             FaultTarget::Links(shape) => {
@@ -155,18 +156,20 @@ impl FaultSpec {
                     Partition::IsolateOne | Partition::IsolateReplica => self.order(roles),
                     _ => self.drawn.clone(),
                 };
-                let mut cut = cut_links(shape, &drawn, cluster, roles.primary.as_ref())?;
+                let mut cut = topology.cut(shape, &drawn, roles.primary.as_ref())?;
                 if let Partition::OneWay { from, to } = shape
                     && self.both_ways
                 {
                     cut = cut.both_ways(from, to);
                 }
-                Ok(Resolved::partition(cut, options, cluster))
+                Ok(Resolved::partition(cut, options, topology))
             }
             FaultTarget::Nodes(choice) => {
                 let mut nodes = self.select(choice, cluster, roles);
                 match self.timing.rolling.is_zero() {
-                    true => nodes.sort_by_key(|node| cluster.iter().position(|name| name == node)),
+                    true => {
+                        nodes.sort_by_key(|node| topology.all().iter().position(|it| it == node))
+                    }
                     false => nodes = nodes.into_iter().skip(turn).take(1).collect(),
                 }
                 let role = match choice {
@@ -202,7 +205,7 @@ mod tests {
         let cluster = names(cluster);
         let spec = FaultSpec { drawn: cluster.iter().rev().cloned().collect(), ..spec };
         let roles = Roles { primary: Some("n2".into()), preferred: preferred.map(Name::from) };
-        spec.resolve(&cluster, &roles, 0).unwrap().name
+        spec.resolve(&Topology::of_database(cluster), &roles, 0).unwrap().name
     }
 
     fn one_way(from: &str, to: &str) -> FaultSpec {

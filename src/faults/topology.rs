@@ -151,6 +151,20 @@ impl Topology {
         }
     }
 
+    pub fn is_selectable(&self, node: &Name) -> bool {
+        self.selectable().contains(node)
+    }
+
+    /// The node, if `one` and `replica` may select it.
+    pub fn candidate(&self, node: &Name) -> Option<Name> {
+        self.is_selectable(node).then(|| node.clone())
+    }
+
+    /// Whether it is a node without a driver and clients.
+    pub fn is_supporting(&self, node: &str) -> bool {
+        self.role(node).is_some_and(|role| role != NodeRole::Database)
+    }
+
     fn up_to(&self, last: NodeRole) -> &[Name] {
         &self.names[..self.roles.partition_point(|role| *role <= last)]
     }
@@ -197,6 +211,19 @@ impl Topology {
         if replicas.is_empty() { self.matching(|it| it.replica_name() == name) } else { replicas }
     }
 
+    /// The words that name nodes in a fault, for suggestions.
+    pub fn words(&self) -> Vec<String> {
+        let mut words: Vec<String> = self.names.iter().map(Name::to_string).collect();
+        for (service, nodes) in self.services() {
+            let is_plain = self.lookup(&service) == nodes;
+            let word = if is_plain { service.to_string() } else { format!("{EXPLICIT}{service}") };
+            if !words.contains(&word) {
+                words.push(word);
+            }
+        }
+        words
+    }
+
     /// A node's name for people: `n1 (db)`, `n2 (db-2)`, `worker-1`.
     pub fn label(&self, node: &str) -> String {
         match self.alias(node) {
@@ -206,7 +233,7 @@ impl Topology {
     }
 
     /// The service or replica, unless the node is named after it.
-    fn alias(&self, node: &str) -> Option<String> {
+    pub fn alias(&self, node: &str) -> Option<String> {
         let service = self.service(node)?;
         let alias = match self.matching(|other| other.name == service.name).len() {
             1 => service.name.to_string(),
@@ -215,14 +242,26 @@ impl Topology {
         (alias != node && service.replica_name() != node).then_some(alias)
     }
 
-    /// A fault's name with each node replaced by its [label](Self::label): `kill n1 (db)`.
+    /// A fault's name with each node replaced by its [label](Self::label): `kill n1 (db)`, or
+    /// `kill n1 (db, primary)`.
     pub fn labelled(&self, text: &str) -> String {
         let is_separator = |c: char| !c.is_alphanumeric() && !"-_./@".contains(c);
-        let piece = |piece: &str| {
-            let word = piece.trim_end_matches(is_separator);
-            self.label(word) + &piece[word.len()..]
-        };
-        text.split_inclusive(is_separator).map(piece).collect()
+        let (mut labelled, mut rest) = (String::new(), text);
+        while let Some(start) = rest.find(|c| !is_separator(c)) {
+            let end = rest[start..].find(is_separator).map_or(rest.len(), |length| start + length);
+            let alias = self.alias(&rest[start..end]);
+            labelled += &rest[..end];
+            rest = &rest[end..];
+            match (alias, rest.strip_prefix(" (")) {
+                (Some(alias), Some(note)) => {
+                    labelled += &format!(" ({alias}, ");
+                    rest = note;
+                }
+                (Some(alias), None) => labelled += &format!(" ({alias})"),
+                (None, _) => {}
+            }
+        }
+        labelled + rest
     }
 }
 
@@ -297,5 +336,6 @@ mod tests {
             topology.labelled("bridge n1: n3 | worker-1, n10 dir/n1"),
             "bridge n1 (db): n3 (cache-2) | worker-1, n10 dir/n1"
         );
+        assert_eq!(topology.labelled("kill n1 (primary)"), "kill n1 (db, primary)");
     }
 }

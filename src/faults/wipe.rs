@@ -56,8 +56,7 @@ pub(super) async fn apply(context: &FaultContext) -> io::Result<Wiped> {
     // files yet, because an earlier fault wiped it.
     let total: usize = deleted.iter().sum();
     let unverified = (total == 0).then_some(Unverified::NothingWiped);
-    let is_total = deleted.len() == context.cluster.len();
-    let scope = if is_total { ", so no node kept its data" } else { "" };
+    let scope = if context.is_total() { ", so no node kept its data" } else { "" };
     let words = format!("; {} deleted{scope}", text::count(total, "data file", "data files"));
     Ok(Wiped { words, unverified })
 }

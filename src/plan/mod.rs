@@ -46,8 +46,8 @@ pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
-    load_admin_operations, load_labelled_matrix, load_recipe_needs, load_spec, load_target_spec,
-    load_with_command, search_space,
+    load_admin_operations, load_for_session, load_labelled_matrix, load_recipe_needs, load_spec,
+    load_target_spec, load_with_command, search_space,
 };
 pub use output::schema::schema;
 pub use output::workload_file::in_yaml;

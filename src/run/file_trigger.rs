@@ -26,7 +26,7 @@ pub async fn when(
 ) -> Result<Hit, HarnessFault> {
     let mut watch = Watch { session, breakpoint, armed: BTreeMap::new() };
     loop {
-        watch.set_nodes(&fault.watched_nodes(&session.nodes, roles)).await?;
+        watch.set_nodes(&fault.watched_nodes(&session.topology, roles)).await?;
         let leader = tokio::select! {
             biased;
             hit = watch.hit() => return hit,
@@ -36,14 +36,15 @@ pub async fn when(
     }
 }
 
-/// Waits for an `until`, on one node or on all. The call proceeds at once.
+/// Waits for an `until`, on the nodes of a name or on all selectable ones. The call proceeds at once.
 pub async fn until(
     session: &Session,
     breakpoint: Breakpoint,
     node: Option<&Name>,
 ) -> Result<Firing, HarnessFault> {
     let mut watch = Watch { session, breakpoint, armed: BTreeMap::new() };
-    watch.set_nodes(node.map_or(&session.nodes[..], std::slice::from_ref)).await?;
+    let named = node.map(|word| session.topology.lookup(word));
+    watch.set_nodes(named.as_deref().unwrap_or(session.topology.selectable())).await?;
     Ok(watch.hit().await?.firing())
 }
 

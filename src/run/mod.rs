@@ -171,7 +171,7 @@ impl Run<'_> {
         };
         let played = self.play(session, clock, &mut faulted).await;
         let closed = backend.close(clock, played.is_ok()).await;
-        if inside.is_none() {
+        if inside.is_none() && plan.target.driver.is_some() {
             self.sweep(closed.is_ok()).await;
         }
         // An error of the run comes first: the others often follow from it.

@@ -134,7 +134,7 @@ impl<'a> Schedule<'a> {
         &self,
         mut faults: impl Iterator<Item = &FaultSpec>,
     ) -> Result<Option<Roles>, HarnessFault> {
-        if !faults.any(|fault| fault.needs_primary(&self.session.nodes)) {
+        if !faults.any(|fault| fault.needs_primary(self.session.topology.all())) {
             return Ok(Some(Roles::default()));
         }
         tokio::select! {
@@ -147,7 +147,7 @@ impl<'a> Schedule<'a> {
 
     /// The roles for the whole phase: `replica` is the same node in all its faults.
     fn fixed(&self, fault: &FaultSpec, first: &Roles) -> Roles {
-        let nodes = &self.session.nodes;
+        let nodes = self.session.topology.selectable();
         let drawn = self.faults.iter().find(|it| it.has_roles(nodes) && !it.drawn.is_empty());
         let drawn = drawn.or(self.faults.first()).filter(|_| fault.has_roles(nodes));
         Roles { preferred: drawn.and_then(|fault| fault.replica(nodes, first)), ..first.clone() }
@@ -160,12 +160,14 @@ impl<'a> Schedule<'a> {
         fault: &FaultSpec,
         mut roles: Roles,
     ) -> Result<(), HarnessFault> {
-        let lacks_leader =
-            |roles: &Roles| roles.primary.is_none() && fault.needs_primary(&self.session.nodes);
+        let lacks_leader = |roles: &Roles| {
+            roles.primary.is_none() && fault.needs_primary(self.session.topology.all())
+        };
         if lacks_leader(&roles) {
             return self.skip(fault, NO_LEADER);
         }
-        let timing = |roles: &Roles| fault.with_roles(&self.session.nodes, roles).timing;
+        let timing =
+            |roles: &Roles| fault.with_roles(self.session.topology.selectable(), roles).timing;
         let when = timing(&roles).when;
         let mut hit = None;
         if let Some(when) = &when {
@@ -256,10 +258,11 @@ impl<'a> Schedule<'a> {
     ) -> Result<Option<(Roles, Option<Hit>)>, HarnessFault> {
         let (session, fault) = (self.session, &self.faults[index]);
         let since = session.shared.clock.now();
-        let armed =
-            Armed::new(&when.event, since, self.leader(&roles, !fault.timing.fixed_roles), &[]);
+        let leader = self.leader(&roles, !fault.timing.fixed_roles);
+        let armed = Armed::new(&when.event, &session.topology, since, leader, &[]);
         let events = session.events();
-        let follows_leader = !fault.timing.fixed_roles && fault.needs_primary(&session.nodes);
+        let follows_leader =
+            !fault.timing.fixed_roles && fault.needs_primary(session.topology.all());
         let fired = async {
             let (firing, mut hit) = match when.event.breakpoint() {
                 Some(breakpoint) => {
@@ -291,7 +294,10 @@ impl<'a> Schedule<'a> {
         let firing = fired.as_ref().map(|(firing, _)| firing.clone());
         self.record(index, (Edge::When, when), since, firing)?;
         let Roles { primary, preferred } = roles;
-        let roles = |firing: Firing| Roles { primary, preferred: preferred.or(Some(firing.node)) };
+        let roles = |firing: Firing| Roles {
+            primary,
+            preferred: preferred.or(session.topology.candidate(&firing.node)),
+        };
         Ok(fired.map(|(firing, hit)| (roles(firing), hit)))
     }
 
@@ -304,7 +310,7 @@ impl<'a> Schedule<'a> {
         limit: impl Future<Output = ()>,
     ) -> Result<(), HarnessFault> {
         let Some((mut nodes, since)) = self.session.affected(id) else { return Ok(()) };
-        if nodes.len() == self.session.nodes.len() {
+        if self.session.topology.database().iter().all(|node| nodes.contains(node)) {
             nodes.clear();
         }
         let mut fired = None;
@@ -317,7 +323,7 @@ impl<'a> Schedule<'a> {
                 let node = until.event.node();
                 fired = Some(file_trigger::until(self.session, breakpoint, node).await?);
             } else {
-                let armed = Armed::new(&until.event, since, leader, &nodes);
+                let armed = Armed::new(&until.event, &self.session.topology, since, leader, &nodes);
                 fired = Some(armed.fired(events).await);
             }
             sleep(until.plus).await;

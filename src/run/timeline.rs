@@ -214,7 +214,8 @@ impl<'a> Timeline<'a> {
         let session = self.session;
         let schedule = Schedule::new(session, (number, phase), stop);
         let is_judged = phase.has_only_plain_partitions();
-        let is_enough = |seen: &Seen, now| !is_judged || seen.is_enough(&session.nodes, now);
+        let is_enough =
+            |seen: &Seen, now| !is_judged || seen.is_enough(session.topology.database(), now);
         let stretch =
             Stretch { name: "between faults", least: phase.length(), most: phase.longest() };
         let duration = async {

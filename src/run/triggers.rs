@@ -6,7 +6,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Kind, Name, Process, Time};
 
 use super::feed::{Event, Events};
-use crate::faults::{Firing, TriggerEvent};
+use crate::faults::{Firing, Topology, TriggerEvent};
 
 /// A trigger that waits for its event. Pure.
 pub struct Armed<'a> {
@@ -17,6 +17,8 @@ pub struct Armed<'a> {
     leader: Option<Name>,
     /// The nodes at which an acknowledged write does not count.
     excluded: Vec<Name>,
+    /// The nodes whose logs count. `None`: all.
+    watched: Option<Vec<Name>>,
     /// The clients with a write in flight that began since then.
     writing: HashSet<Process>,
 }
@@ -25,6 +27,7 @@ impl<'a> Armed<'a> {
     /// `affected` are the nodes of the fault, if it is in effect and spares some.
     pub fn new(
         event: &'a TriggerEvent,
+        topology: &Topology,
         since: Time,
         leader: Option<Name>,
         affected: &[Name],
@@ -33,7 +36,8 @@ impl<'a> Armed<'a> {
             [] => leader.iter().cloned().collect(),
             nodes => nodes.to_vec(),
         };
-        Armed { event, since, leader, excluded, writing: HashSet::new() }
+        let watched = event.node().map(|word| topology.lookup(word));
+        Armed { event, since, leader, excluded, watched, writing: HashSet::new() }
     }
 
     /// Returns when the trigger fires.
@@ -48,8 +52,8 @@ impl<'a> Armed<'a> {
 
     fn observe(&mut self, event: &Event) -> Option<Firing> {
         let (node, time) = match (self.event, event) {
-            (TriggerEvent::Log { pattern, node: wanted }, Event::Log { node, line, time })
-                if wanted.as_ref().is_none_or(|wanted| wanted == node)
+            (TriggerEvent::Log { pattern, .. }, Event::Log { node, line, time })
+                if self.watched.as_ref().is_none_or(|watched| watched.contains(node))
                     && line.contains(pattern) =>
             {
                 (node, *time)
@@ -88,7 +92,8 @@ mod tests {
 
     /// The position of the event that fires, for a trigger that is armed at 10 while n1 leads.
     fn fires(trigger: TriggerEvent, affected: &[Name], events: &[Event]) -> Option<usize> {
-        let mut armed = Armed::new(&trigger, Time(10), Some("n1".into()), affected);
+        let topology = Topology::of_services("db* cache* cache*");
+        let mut armed = Armed::new(&trigger, &topology, Time(10), Some("n1".into()), affected);
         events.iter().position(|event| armed.observe(event).is_some())
     }
 
@@ -146,5 +151,6 @@ mod tests {
         assert_eq!(fires(log(None), &[], &events), Some(1));
         assert_eq!(fires(log(Some("n2")), &[], &events), Some(2));
         assert_eq!(fires(log(Some("n3")), &[], &events), None);
+        assert_eq!(fires(log(Some("cache")), &[], &events), Some(2));
     }
 }

@@ -33,6 +33,14 @@ impl NodeSpec {
         self.network().is_own()
     }
 
+    /// The port to connect to, if it is known. `usual` is the driver's default.
+    pub fn main_port(&self, usual: Option<u16>) -> Option<u16> {
+        match self.role {
+            NodeRole::Database => self.port.or(usual),
+            _ => self.port.or_else(|| self.service.as_ref()?.ports.first().copied()),
+        }
+    }
+
     /// `IP` or `IP:PORT`.
     pub fn address(&self) -> String {
         match self.port {

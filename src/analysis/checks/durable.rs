@@ -228,7 +228,7 @@ struct Window<'r> {
 
 /// Each node fault by itself, then the windows that contain a partition.
 fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
-    let nodes = run.plan.target.nodes.database().len();
+    let nodes = run.plan.target.nodes.database();
     let faults = run.faults;
     let ends_nodes = |fault: &FaultRecord| {
         faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended)
@@ -239,6 +239,7 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
         };
         let concurrent = faults.iter().filter(overlaps).filter(|other| ends_nodes(other));
         let down: BTreeSet<&Name> = concurrent.flat_map(|other| &other.nodes).collect();
+        let down = nodes.iter().filter(|node| down.contains(&node.name)).count();
         Window {
             name: &fault.name,
             start: fault.commanded,
@@ -246,7 +247,7 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
             ends_nodes: ends_nodes(fault),
             can_wipe: fault.fault == "run"
                 || faults::wipe::is_requested(&fault.options)
-                || (ends_nodes(fault) && 2 * down.len() > nodes),
+                || (ends_nodes(fault) && 2 * down > nodes.len()),
         }
     });
     let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());

@@ -76,6 +76,9 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headli
         _ if is_excused => (format!("{}, as expected", data.verdict.kind), true),
         (_, Some(invariant)) => (format!("invariant holds: {invariant}"), false),
         (Some(cap), None) => (format!("{cap}, no violations in {operations}"), true),
+        (None, None) if data.plan.workload.clients == 0 => {
+            ("no crash or outage; the run had no clients, so no data was checked".into(), false)
+        }
         (None, None) => (format!("no violations in {operations}"), false),
     };
     let command =

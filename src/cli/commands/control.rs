@@ -52,10 +52,10 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
             };
         }
         Response::Status(status) => (json!(status), table(status)),
-        Response::Injected(it) if it.active => (json!(it), format!("{}  {}\n", it.id, it.label)),
-        Response::Injected(it) => (json!(it), format!("{}  {} (done)\n", it.id, it.label)),
+        Response::Injected(it) if it.active => (json!(it), format!("{}  {}\n", it.id, it.title())),
+        Response::Injected(it) => (json!(it), format!("{}  {} (done)\n", it.id, it.title())),
         Response::Reverted(faults) => {
-            let line = |it: &protocol::FaultStatus| format!("reverted {}  {}\n", it.id, it.label);
+            let line = |it: &protocol::FaultStatus| format!("reverted {}  {}\n", it.id, it.title());
             let lines = match faults.is_empty() {
                 true => "no fault is in effect\n".into(),
                 false => faults.iter().map(line).collect(),
@@ -96,7 +96,7 @@ fn connect(root: &Path) -> Result<UnixStream, String> {
 
 /// The nodes and the faults in effect.
 pub(super) fn table(status: &Status) -> String {
-    let width = status.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
+    let width = status.nodes.iter().map(|node| node.title().len()).max().unwrap_or_default();
     let row = |node: &NodeStatus| {
         let address = node.address.map(|address| address.to_string()).unwrap_or_default();
         let state = match node.state {
@@ -106,7 +106,7 @@ pub(super) fn table(status: &Status) -> String {
             NodeCondition::Removed => "removed",
         };
         let role = if status.leader.as_ref() == Some(&node.name) { ", leader" } else { "" };
-        format!("  {:width$}  {address:21}  {state}{role}", node.name.as_str())
+        format!("  {:width$}  {address:21}  {state}{role}", node.title())
     };
     let mut lines = vec![format!("{} is up", status.target)];
     lines.extend(status.nodes.iter().map(row));
@@ -116,6 +116,6 @@ pub(super) fn table(status: &Status) -> String {
     }
     lines.push(if status.faults.is_empty() { "No faults" } else { "Faults" }.into());
     let faults = status.faults.iter();
-    lines.extend(faults.map(|fault| format!("  {}  {}", fault.id, text::plain(&fault.label))));
+    lines.extend(faults.map(|fault| format!("  {}  {}", fault.id, text::plain(fault.title()))));
     lines.join("\n") + "\n"
 }

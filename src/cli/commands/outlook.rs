@@ -1,7 +1,7 @@
 //! The notes and warnings that `plan` and `run` print before anything starts.
 
 use crate::drivers::password;
-use crate::faults::partition::{Cut, CutError, are_apart, union};
+use crate::faults::partition::{Cut, CutError, union};
 use crate::faults::{FaultSpec, Roles};
 use crate::plan::partition_length;
 use crate::spec::{Check, PhaseSpec, RunSpec, TargetSpec, cap_phases, fail_fast};
@@ -79,20 +79,21 @@ fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     reasons
 }
 
-/// The partition of a phase, if it does not split the cluster into separate sides.
+/// The partition of a phase, if the run has clients and it does not split the database into sides.
 pub fn without_sides(plan: &RunSpec, phase: &PhaseSpec) -> Option<Cut> {
-    let nodes = plan.target.nodes.database_names();
-    let partitions = phase.faults().iter().filter(|fault| fault.is_cap_partition(&nodes));
-    let cuts = partitions.map(|fault| likely_cut(&plan.target, &fault));
+    let topology = plan.target.nodes.topology();
+    let partitions = phase.faults().iter().filter(|fault| fault.is_cap_partition(topology.all()));
+    let cuts = partitions.map(|fault| likely_cut(&plan.target, fault));
     let cut = union(&cuts.collect::<Result<Vec<Cut>, _>>().ok()?);
-    (!cut.links.is_empty() && !are_apart(&nodes, &cut.links)).then_some(cut)
+    let is_relevant = plan.workload.clients > 0 && !cut.links.is_empty();
+    (is_relevant && !topology.splits_database(&cut.links)).then_some(cut)
 }
 
 /// The links that a partition blocks. If they depend on the leader, a leader is assumed.
 pub fn likely_cut(target: &TargetSpec, partition: &FaultSpec) -> Result<Cut, CutError> {
-    let names = target.nodes.database_names();
+    let topology = target.nodes.topology();
     // Of a replica this is the second that was drawn, so that the first is isolated.
-    let primary = partition.drawn.last().or(names.first()).cloned();
-    let resolved = partition.resolve(&names, &Roles { primary, ..Roles::default() }, 0)?;
+    let primary = partition.drawn.last().or(topology.database().first()).cloned();
+    let resolved = partition.resolve(&topology, &Roles { primary, ..Roles::default() }, 0)?;
     resolved.cut.ok_or(CutError::Nothing("partition"))
 }

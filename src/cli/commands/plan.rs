@@ -44,7 +44,7 @@ pub(crate) fn execute(
 /// The rules of a phase, partition by partition.
 fn exact_rules(plan: &RunSpec, phase: &PhaseSpec) -> String {
     let partitions = phase.faults().iter().filter(|fault| fault.shape().is_some());
-    let rules = partitions.map(|fault| rules_of(plan, &fault));
+    let rules = partitions.map(|fault| rules_of(plan, fault));
     let note = outlook::without_sides(plan, phase)
         .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
     note.into_iter().chain(rules).collect()
@@ -72,7 +72,13 @@ fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
         }
         _ => format!("{}:\n", cut.name),
     };
-    if !partition.is_cap_partition(&nodes) {
+    let topology = plan.target.nodes.topology();
+    let sides: Vec<String> = topology.sides(&cut.links).iter().map(|side| side.join(" ")).collect();
+    if sides.len() > 1 && topology.selectable().len() < nodes.len() {
+        text += &format!("sides: {}\n", sides.join(" | "));
+    }
+    let mut text = topology.labelled(&text);
+    if !partition.is_cap_partition(&nodes) && plan.workload.clients > 0 {
         text.insert_str(0, "no CP or AP verdict: it blocks only ports or clients\n");
     }
     if plan.target.is_attached() {

@@ -10,7 +10,7 @@ use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
 pub use crate::compat::cli::commands::up;
-use crate::plan::{Mistakes, load_admin_operations, load_spec};
+use crate::plan::{Mistakes, load_admin_operations, load_for_session};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use crate::spec::{RunRequest, RunSpec, quoted};
@@ -48,11 +48,12 @@ fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<
     let web = arguments.web.then(|| Web::bind(&plan, arguments.web_port));
     let web = web.transpose().map_err(refuse)?;
     let console = Console::open(&plan, arguments.port, web, planner, announce).map_err(refuse)?;
+    let command = if plan.workload.clients == 0 { " -- COMMAND" } else { "" };
     let planned = Planned { plan, cut_before: Vec::new() };
     let conclusion = play(planned, &settings, Purpose::Test, Some(console))?;
     let exit = say(&settings, &conclusion);
     let file = format!("{}/{WORKLOAD_FILE}", conclusion.data.scope.folder);
-    screen::say(format!("To replay the faults: splitbrain run {}", quoted(&file)));
+    screen::say(format!("To replay the faults: splitbrain run {}{command}", quoted(&file)));
     Ok(exit)
 }
 
@@ -64,7 +65,7 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
         true => vec![ANY_FAULT.into()],
         false => arguments.allow.clone(),
     };
-    let mut plan = with_registry(|registry| load_spec(&request, registry))?;
+    let mut plan = with_registry(|registry| load_for_session(&request, registry))?;
     let has_links = !plan.target.is_attached()
         || !arguments.native && super::loading::no_attached_links().is_none();
     let mut examples = Vec::from_iter(has_links.then(|| "link: { delay: 1ms }".to_string()));
@@ -97,7 +98,8 @@ fn missing(plan: &RunSpec) -> usize {
 }
 
 fn try_load(request: &RunRequest) -> Result<RunSpec, Mistakes> {
-    with_registry(|registry| Ok(load_spec(request, registry))).expect("the closure does not fail")
+    with_registry(|registry| Ok(load_for_session(request, registry)))
+        .expect("the closure does not fail")
 }
 
 fn announce(status: &Status, is_json: bool) {

@@ -4,7 +4,9 @@ use super::{Plan, decode, encode};
 use crate::cli::commands::with_registry;
 use crate::plan::{WORKLOADS, load_with_command};
 use crate::spec::command::UserCommand;
-use crate::spec::{Origin, RunRequest, RunSpec, TargetSource, fail_fast};
+use crate::spec::{
+    NodeRole, NodeSpec, Origin, RunRequest, RunSpec, Service, TargetSource, fail_fast,
+};
 
 fn planned(workload: &str, target: &str, faults: &[&str]) -> Option<RunSpec> {
     let request = RunRequest {
@@ -33,6 +35,22 @@ fn every_built_in_workload_survives() {
         // The driver of a finding's own target may be left out of this build.
         assert!(!specs.is_empty() || text.contains("\ntarget:"), "no target supports {name}");
         specs.iter().for_each(assert_round_trip);
+    }
+}
+
+#[test]
+fn roles_services_and_a_missing_driver_survive() {
+    let mut spec = planned("register", "reference", &[]).unwrap();
+    assert!(!encode(&spec).unwrap().contains("services"));
+    for first in [NodeRole::Database, NodeRole::Supporting] {
+        let roles = [first, NodeRole::Supporting, NodeRole::Job];
+        let node = |(node, role): (&NodeSpec, NodeRole)| {
+            let service = Service { ports: vec![80], ..Service::new("web", 2) };
+            NodeSpec { role, service: Some(service), ..node.clone() }
+        };
+        spec.target.nodes = spec.target.nodes.all().iter().zip(roles).map(node).collect();
+        spec.target.driver.take_if(|_| first != NodeRole::Database);
+        assert_round_trip(&spec);
     }
 }
 

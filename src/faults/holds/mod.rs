@@ -24,6 +24,8 @@ pub(crate) struct Holds(Arc<HeldCluster>);
 
 struct HeldCluster {
     nodes: Vec<HeldNode>,
+    /// The recovery command runs when the first so many nodes are all down.
+    members: usize,
     /// Makes all restarts wait for the recipe's recovery command.
     recovery: tokio::sync::Mutex<()>,
 }
@@ -40,7 +42,8 @@ struct HeldNode {
 }
 
 impl Holds {
-    pub fn new(servers: &Servers) -> Holds {
+    /// The first `members` servers are those of the database.
+    pub fn new(servers: &Servers, members: usize) -> Holds {
         let held = |(name, server): &(Name, Arc<dyn Server>)| HeldNode {
             name: name.clone(),
             server: Arc::clone(server),
@@ -50,7 +53,7 @@ impl Holds {
             resolving: tokio::sync::Mutex::default(),
         };
         let nodes = servers.iter().map(held).collect();
-        Holds(Arc::new(HeldCluster { nodes, recovery: tokio::sync::Mutex::default() }))
+        Holds(Arc::new(HeldCluster { nodes, members, recovery: tokio::sync::Mutex::default() }))
     }
 
     /// Keeps other faults from restarting these nodes, which this fault is about to kill.
@@ -117,14 +120,17 @@ impl Hold {
 
     /// Restarts the processes that are due and no longer held. Requires the `signalling` lock.
     async fn restart_released(&self) -> io::Result<Option<Instant>> {
-        let (node, nodes) = (self.node(), &self.cluster.nodes);
+        let (node, nodes) = (self.node(), &self.cluster.nodes[..self.cluster.members]);
         let released = node.claims().restartable();
         if released.is_empty() {
             return Ok(None);
         }
         {
             let _recovery = self.cluster.recovery.lock().await;
-            if released.contains(SERVER) && nodes.iter().all(|node| node.claims().is_dead(SERVER)) {
+            if self.position < nodes.len()
+                && released.contains(SERVER)
+                && nodes.iter().all(|node| node.claims().is_dead(SERVER))
+            {
                 nodes[0].server.recover().await?;
             }
             node.claims().restarted(&released);

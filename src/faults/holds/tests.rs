@@ -25,7 +25,7 @@ impl Fake {
 
     fn holds(&self, nodes: &[&str]) -> Holds {
         let node = |name: &&str| (Name::from(*name), Arc::new(self.clone()) as Arc<dyn Server>);
-        Holds::new(&nodes.iter().map(node).collect())
+        Holds::new(&nodes.iter().map(node).collect(), nodes.len())
     }
 }
 

@@ -8,7 +8,7 @@ use splitbrain_injectors::links::{Impairment, Quality};
 use super::regions::Regions;
 use super::selection::{Selection, is_clients};
 use super::values::{DELAY_MOST, Refusal, flaky, groups, names, rate, share, time, yes_or_no};
-use crate::faults::{InvalidOption, Options};
+use crate::faults::{InvalidOption, Options, Topology};
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Asked {
@@ -74,7 +74,8 @@ impl Asked {
     }
 
     /// The impairment of each selected link. `nodes` are the affected nodes.
-    pub fn impairments(&self, nodes: &[Name], cluster: &[Name]) -> Vec<(Link, Impairment)> {
+    pub fn impairments(&self, nodes: &[Name], topology: &Topology) -> Vec<(Link, Impairment)> {
+        let cluster = topology.selectable();
         let region =
             |node: &Name| self.regions.of(cluster.iter().position(|other| other == node)?);
         let distance =
@@ -87,7 +88,7 @@ impl Asked {
             }
             (link, impairment)
         };
-        self.selection.links(nodes, cluster).into_iter().map(impair).collect()
+        self.selection.links(nodes, topology).into_iter().map(impair).collect()
     }
 }
 
@@ -194,7 +195,9 @@ mod tests {
     fn nodes_in_regions_are_as_far_as_these() {
         let cluster: Vec<Name> = ["n1", "n2", "n3"].map(Name::from).to_vec();
         let asked = options(json!({ "regions": ["frankfurt", "virginia"], "delay": "1ms" }));
-        let links = Asked::read(&asked).unwrap().impairments(&cluster, &cluster);
+        let links = Asked::read(&asked)
+            .unwrap()
+            .impairments(&cluster, &Topology::of_database(cluster.clone()));
         let delays: Vec<String> =
             links.iter().map(|(link, it)| format!("{link} {:?}", it.quality.delay)).collect();
         assert_eq!(delays[..2], ["n1 -> n2 48.5ms", "n1 -> n3 1ms"], "{delays:?}");
@@ -206,7 +209,10 @@ mod tests {
         let links = |options_: Value, hit: &[Name]| -> Vec<String> {
             let mut all = options(options_);
             all.set("delay", json!("1ms"));
-            let links = Asked::read(&all).unwrap().selection.links(hit, &cluster);
+            let links = Asked::read(&all)
+                .unwrap()
+                .selection
+                .links(hit, &Topology::of_database(cluster.clone()));
             links.iter().map(ToString::to_string).collect()
         };
         assert_eq!(links(json!({}), &cluster).len(), 6);
@@ -235,7 +241,9 @@ mod tests {
     fn only_responses_are_lost() {
         let cluster = [Name::from("n1")];
         let asked = options(json!({ "lost-responses": "50%", "between": ["clients", "n1"] }));
-        let links = Asked::read(&asked).unwrap().impairments(&cluster, &cluster);
+        let links = Asked::read(&asked)
+            .unwrap()
+            .impairments(&cluster, &Topology::of_database(cluster.clone()));
         let shares: Vec<String> =
             links.iter().map(|(link, it)| format!("{link} {}", it.lost_responses)).collect();
         assert_eq!(shares, ["n1 -> clients 0.5", "clients -> n1 0"]);

@@ -18,7 +18,7 @@ use super::choice::ALL_NODES;
 use super::resolve::is_role;
 use super::{
     Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
-    NodeState, Ongoing, Options, RecoveredBy, Roles,
+    NodeState, Ongoing, Options, RecoveredBy, Roles, Topology,
 };
 use crate::compat::fault_names::names_in_label;
 use asked::Asked;
@@ -93,8 +93,9 @@ impl Injector for BadLinks {
         &self,
         nodes: &Choice,
         options: &Options,
-        cluster: &[Name],
+        topology: &Topology,
     ) -> Vec<InvalidOption> {
+        let cluster = topology.all();
         let Ok(Asked { selection, impairment, .. }) = Asked::read(options) else {
             return Vec::new();
         };
@@ -102,7 +103,8 @@ impl Injector for BadLinks {
             |name: &Name| cluster.contains(name) || is_role(name, cluster) || is_clients(name);
         // The planner reports the unknown names among the affected nodes.
         let affected = if let Choice::Nodes(names) = nodes { &names[..] } else { &[] };
-        let accepted = format!("{}, primary, replica, replicas, clients", cluster.join(", "));
+        let accepted =
+            format!("{}, primary, replica, replicas, clients", topology.words().join(", "));
         let unknown: Vec<InvalidOption> = selection
             .names()
             .filter(|(option, name)| *option != "between" || name.as_str() != ALL)
@@ -112,7 +114,7 @@ impl Injector for BadLinks {
         if !unknown.is_empty() || !affected.iter().all(is_known) {
             return unknown;
         }
-        let outcomes = possible_links(nodes, options, cluster);
+        let outcomes = possible_links(nodes, options, topology);
         if outcomes.iter().any(Vec::is_empty) {
             let (option, accepted) = match (selection.to.is_empty(), selection.one_way) {
                 (false, _) => ("to", "a node that the other selected nodes send to"),
@@ -161,8 +163,7 @@ impl Injector for BadLinks {
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let asked = Asked::read(&context.options);
         let asked = asked.map_err(|invalid| io::Error::other(invalid[0].message.clone()))?;
-        let cluster: Vec<Name> = context.cluster.iter().map(|(name, _)| name.clone()).collect();
-        let impairments = asked.impairments(&context.nodes, &cluster);
+        let impairments = asked.impairments(&context.nodes, &context.topology);
         let links = context
             .links
             .ok_or_else(|| io::Error::other("the cluster was not prepared for link faults"))?;
@@ -178,7 +179,8 @@ fn invalid(option: &'static str, message: String, accepted: &str) -> InvalidOpti
 }
 
 /// The links that the fault selects when each node in turn is drawn first, as leader and as follower.
-fn possible_links(nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Vec<Link>> {
+fn possible_links(nodes: &Choice, options: &Options, topology: &Topology) -> Vec<Vec<Link>> {
+    let cluster = topology.selectable();
     let mut spec = FaultSpec::on_nodes(LINK.name, nodes.clone());
     spec.options = options.clone();
     let mut outcomes = Vec::new();
@@ -187,8 +189,10 @@ fn possible_links(nodes: &Choice, options: &Options, cluster: &[Name]) -> Vec<Ve
         spec.drawn = iter::once(first).chain(others).cloned().collect();
         for primary in spec.drawn.iter().take(2) {
             let roles = Roles { primary: Some(primary.clone()), ..Roles::default() };
-            let links = spec.resolve(cluster, &roles, 0).ok().and_then(|resolved| {
-                Some(Asked::read(&resolved.options).ok()?.selection.links(&resolved.nodes, cluster))
+            let links = spec.resolve(topology, &roles, 0).ok().and_then(|resolved| {
+                Some(
+                    Asked::read(&resolved.options).ok()?.selection.links(&resolved.nodes, topology),
+                )
             });
             outcomes.push(links.unwrap_or_default());
         }

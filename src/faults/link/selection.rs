@@ -3,10 +3,10 @@
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
-use crate::faults::Choice;
+use crate::faults::{Choice, Topology};
 use crate::sandbox::hosts::CLIENTS;
 
-/// In `between`: every node that is in no other group.
+/// In `between`: every selectable node that is in no other group.
 pub const ALL: &str = "all";
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -42,14 +42,22 @@ impl Selection {
 
     /// The selected links that start or end at one of `nodes`. `one-way` keeps those from an earlier group
     /// to a later one, or else those from `nodes` to the others.
-    pub fn links(&self, nodes: &[Name], cluster: &[Name]) -> Vec<Link> {
+    pub fn links(&self, nodes: &[Name], topology: &Topology) -> Vec<Link> {
         let group_of = |word: &str| {
             self.between.iter().position(|group| group.iter().any(|name| name.as_str() == word))
         };
-        let group =
-            |end: &Name| group_of(end).or_else(|| group_of(ALL).filter(|_| !is_clients(end)));
+        let group = |end: &Name| {
+            group_of(end).or_else(|| group_of(ALL).filter(|_| topology.is_selectable(end)))
+        };
+        // The clients connect to the driver's nodes, so another node has such a link only if it is named.
+        let is_foreign = |end: &Name| {
+            !topology.is_selectable(end)
+                && !nodes.contains(end)
+                && self.names().all(|(_, name)| name != end)
+        };
         let is_selected = |from: &Name, to: &Name| match (group(from), group(to)) {
             _ if !nodes.contains(from) && !nodes.contains(to) => false,
+            _ if is_clients(from) && is_foreign(to) || is_clients(to) && is_foreign(from) => false,
             _ if !self.to.is_empty() && !self.to.contains(to) => false,
             _ if self.between.is_empty() && !self.to.is_empty() => {
                 !is_clients(from) || nodes.contains(from)
@@ -62,7 +70,7 @@ impl Selection {
         };
         let has_clients = self.names_clients() || nodes.iter().any(is_clients);
         let clients = has_clients.then(|| Name::from(CLIENTS));
-        let ends: Vec<Name> = cluster.iter().cloned().chain(clients).collect();
+        let ends: Vec<Name> = topology.all().iter().cloned().chain(clients).collect();
         let pairs = ends.iter().flat_map(|from| ends.iter().map(move |to| (from, to)));
         let selected = pairs.filter(|(from, to)| from != to && is_selected(from, to));
         selected.map(|(from, to)| Link { from: from.clone(), to: to.clone() }).collect()

@@ -27,9 +27,14 @@ pub fn components(nodes: &[Name], cut: &BTreeSet<Link>) -> Vec<Vec<Name>> {
 /// Whether any two nodes cannot reach each other in either direction, not even through others: CAP
 /// speaks only of those.
 pub fn are_apart(nodes: &[Name], cut: &BTreeSet<Link>) -> bool {
+    has_pair_apart(nodes, nodes.len(), cut)
+}
+
+/// As [`are_apart`], for pairs among the first `count` nodes. A path may lead through any node.
+pub(super) fn has_pair_apart(nodes: &[Name], count: usize, cut: &BTreeSet<Link>) -> bool {
     let reaches = reaches(nodes, cut);
     let apart = |from: usize, to: usize| !reaches[from][to] && !reaches[to][from];
-    (0..nodes.len()).any(|from| (0..from).any(|to| apart(from, to)))
+    (0..count).any(|from| (0..from).any(|to| apart(from, to)))
 }
 
 /// Who still reaches whom, directly or through others: a row for each node.

@@ -16,6 +16,7 @@ pub mod rules;
 pub(crate) mod ruleset;
 mod sandbox;
 pub(crate) mod shape;
+mod sides;
 pub mod verify;
 
 use async_trait::async_trait;

@@ -7,8 +7,8 @@ use splitbrain_checkers::history::Name;
 
 use super::cut::link;
 use super::ruleset::Mode;
-use super::{Cut, PARTITION, components};
-use crate::faults::{FaultSpec, InvalidOption, Options, Resolved};
+use super::{Cut, PARTITION};
+use crate::faults::{FaultSpec, InvalidOption, Options, Resolved, Topology};
 use crate::sandbox::PROBE_PORT;
 
 pub(super) const MODE: &str = "mode";
@@ -85,9 +85,10 @@ impl Cut {
 
 impl Resolved {
     /// A partition whose shape has been resolved to `cut`.
-    pub(crate) fn partition(mut cut: Cut, options: Options, cluster: &[Name]) -> Resolved {
+    pub(crate) fn partition(mut cut: Cut, options: Options, topology: &Topology) -> Resolved {
+        let cluster = topology.all();
         let mut nodes: Vec<Name> =
-            components(cluster, &cut.links).into_iter().skip(1).flatten().collect();
+            topology.sides(&cut.links).into_iter().skip(1).flatten().collect();
         if is_partial(&cut, &options, cluster) {
             if nodes.is_empty() {
                 let is_end =
@@ -143,7 +144,9 @@ mod tests {
             let both_ways = from == "clients";
             let spec =
                 FaultSpec { options: options(written), both_ways, ..FaultSpec::partition(shape) };
-            let resolved = spec.resolve(&cluster, &Roles::default(), 0).unwrap();
+            let resolved = spec
+                .resolve(&Topology::of_database(cluster.clone()), &Roles::default(), 0)
+                .unwrap();
             assert_eq!((&*resolved.name, &*resolved.nodes.join(" ")), (name, nodes));
             assert_eq!(spec.is_cap_partition(&cluster), is_cap, "{name}");
             let cut = resolved.cut.unwrap();

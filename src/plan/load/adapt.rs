@@ -3,6 +3,7 @@
 use super::Context;
 use crate::plan::rules::{Cluster, Subject, admin};
 use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale, services};
+use crate::plan::workload::services::{fit_clients, name_nodes};
 use crate::plan::workload::{Draft, fault_flag};
 use crate::spec::built_in::{AUDIT_PREFIX, is_for_services};
 
@@ -20,8 +21,10 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
             .iter()
             .for_each(|nodes| services::repeat_for_each(&mut draft.workload, nodes));
     }
+    fit_clients(draft, cluster, is_built_in);
     adapt::to_target(draft, cluster, is_built_in);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
+    name_nodes(draft, cluster, is_built_in);
     if leaderless {
         // Validation rejects any other request for the leader in `--fault`.
         draft.workload.isolate_any();

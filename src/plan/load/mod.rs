@@ -39,7 +39,16 @@ pub(crate) fn load_with_command(
     load_for(request, registry, Purpose::Run(command)).map(|loaded| loaded.plan)
 }
 
+/// [`load_spec`] for `up`, whose user takes the place of a command.
+pub(crate) fn load_for_session(
+    request: &RunRequest,
+    registry: &Registry,
+) -> Result<RunSpec, Mistakes> {
+    load_for(request, registry, Purpose::Session).map(|loaded| loaded.plan)
+}
+
 pub(crate) enum Purpose {
+    Session,
     Run(Option<UserCommand>),
     /// The workload may be [open](search_space::is_open).
     Hunt(Option<UserCommand>),
@@ -83,13 +92,15 @@ pub(crate) fn load_for(
     registry: &Registry,
     purpose: Purpose,
 ) -> Result<Loaded, Mistakes> {
+    let is_session = matches!(purpose, Purpose::Session);
     let (command, is_hunt) = match purpose {
+        Purpose::Session => (None, false),
         Purpose::Run(command) => (command, false),
         Purpose::Hunt(command) => (command, true),
     };
     let (context, mut inputs) = read::files(request, registry, is_hunt)?;
     let mut configured = read::configure(&context, &mut inputs);
-    configured.cluster.has_command = command.is_some();
+    configured.cluster.has_command = command.is_some() || is_session;
     // `@every-node` after the name of an audit schedule.
     configured.cluster.no_primary |= built_in::base_name(&request.workload) != request.workload;
     match &mut inputs.workload {

@@ -27,6 +27,9 @@ pub fn validate(
         reader.refuse(bytes, "`isolate` takes only one node", accepted);
     }
     let mut problems = rules::problems(&draft.workload, draft.unclear, &configured.cluster);
+    if draft.is_untyped {
+        rules::command::blame_missing_type(&mut problems, &configured.cluster);
+    }
     if let Some((recipe, target)) = recipe.zip(configured.target.as_mut()) {
         problems.extend(fault_options::render(&mut draft.workload, recipe, target));
     }

@@ -72,7 +72,8 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         names: true,
         attached: target.is_attached(),
         remote: target.is_remote(),
-        has_command: plan.command.is_some(),
+        // A session of `up` may have had neither clients nor a command.
+        has_command: plan.command.is_some() || plan.workload.clients == 0,
     };
     let has_script = plan.workload.sql.as_ref().is_some_and(|script| script.is_complete());
     if crate::plan::workload::sql::has_script(plan.workload.data_type) != has_script {

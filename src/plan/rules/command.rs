@@ -1,20 +1,44 @@
 //! The rules for a workload without clients or checks, which needs a `-- COMMAND`.
 
-use super::{Problem, Subject, Unclear};
+use super::{Cluster, Problem, Subject, Unclear};
 use crate::faults::TriggerEvent;
 use crate::spec::WorkloadSpec;
+
+const ADD_COMMAND: &str = "end the command line with `-- COMMAND`";
+const ADD_DRIVER: &str = "use a `--target` with a driver";
+
+/// Rewords the lack of a command for a workload that has no clients because it has no `type`.
+pub(crate) fn blame_missing_type(problems: &mut [Problem], cluster: &Cluster) {
+    let applies = !cluster.has_command && !cluster.lacks_driver();
+    for problem in problems.iter_mut().filter(|it| applies && it.subject == Subject::Clients) {
+        problem.message = "missing field `type` in a workload".into();
+        problem.accepted = format!("add `type: register` to run clients, or {ADD_COMMAND}");
+    }
+}
 
 /// Without a command, a workload needs clients and checks. Without clients, nothing may depend on their
 /// operations.
 pub(crate) fn problems(
     workload: &WorkloadSpec,
     unclear: Unclear,
-    has_command: bool,
+    cluster: &Cluster,
 ) -> Vec<Problem> {
-    let mut problems = Vec::new();
+    let (mut problems, has_command) = (Vec::new(), cluster.has_command);
     let mut add = |subject, message: &str, accepted: &str| {
         problems.push(Problem { subject, message: message.into(), accepted: accepted.into() });
     };
+    let target = &cluster.description;
+    if cluster.lacks_driver() && workload.clients > 0 {
+        let message = format!("{target} has no driver, so it cannot run clients");
+        let accepted = format!("keep only `phases` and {ADD_COMMAND}, or {ADD_DRIVER}");
+        add(Subject::Type, &message, &accepted);
+        return problems;
+    }
+    if cluster.lacks_driver() && !has_command {
+        let message = format!("{target} has no driver, so a run requires a command");
+        add(Subject::Clients, &message, &format!("{ADD_COMMAND}, or {ADD_DRIVER}"));
+        return problems;
+    }
     if workload.clients > 0 {
         if workload.checks.is_empty() && !unclear.checks && !has_command {
             add(Subject::Checks, "the workload has no checks", "add `check: [linearizable]`");
@@ -22,8 +46,8 @@ pub(crate) fn problems(
         return problems;
     }
     if !has_command {
-        let accepted = "use at least `1`, or end the command line with `-- COMMAND`";
-        add(Subject::Clients, "`clients` must not be zero without a command", accepted);
+        let accepted = format!("use at least `1`, or {ADD_COMMAND}");
+        add(Subject::Clients, "`clients` must not be zero without a command", &accepted);
         return problems;
     }
     for &check in &workload.checks {

@@ -1,5 +1,7 @@
 //! Validates a fault against a cluster.
 
+use splitbrain_checkers::history::Name;
+
 use super::{Cluster, Problems, Subject, nodes};
 use crate::faults::{self, Capabilities, FaultSpec, InvalidOption, KINDS, NodeState};
 use crate::support::names::instead_of;
@@ -26,6 +28,13 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
     }
     invalid_options(place, known.validate(&fault.options), problems);
     let hits_server = faults::process::of(&fault.options).is_none_or(|name| name == faults::SERVER);
+    let is_supporting = |node: &Name| cluster.nodes.iter().any(|it| it.is_supporting(node));
+    let named = fault.named_nodes();
+    let hits_server = hits_server && (named.is_empty() || !named.iter().all(is_supporting));
+    if known.is_for_database() && (cluster.lacks_driver() || named.iter().any(is_supporting)) {
+        let message = format!("`{name}` applies only to the nodes of a driver");
+        return problems.add(subject, message, "use `stop`, `restart` or `run` for other services");
+    }
     if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
         let target = &cluster.description;
         let mut message =
@@ -59,12 +68,19 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
                 "{} has no known leader, so `primary` and `replica` cannot be chosen",
                 cluster.description
             ),
-            format!("use `{key}: one` or a node name"),
+            format!("use `{key}: one` or a node name{}", explicit_forms(cluster)),
         );
     }
-    if let Some(names) = &cluster.nodes {
-        nodes::check(place, fault, names.all(), cluster.no_primary, problems);
+    if let Some(topology) = &cluster.nodes {
+        nodes::check(place, fault, topology, cluster.no_primary, problems);
     }
+}
+
+/// Continues a hint with the services that have the name of a role.
+fn explicit_forms(cluster: &Cluster) -> String {
+    let services = cluster.nodes.iter().flat_map(|topology| topology.services());
+    let roles = services.filter(|(name, _)| faults::is_role(name, &[]));
+    roles.map(|(name, _)| format!(", or `service:{name}` for that service")).collect()
 }
 
 pub fn invalid_options(

@@ -4,7 +4,7 @@
 //! workload file and to `plan.yaml`.
 
 pub mod admin;
-mod command;
+pub mod command;
 pub mod expectations;
 mod faults;
 mod nodes;
@@ -19,7 +19,6 @@ pub use faults::instead_of_fault;
 
 use crate::spec::NativeTypes;
 use crate::spec::{Check, PhaseSpec, Topology, WorkloadSpec, cap_phases};
-use crate::support::names::instead_of;
 use crate::workload::{FieldError, HOLD, KeyField};
 
 /// Nodes have the addresses 10.77.0.1, 10.77.0.2, ...
@@ -115,13 +114,17 @@ pub struct Cluster {
     pub attached: bool,
     /// Its nodes are reached by ssh.
     pub remote: bool,
-    /// The user's command runs against it.
+    /// The user's command runs against it, or the user of `up` does.
     pub has_command: bool,
 }
 
 impl Cluster {
     pub fn database(&self) -> Option<&[Name]> {
         self.nodes.as_ref().map(Topology::database)
+    }
+
+    pub fn lacks_driver(&self) -> bool {
+        self.database().is_some_and(<[Name]>::is_empty)
     }
 
     /// See [`Topology::selectable`].
@@ -164,7 +167,7 @@ pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) ->
         }
     }
     problems.0.extend(admin::problems(workload, cluster));
-    problems.0.extend(command::problems(workload, unclear, cluster.has_command));
+    problems.0.extend(command::problems(workload, unclear, cluster));
     checks(workload, unclear, &mut problems);
     for (number, expectation) in workload.expect.iter().enumerate() {
         for (message, accepted) in expectations::problems(expectation, workload, unclear, cluster) {
@@ -216,7 +219,9 @@ fn operations(
         let accepted = "at least one positive weight, such as `{ read: 5, write: 3 }`";
         problems.add(Subject::Operations, "no operation has a positive weight", accepted);
     }
-    let Some(able) = &cluster.operations else { return };
+    let Some(able) = cluster.operations.as_ref().filter(|_| !cluster.lacks_driver()) else {
+        return;
+    };
     let data_type = workload.data_type;
     if !data_type.is_of_registers() {
         if cluster.types.has(data_type) {
@@ -237,7 +242,7 @@ fn operations(
         );
         return;
     }
-    for (function, weight) in &workload.operations {
+    for (function, weight) in workload.operations.iter().filter(|_| workload.clients > 0) {
         if *weight > 0 && !able.contains(function) {
             let able: Vec<&str> = able
                 .iter()
@@ -258,7 +263,7 @@ fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Probl
     let (target, data_type) = (&cluster.description, workload.data_type);
     let remove = Function::from_name("remove");
     let removes = workload.operations.get(&remove).is_some_and(|weight| *weight > 0);
-    if removes && cluster.types.is_grow_only(data_type) {
+    if removes && workload.clients > 0 && cluster.types.is_grow_only(data_type) {
         let message = format!("{target} has grow-only sets, which do not support `remove`");
         problems.add(Subject::Operation(remove), message, "use only `add` and `read`");
     }

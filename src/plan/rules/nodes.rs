@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::faults::invalid_options;
 use super::{Problems, Subject, count, partitions};
-use crate::faults::{Choice, FaultSpec, FaultTarget, Roles, is_role};
+use crate::faults::{Choice, FaultSpec, FaultTarget, NodeRole, Roles, Topology, is_role};
 use crate::sandbox::hosts::is_clients;
 use crate::support::names::instead_of;
 
@@ -14,15 +14,17 @@ use crate::support::names::instead_of;
 pub fn check(
     place: (usize, usize),
     fault: &FaultSpec,
-    nodes: &[Name],
+    topology: &Topology,
     no_primary: bool,
     problems: &mut Problems,
 ) {
+    let nodes = topology.selectable();
     let subject = Subject::Fault(place.0, place.1);
     if let FaultTarget::Nodes(choice) = &fault.target {
-        selection(&subject, fault, choice, nodes, problems);
+        selection(&subject, fault, choice, topology, problems);
     }
-    let check = |roles: &Roles| resolved(place, &fault.with_roles(nodes, roles), nodes, no_primary);
+    let check =
+        |roles: &Roles| resolved(place, &fault.with_roles(nodes, roles), topology, no_primary);
     let any = Roles { primary: nodes.first().cloned(), ..Roles::default() };
     if fault.with_roles(nodes, &any) == *fault {
         return problems.0.extend(check(&any).0);
@@ -64,32 +66,51 @@ fn assignments(nodes: &[Name]) -> impl Iterator<Item = Roles> {
 fn resolved(
     place: (usize, usize),
     fault: &FaultSpec,
-    nodes: &[Name],
+    topology: &Topology,
     no_primary: bool,
 ) -> Problems {
     let mut problems = Problems::default();
     let choice = match &fault.target {
         FaultTarget::Links(shape) => {
-            partitions::check(place.0, place.1, shape, nodes, no_primary, &mut problems);
+            partitions::check(place, fault, shape, topology, no_primary, &mut problems);
             &Choice::All
         }
         FaultTarget::Nodes(choice) => choice,
     };
     if let Some(kind) = fault.kind() {
-        invalid_options(place, kind.validate_for(choice, &fault.options, nodes), &mut problems);
+        invalid_options(place, kind.validate_in(choice, &fault.options, topology), &mut problems);
     }
     for (key, trigger) in [("when", &fault.timing.when), ("until", &fault.timing.until)] {
         if let Some(node) = trigger.as_ref().and_then(|it| it.event.node())
-            && !nodes.contains(node)
+            && topology.lookup(node).is_empty()
         {
-            problems.add(
-                Subject::Option(place.0, place.1, key.into()),
-                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
-                instead_of(node, nodes.iter().map(|it| &**it).chain(["primary", "replica"])),
-            );
+            let subject = Subject::Option(place.0, place.1, key.into());
+            unknown(subject, node, &["primary", "replica"], topology, &mut problems);
         }
     }
     problems
+}
+
+/// Reports a word that does not name one node. `keywords` are also valid in its place.
+pub(super) fn unknown(
+    subject: Subject,
+    word: &str,
+    keywords: &[&str],
+    topology: &Topology,
+    problems: &mut Problems,
+) {
+    let replicas = topology.lookup(word);
+    if !replicas.is_empty() {
+        let message = format!("`{word}` has {} replicas, but one node is required", replicas.len());
+        return problems.add(subject, message, format!("one of: {}", replicas.join(", ")));
+    }
+    let message = match topology.services().is_empty() {
+        true => format!("unknown node `{word}` in a cluster of {}", count(topology.all())),
+        false => format!("unknown node or service `{word}`"),
+    };
+    let names = topology.words();
+    let known = keywords.iter().copied().chain(names.iter().map(String::as_str));
+    problems.add(subject, message, instead_of(word, known));
 }
 
 /// Validates the nodes that a fault selects.
@@ -97,23 +118,23 @@ fn selection(
     subject: &Subject,
     fault: &FaultSpec,
     choice: &Choice,
-    nodes: &[Name],
+    topology: &Topology,
     problems: &mut Problems,
 ) {
-    let name = &fault.fault;
+    let (name, nodes) = (&fault.fault, topology.selectable());
     if let Choice::Nodes(names) = choice {
         let is_known = |node: &Name| {
-            nodes.contains(node)
+            topology.all().contains(node)
                 || is_role(node, nodes) && (nodes.len() > 1 || node.as_str() == "primary")
                 || is_clients(node, nodes) && fault.names_clients(nodes)
         };
-        let words = || Choice::WORDS.iter().map(|(word, _)| *word);
         for node in names.iter().filter(|node| !is_known(node)) {
-            problems.add(
-                subject.clone(),
-                format!("unknown node `{node}` in a cluster of {}", count(nodes)),
-                instead_of(node, words().chain(nodes.iter().map(|node| &**node))),
-            );
+            let keywords = Choice::WORDS.map(|(word, _)| word);
+            unknown(subject.clone(), node, &keywords, topology, problems);
+        }
+        for job in names.iter().filter(|node| topology.role(node) == Some(NodeRole::Job)) {
+            let message = format!("`{name}` cannot affect `{job}`: it is a setup job, which exits");
+            problems.add(subject.clone(), message, "a service that keeps running");
         }
         if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
             let message = format!("`{name}` lists a node twice");

@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use splitbrain_checkers::history::Name;
 
-use super::{Cluster, Problems, Subject, count, instead_of};
-use crate::faults::partition::cut_links;
+use super::nodes::unknown;
+use super::{Cluster, Problems, Subject, count};
+use crate::faults::{FaultSpec, Topology};
 use crate::sandbox::hosts::is_clients;
 use crate::spec::Partition;
 
 /// Whether a partition makes sense for the nodes of the cluster.
 pub(super) fn check(
-    phase: usize,
-    number: usize,
+    (phase, number): (usize, usize),
+    fault: &FaultSpec,
     partition: &Partition,
-    nodes: &[Name],
+    topology: &Topology,
     no_primary: bool,
     problems: &mut Problems,
 ) {
@@ -27,11 +28,22 @@ pub(super) fn check(
         Partition::Minority => (3, "isolating a node would leave no majority"),
         _ => (2, "there is nothing to partition"),
     };
-    if nodes.len() < least {
+    // Any node can be named or cut off from, but a shape divides only the selectable ones.
+    let can_use_all = !partition.names().is_empty()
+        || matches!(partition, Partition::IsolateOne | Partition::IsolatePrimary);
+    let nodes = if can_use_all { topology.all() } else { topology.selectable() };
+    if nodes.len() + usize::from(fault.names_clients(nodes)) < least {
+        let keyword = if fault.both_ways { "between" } else { keyword(partition) };
         problems.add(
             subject,
-            format!("`{}` is not possible with {}: {why}", keyword(partition), count(nodes)),
+            format!("`{keyword}` is not possible with {}: {why}", count(nodes)),
             match nodes.len() {
+                _ if nodes.len() < topology.all().len() => format!(
+                    "it divides only the nodes of the driver. Name other services, as in \
+                     `{{ between: [[{}], [{}]] }}`",
+                    topology.all()[0],
+                    topology.all()[nodes.len()]
+                ),
                 1 => "use more nodes, or a workload without partitions".to_string(),
                 _ => format!(
                     "use at least {least} nodes, or another partition such as `{{ isolate: one }}`"
@@ -50,11 +62,7 @@ pub(super) fn check(
     let before = problems.0.len();
     for (position, name) in partition.names().into_iter().enumerate() {
         if !nodes.contains(name) && !is_clients(name, nodes) {
-            problems.add(
-                Subject::Node(phase, number, position),
-                format!("unknown node `{name}` in a cluster of {}", count(nodes)),
-                instead_of(name, words.iter().copied().chain(nodes.iter().map(|node| &**node))),
-            );
+            unknown(Subject::Node(phase, number, position), name, words, topology, problems);
         }
     }
     match partition {
@@ -64,14 +72,14 @@ pub(super) fn check(
             format!("2 to {} groups", nodes.len()),
         ),
         Partition::Groups(groups) if problems.0.len() == before => {
-            groups_cover(phase, number, groups, nodes, problems);
+            groups_cover(phase, number, groups, topology.selectable(), problems);
         }
         Partition::OneWay { from, to } => one_way(phase, number, from, to, problems),
         _ => {}
     }
     if problems.0.len() == before
         && !partition.names().is_empty()
-        && let Err(error) = cut_links(partition, &[], nodes, None)
+        && let Err(error) = topology.cut(partition, &[], None)
     {
         problems.add(subject, error.to_string(), "see `splitbrain list faults` for examples");
     }
@@ -81,6 +89,9 @@ pub(super) fn check(
 pub fn instead_of_isolating(several: &[Name], cluster: &Cluster) -> String {
     let three = || (1..=3).map(|number| Name::from(format!("n{number}"))).collect();
     let nodes = cluster.nodes.as_ref().map_or_else(three, |nodes| nodes.all().to_vec());
+    let of_services =
+        cluster.nodes.iter().flat_map(|it| several.iter().map(|name| it.lookup(name)));
+    let several: Vec<Name> = of_services.flatten().chain(several.iter().cloned()).collect();
     let (cut_off, others): (Vec<&str>, Vec<&str>) = nodes
         .iter()
         .map(|node| &**node)
@@ -92,7 +103,7 @@ pub fn instead_of_isolating(several: &[Name], cluster: &Cluster) -> String {
     format!("use `groups: [[{cut_off}], [{others}]]` to isolate several nodes")
 }
 
-/// Every node has to be in exactly one of at least two groups.
+/// Each of `nodes` has to be in exactly one of at least two groups.
 fn groups_cover(
     phase: usize,
     number: usize,

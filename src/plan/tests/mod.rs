@@ -14,6 +14,7 @@ mod own_target;
 mod recipes;
 mod refused;
 mod schedule;
+mod services;
 mod sql;
 mod stored;
 mod timing;

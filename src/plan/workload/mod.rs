@@ -16,6 +16,7 @@ pub mod phases;
 mod random;
 mod repeat;
 pub mod replay;
+pub mod services;
 pub mod sql;
 pub mod timing;
 
@@ -130,6 +131,8 @@ pub struct Draft {
     pub isolated_together: Vec<(Range<usize>, Vec<Name>)>,
     /// Parts that could not be read; rules that need them have to wait.
     pub unclear: Unclear,
+    /// The file has no `type`, so it runs no clients.
+    pub is_untyped: bool,
     /// Of random schedules.
     pub seed: u64,
 }
@@ -161,8 +164,22 @@ impl Draft {
             places: BTreeMap::new(),
             isolated_together: Vec::new(),
             unclear: Unclear { operations: true, phases: true, checks: true },
+            is_untyped: false,
             seed,
         }
+    }
+
+    fn use_default_operations(&mut self) {
+        let usual = self.workload.data_type.operations.iter();
+        let weights = usual.map(|(name, weight)| (Function::from_name(name), *weight));
+        self.workload.operations = weights.collect();
+        self.unclear.operations = false;
+    }
+
+    /// Leaves only the schedule to run. The data type is then a placeholder.
+    fn omit_clients(&mut self) {
+        (self.workload.clients, self.workload.rate) = (0, None);
+        self.use_default_operations();
     }
 
     pub fn put(&mut self, subject: Subject, bytes: &Range<usize>) {
@@ -178,7 +195,9 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         return draft;
     };
     let types: Vec<_> = REGISTRY.iter().map(|data_type| (data_type.name, *data_type)).collect();
-    if let Some(entry) = fields.require("type")
+    draft.is_untyped = fields.all().iter().all(is_of_schedule);
+    if !draft.is_untyped
+        && let Some(entry) = fields.require("type")
         && let Some(data_type) = reader.word(&entry.value, "type", &types)
     {
         draft.workload.data_type = data_type;
@@ -190,14 +209,12 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     }
     match fields.get("operations") {
         Some(entry) => operations(reader, entry, &mut draft),
-        None => {
-            let usual = draft.workload.data_type.operations.iter();
-            let weights = usual.map(|(name, weight)| (Function::from_name(name), *weight));
-            draft.workload.operations = weights.collect();
-            draft.unclear.operations = false;
-        }
+        None => draft.use_default_operations(),
     }
     numbers(reader, &fields, &mut draft);
+    if draft.is_untyped {
+        draft.omit_clients();
+    }
     if let Some(entry) = fields.get("transaction") {
         transaction(reader, entry, &mut draft);
     }
@@ -223,6 +240,16 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     sql::read(reader, &fields, &mut draft);
     draft.own_targets = own_target::read(reader, &fields);
     draft
+}
+
+/// Whether a field makes sense without clients. Any other one requires `type`.
+fn is_of_schedule(entry: &Entry) -> bool {
+    match (&*entry.key, &entry.value.kind) {
+        ("phases" | "await-recovery" | "target" | "set" | "control", _) => true,
+        ("clients", _) => entry.value.to_json() == 0,
+        ("check", Kind::List(checks)) => checks.is_empty(),
+        _ => false,
+    }
 }
 
 /// Rejects the common fields that the workload's type does not support, and the fields of other types.

@@ -18,7 +18,7 @@ const SLACK: Duration = Duration::from_millis(500);
 /// A partition with its own timing leaves any number of records, so they cannot be matched from its phase
 /// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn repeat_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
-    let nodes = plan.target.nodes.all_names();
+    let nodes = plan.target.nodes.topology().selectable().to_vec();
     // Port and client partitions are recorded with the other faults.
     let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
     let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);

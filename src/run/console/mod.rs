@@ -75,7 +75,7 @@ impl Console {
         let usual = drivers::driver(&plan.target)?.client_port();
         let (mut forwards, mut addresses) = (Vec::new(), Vec::new());
         for (number, node) in plan.target.nodes.all().iter().enumerate() {
-            let mut address = node.port.or(usual).map(|port| SocketAddr::from((node.ip, port)));
+            let mut address = node.main_port(usual).map(|port| SocketAddr::from((node.ip, port)));
             if let Some(inside) = address.filter(|_| !plan.target.is_attached()) {
                 let port = first_port.map_or(Some(0), |first| first.checked_add(number as u16));
                 let port = port.ok_or("`--port` leaves no port for the last node")?;

@@ -64,7 +64,15 @@ pub struct Status {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
     pub name: Name,
-    /// Where a client on the host connects. `None` if the driver does not know the port.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service: Option<Name>,
+    /// The name for people, if it differs: `n1 (db)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Whether it has no clients.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub supporting: bool,
+    /// Where a client on the host connects. `None` if the port is not known.
     pub address: Option<SocketAddr>,
     pub state: NodeCondition,
 }
@@ -85,6 +93,9 @@ pub struct FaultStatus {
     pub fault: String,
     /// With the nodes that it affects: `isolate n1 (primary)`.
     pub label: String,
+    /// The label with the nodes' services, if it differs: `isolate n1 (db, primary)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
     pub nodes: Vec<Name>,
     /// The links that a partition blocks, each as `[from, to]`.
     #[serde(default)]
@@ -93,6 +104,18 @@ pub struct FaultStatus {
     pub since: f64,
     /// False for a fault without a duration, such as `restart`.
     pub active: bool,
+}
+
+impl NodeStatus {
+    pub fn title(&self) -> &str {
+        self.title.as_deref().unwrap_or(&self.name)
+    }
+}
+
+impl FaultStatus {
+    pub fn title(&self) -> &str {
+        self.title.as_deref().unwrap_or(&self.label)
+    }
 }
 
 /// Binds a socket with a random name, in the network namespace of the caller.

@@ -115,19 +115,23 @@ impl<'a> Service<'a> {
 
     pub fn status_with(&self, leader: Option<Name>) -> Status {
         let (target, faults) = (&self.plan.target, self.active());
+        let topology = &self.session.topology;
         let node = |(name, address): (&Name, &Option<_>)| NodeStatus {
             name: name.clone(),
+            service: topology.service(name).map(|service| service.name.clone()),
+            title: topology.alias(name).map(|_| topology.label(name)),
+            supporting: topology.is_supporting(name),
             address: *address,
             state: self.condition(name),
         };
         let addresses = &self.console.addresses;
-        let has_ports = addresses.iter().all(Option::is_some);
+        let has_ports = addresses[..topology.database().len()].iter().all(Option::is_some);
         let blocked = self.session.blocked_links().into_iter();
         Status {
             target: target.name.clone(),
             run: self.session.folder.path().into(),
             leader,
-            nodes: self.session.nodes.iter().zip(addresses).map(node).collect(),
+            nodes: topology.all().iter().zip(addresses).map(node).collect(),
             faults,
             blocked: blocked.map(|link| [link.from, link.to]).collect(),
             note: ports::limit(target.driver_name(), has_ports).filter(|_| !target.is_attached()),
@@ -193,7 +197,8 @@ impl<'a> Service<'a> {
         let yaml =
             plan_file::to_yaml(&plan).map_err(|error| HarnessFault::History(error.to_string()))?;
         folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;
-        plan.workload.phases = plan::name_drawn_nodes(&plan.workload.phases, &self.session.nodes);
+        plan.workload.phases =
+            plan::name_drawn_nodes(&plan.workload.phases, self.session.topology.selectable());
         // A target file is named relative to the workload's directory.
         let target = plan.absolute_target(std::path::absolute);
         plan.workload.expect.clear();
@@ -219,10 +224,12 @@ impl<'a> Service<'a> {
         let FaultId(id) = self.session.inject(&spec, &roles, 0).await?;
         let (nodes, began) = self.session.affected(FaultId(id)).unwrap_or_default();
         let links = resolved.cut.into_iter().flat_map(|cut| cut.links);
+        let label = self.session.label(FaultId(id)).unwrap_or_default();
         let mut status = FaultStatus {
             id,
             fault: spec.fault.clone(),
-            label: self.session.label(FaultId(id)).unwrap_or_default(),
+            title: Some(self.session.topology.labelled(&label)).filter(|title| *title != label),
+            label,
             nodes,
             links: links.map(|link| [link.from, link.to]).collect(),
             since: began.as_secs_f64(),
@@ -255,10 +262,10 @@ impl<'a> Service<'a> {
             self.planned(together).await?;
         }
         let mut roles = Roles::default();
-        if spec.needs_primary(&self.session.nodes) {
+        if spec.needs_primary(self.session.topology.all()) {
             roles.primary = Some(self.session.primary().await.map_err(|error| error.to_string())?);
         }
-        let resolved = spec.resolve(&self.session.nodes, &roles, 0);
+        let resolved = spec.resolve(&self.session.topology, &roles, 0);
         Ok((spec, roles, resolved.map_err(|error| error.to_string())?))
     }
 

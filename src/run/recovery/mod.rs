@@ -66,7 +66,9 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
         return;
     }
     let now = session.shared.clock.now();
-    for node in session.nodes.iter().filter(|node| prober.ready_within(node).is_some()) {
+    for node in
+        session.topology.database().iter().filter(|node| prober.ready_within(node).is_some())
+    {
         // The run has started, so the probe has passed.
         prober.services().observe(node, Service::Ready, now..now, Response::Served);
     }
@@ -74,7 +76,8 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
     let is_supported =
         !plan.target.has_driver("external") || workload.phases.iter().any(PhaseSpec::is_settle);
     if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
-        let each = session.nodes.iter().map(|node| (node.clone(), Service::ReplicaReads));
+        let each =
+            session.topology.database().iter().map(|node| (node.clone(), Service::ReplicaReads));
         prober.probe(each.collect(), &[], None).await;
     }
 }
@@ -86,7 +89,7 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
 pub async fn confirm(target: &TargetSpec, session: &Session) -> Result<bool, HarnessFault> {
     restarts::confirm(session).await;
     let is_decided = session.monitor.first_crash().is_some()
-        || session.nodes.iter().any(|node| restarts::is_given_up(&session.monitor, node));
+        || session.topology.all().iter().any(|node| restarts::is_given_up(&session.monitor, node));
     if is_decided {
         return Ok(false);
     }

@@ -27,7 +27,7 @@ use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
     Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState, Ongoing,
-    Resolved, Roles,
+    Resolved, Roles, Topology,
 };
 use crate::spec::RunSpec;
 use crate::store::RunFolder;
@@ -46,8 +46,7 @@ pub(crate) struct Session {
     pub heart: Arc<Heart>,
     pub shared: Arc<ClientContext>,
     pub clients: Vec<NodeClients>,
-    /// The names of the nodes, in cluster order.
-    pub nodes: Vec<Name>,
+    pub topology: Arc<Topology>,
     holds: Holds,
     operator: Arc<dyn Operator>,
     partitions: Arc<ActivePartitions>,
@@ -84,10 +83,11 @@ impl Session {
         let heart = Arc::new(Heart::start(shared.clock));
         let log = partitions::PartitionLog::new(plan, folder, &shared, &heart);
         let observe = Box::new(move |change: Change| log.record(change));
+        let topology = Arc::new(plan.target.nodes.topology());
         Session {
             folder: folder.clone(),
-            nodes: plan.target.nodes.all_names(),
-            holds: Holds::new(&handles.servers),
+            holds: Holds::new(&handles.servers, topology.database().len()),
+            topology,
             operator: Arc::new(admin::RecipeOperator {
                 commands: plan.target.admin.clone(),
                 nodes: handles.nodes.clone(),
@@ -129,10 +129,10 @@ impl Session {
     ) -> Result<FaultId, HarnessFault> {
         let unknown = || HarnessFault::Sandbox(format!("unknown fault `{}`", spec.fault));
         let kind = spec.kind().ok_or_else(unknown)?;
-        if let Some(reason) = self.handles.capabilities.rejection(spec, &self.nodes) {
+        if let Some(reason) = self.handles.capabilities.rejection(spec, self.topology.all()) {
             return Err(HarnessFault::Sandbox(reason));
         }
-        let resolved = spec.resolve(&self.nodes, roles, turn);
+        let resolved = spec.resolve(&self.topology, roles, turn);
         let Resolved { name, nodes, options, cut } =
             resolved.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         let id = FaultId(self.last_id.get().0 + 1);
@@ -147,7 +147,7 @@ impl Session {
         }
         // The distance from the leader explains the latency of a node's clients.
         let leader = kind.needs(&options).links.then(|| self.look_up_leader());
-        let has_own_record = !spec.is_cap_partition(&self.nodes);
+        let has_own_record = !spec.is_cap_partition(self.topology.all());
         if has_own_record {
             self.mark("fault", Value::Text(name.as_str().into()))?;
         }
@@ -156,6 +156,7 @@ impl Session {
             seed: self.shared.seed,
             nodes: nodes.clone(),
             cluster: self.holds.servers(id),
+            topology: Arc::clone(&self.topology),
             links: self.handles.links.clone(),
             admin: Some(AdminContext {
                 operator: Arc::clone(&self.operator),
@@ -163,7 +164,7 @@ impl Session {
             }),
             partition: cut.map(|cut| (cut, Arc::clone(&self.partitions))),
         };
-        let injection = self.monitor.injecting(kind.name, &options, &nodes, &self.nodes);
+        let injection = self.monitor.injecting(kind.name, &options, &nodes, self.topology.all());
         // The fault strikes at some point during the injection, so keys retire on both sides.
         self.shared.objects.seal();
         let commanded = self.shared.clock.now();
@@ -220,13 +221,14 @@ impl Session {
         try_join_all(faults.map(|fault| self.end(fault))).await.map(drop)
     }
 
-    /// The faults that are in effect, oldest first: `isolate n1 (primary)`.
+    /// The faults that are in effect, oldest first, for people: `isolate n1 (db, primary)`.
     pub fn labels(&self) -> Vec<String> {
-        self.active.borrow().values().map(|fault| fault.record.label(&self.nodes)).collect()
+        let label = |fault: &ActiveFault| fault.record.label(self.topology.selectable());
+        self.active.borrow().values().map(|fault| self.topology.labelled(&label(fault))).collect()
     }
 
     pub fn label(&self, id: FaultId) -> Option<String> {
-        self.active.borrow().get(&id).map(|fault| fault.record.label(&self.nodes))
+        self.active.borrow().get(&id).map(|fault| fault.record.label(self.topology.selectable()))
     }
 
     /// The links between nodes that partitions block.
@@ -245,7 +247,7 @@ impl Session {
         self.shared.tally.seen.discard_before(time);
         // A node that has not responded since its restart is judged by the pulse since the last heal.
         let is_awaited = |node| self.monitor.unconfirmed_restart(node).is_some();
-        if !self.nodes.iter().any(is_awaited) {
+        if !self.topology.all().iter().any(is_awaited) {
             self.heart.discard_before(time);
         }
     }

@@ -136,6 +136,10 @@ impl RunSpec {
             written.operations.contains_key(&function)
                 && !planned.operations.contains_key(&function)
         };
+        if self.target.driver.is_none() {
+            let (target, workload) = (&self.target.name, &planned.name);
+            return Some(format!("{target} has no driver, so only the faults of `{workload}` run"));
+        }
         if is_dropped(Function::from_name(REMOVE)) {
             reasons.push("grow-only sets");
             uses.push("no `remove`");

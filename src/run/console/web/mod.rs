@@ -121,6 +121,7 @@ impl Page<'_> {
         let shared = &self.session.shared;
         json!({
             "now": shared.clock.now().as_secs_f64(),
+            "has_clients": self.plan.workload.clients > 0,
             "settings": self.plan.target.settings,
             "status": service.status_with(None),
             // Samples never wait for a paused node, and they show both leaders of a split brain.
@@ -136,7 +137,8 @@ impl Page<'_> {
         service: &Service<'_>,
         action: Action,
     ) -> Result<Result<(), String>, HarnessFault> {
-        if let Some(node) = action.nodes().iter().find(|node| !self.session.nodes.contains(node)) {
+        let nodes = self.session.topology.all();
+        if let Some(node) = action.nodes().iter().find(|node| !nodes.contains(node)) {
             return Ok(Err(format!("unknown node `{node}`")));
         }
         // JSON is valid YAML, and it quotes the names.
@@ -176,9 +178,9 @@ impl Page<'_> {
             return Err(format!("{node} is not a member of the cluster"));
         }
         let key = self.session.shared.objects.manual_key(key);
-        if let Some(clients) = self.session.clients.iter().find(|clients| clients.node == *node) {
-            clients.send(vec![Request { f, key, value }]).await;
-        }
+        let clients = self.session.clients.iter().find(|clients| clients.node == *node);
+        let clients = clients.ok_or_else(|| format!("{node} has no clients"))?;
+        clients.send(vec![Request { f, key, value }]).await;
         Ok(())
     }
 }

@@ -93,7 +93,15 @@ async function poll() {
 // Queries
 
 const names = () => state.status.nodes.map((node) => node.name);
-const stateOf = (name) => state.status.nodes.find((node) => node.name === name).state;
+/** @type {(name: string) => { state: string, service?: string, title?: string, supporting?: boolean }} */
+const nodeOf = (name) => state.status.nodes.find((node) => node.name === name);
+const stateOf = (name) => nodeOf(name).state;
+/** @type {(name: string) => string} */
+const titleOf = (name) => nodeOf(name).title ?? name;
+/** @type {(list: string[]) => string} */
+const listed = (list) => list.map(titleOf).join(", ");
+/** @type {() => string[]} The nodes that have clients. */
+const served = () => names().filter((name) => state.has_clients && !nodeOf(name).supporting);
 const hasLink = (links, from, to) => links.some((link) => link[0] === from && link[1] === to);
 const isBlocked = (from, to) => hasLink(state.status.blocked, from, to);
 const blocks = (fault, one, other) => hasLink(fault.links, one, other) || hasLink(fault.links, other, one);
@@ -169,8 +177,8 @@ function buildLink(first, second) {
     // The arrow points in the direction that still works.
     sign.setAttribute("d", out === back ? SIGNS.both : SIGNS.oneWay);
     sign.setAttribute("transform", `rotate(${out === back ? 0 : degrees + (out ? 180 : 0)})`);
-    const labels = causes().map((fault) => fault.label).join(", ");
-    setText(title, labels ? `Heal: ${labels}` : `Partition the link between ${one} and ${other}`);
+    const labels = causes().map((fault) => fault.title ?? fault.label).join(", ");
+    setText(title, labels ? `Heal: ${labels}` : `Partition the link between ${titleOf(one)} and ${titleOf(other)}`);
   });
   return link;
 }
@@ -178,12 +186,14 @@ function buildLink(first, second) {
 function buildNode(name, index) {
   const { x, y } = position(index);
   const role = svg("text", { class: "role", y: 15 });
-  const fit = name.length > 6 ? { textLength: 2 * VIEW.radius - 12, lengthAdjust: "spacingAndGlyphs" } : {};
+  const { title, service } = nodeOf(name);
+  const shown = title ? service : name;
+  const fit = shown.length > 6 ? { textLength: 2 * VIEW.radius - 12, lengthAdjust: "spacingAndGlyphs" } : {};
   const address = state.status.nodes[index].address;
   const node = svg("g", { class: "node", role: "button", tabindex: 0, "data-node": name, transform: `translate(${x} ${y})` },
-    svg("title", {}, address ? `${name} at ${address}` : name),
+    svg("title", {}, address ? `${titleOf(name)} at ${address}` : titleOf(name)),
     svg("circle", { class: "disc", r: VIEW.radius }),
-    svg("text", { class: "name", y: -7, ...fit }, name),
+    svg("text", { class: "name", y: -7, ...fit }, shown),
     role,
     svg("g", { class: "flag", transform: `translate(0 ${VIEW.radius})` },
       svg("rect", { x: -42, y: -10, width: 84, height: 20, rx: 10 }),
@@ -198,7 +208,7 @@ function buildNode(name, index) {
     for (const it of ["paused", "down", "removed"]) node.classList.toggle(it, condition === it);
     node.classList.toggle("leader", isLeader);
     node.classList.toggle("stale", isStale(name));
-    setText(role, isLeader ? "leader" : condition);
+    setText(role, `${title ? `${name} ` : ""}${isLeader ? "leader" : condition}`);
   });
   return node;
 }
@@ -237,11 +247,11 @@ function openMenu(node, name, x, y) {
 
 function buildFault(fault) {
   if (!isRevertible(fault)) {
-    return html("li", {}, fault.label, html("code", {}, `(splitbrain revert ${fault.id})`));
+    return html("li", {}, fault.title ?? fault.label, html("code", {}, `(splitbrain revert ${fault.id})`));
   }
   const button = html("button", {}, UNDO[fault.fault]);
   button.addEventListener("click", () => act(button, revert([fault])));
-  return html("li", {}, fault.label, button);
+  return html("li", {}, fault.title ?? fault.label, button);
 }
 
 // Success rates
@@ -362,7 +372,7 @@ function buildClient(name) {
     setText(latest, outcome !== "ok" ? word : f === "read" ? `read ${show(output)}` : `wrote ${show(input)}`);
     latest.className = tone;
   });
-  return html("div", { class: "client" }, html("b", {}, name), latest, button("Read", "read"), button("Write", "write"));
+  return html("div", { class: "client" }, html("b", {}, titleOf(name)), latest, button("Read", "read"), button("Write", "write"));
 }
 
 // The summary
@@ -374,29 +384,32 @@ function setTile(id, tone, headline, detail) {
   setText(tile.querySelector("p"), detail);
 }
 
-function renderTiles() {
+function renderClientTiles() {
   const stale = names().filter(isStale);
   const total = state.activity.violations;
   const sofar = `${plural(total, "violation")} of linearizability so far`;
-  if (stale.length > 0) setTile("consistency", "bad", `Violated at ${stale.join(", ")}`, sofar);
+  if (stale.length > 0) setTile("consistency", "bad", `Violated at ${listed(stale)}`, sofar);
   else if (total > 0) setTile("consistency", "open", "Violated earlier", sofar);
   else setTile("consistency", "good", "No violation so far", "Every read has returned the latest write");
 
   const failing = (kind) => names().filter((name) => (successRate(name, kind) ?? 1) < AVAILABLE);
   const outages = ["reads", "writes"].filter((kind) => failing(kind).length > 0);
   const unavailable = names().filter((name) => outages.some((kind) => failing(kind).includes(name)));
-  const silent = names().filter((name) => recent(name).length === 0);
+  const silent = served().filter((name) => recent(name).length === 0);
   if (unavailable.length > 0) {
-    const [reads, writes] = ["reads", "writes"].map((kind) => failing(kind).join(", "));
+    const [reads, writes] = ["reads", "writes"].map((kind) => listed(failing(kind)));
     const details = reads === writes
       ? `reads and writes fail at ${reads}`
-      : outages.map((kind) => `${kind} fail at ${failing(kind).join(", ")}`).join(" and ");
-    setTile("availability", "open", `Unavailable at ${unavailable.join(", ")}`, details[0].toUpperCase() + details.slice(1));
-  } else if (silent.length > 0) setTile("availability", "", "Unknown", `No recent operation at ${silent.join(", ")}`);
+      : outages.map((kind) => `${kind} fail at ${listed(failing(kind))}`).join(" and ");
+    setTile("availability", "open", `Unavailable at ${listed(unavailable)}`, details[0].toUpperCase() + details.slice(1));
+  } else if (silent.length > 0) setTile("availability", "", "Unknown", `No recent operation at ${listed(silent)}`);
   else setTile("availability", "good", "Every node responds", `At least ${100 * AVAILABLE}% of reads and writes succeed`);
+}
 
+function renderTiles() {
+  if (state.has_clients) renderClientTiles();
   if (sides().length > 1) {
-    setTile("partition", "fault", sides().map((side) => side.join(", ")).join("  |  "), "No packet passes between the sides");
+    setTile("partition", "fault", sides().map(listed).join("  |  "), "No packet passes between the sides");
   } else if (state.status.faults.some((fault) => fault.links.length > 0)) {
     setTile("partition", "fault", "Partial", "Some traffic is blocked, but there are no separate sides");
   } else setTile("partition", "", "None", "No link is blocked");
@@ -409,9 +422,10 @@ function build() {
   setText(byId("settings"), Object.entries(settings).map(([name, value]) => `${name}=${value}`).join("  "));
   const links = range(names().length).flatMap((second) => range(second).map((first) => buildLink(first, second)));
   byId("graph").append(...links, ...names().map(buildNode));
-  byId("clients").append(...names().map(buildClient));
-  for (const name of names()) {
-    byId("rates").append(html("span", { class: "name" }, name), ...buildRate(name, "reads"), ...buildRate(name, "writes"));
+  byId("clients").append(...served().map(buildClient));
+  document.body.classList.toggle("no-clients", !state.has_clients);
+  for (const name of served()) {
+    byId("rates").append(html("span", { class: "name" }, titleOf(name)), ...buildRate(name, "reads"), ...buildRate(name, "writes"));
   }
   const healAll = byId("heal-all");
   healAll.addEventListener("click", () => act(healAll, revert(state.status.faults.filter(isRevertible))));

@@ -20,11 +20,10 @@ use crate::sandbox::Observed;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
-pub const NODES: [&str; 3] = ["n1", "n2", "n3"];
-
 #[derive(Clone)]
 pub struct FakeBackend {
     clock: Clock,
+    nodes: Vec<Name>,
     state: Arc<Mutex<State>>,
 }
 
@@ -49,18 +48,18 @@ fn pairs<'a>(links: impl IntoIterator<Item = &'a Link>) -> String {
 }
 
 impl FakeBackend {
-    pub fn new(clock: Clock) -> FakeBackend {
-        FakeBackend { clock, state: Arc::default() }
+    pub fn new(clock: Clock, nodes: Vec<Name>) -> FakeBackend {
+        FakeBackend { clock, nodes, state: Arc::default() }
     }
 
     pub fn handles(&self) -> Handles {
-        let server = |node: &str| -> (Name, Arc<dyn Server>) {
-            (node.into(), Arc::new(FakeServer { backend: self.clone(), node: node.into() }))
+        let server = |node: &Name| -> (Name, Arc<dyn Server>) {
+            (node.clone(), Arc::new(FakeServer { backend: self.clone(), node: node.clone() }))
         };
         Handles {
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(self.clone()),
-            servers: NODES.map(server).into(),
+            servers: self.nodes.iter().map(server).collect(),
             links: Some(Arc::new(self.clone())),
             nodes: Vec::new(),
         }
@@ -104,7 +103,7 @@ impl FakeBackend {
 #[async_trait]
 impl Partitioner for FakeBackend {
     fn nodes(&self) -> Vec<Name> {
-        NODES.map(Name::from).into()
+        self.nodes.clone()
     }
 
     async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {

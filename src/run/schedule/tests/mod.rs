@@ -2,6 +2,7 @@
 
 mod backend;
 mod scene;
+mod services;
 mod session;
 mod timeline;
 mod timing;

@@ -21,7 +21,7 @@ use crate::run::feed::Event;
 use crate::run::record::{Entry, Recorder};
 use crate::run::session::Session;
 use crate::run::timeline::Timeline;
-use crate::spec::{RunRequest, RunSpec};
+use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
 use crate::store::{Ending, LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -70,11 +70,20 @@ impl Scene {
 
     /// `workload`: the fields of a register workload.
     pub fn of_workload(workload: &str) -> Scene {
+        Scene::with_supporting_nodes(workload, &[])
+    }
+
+    pub fn with_supporting_nodes(workload: &str, names: &[&str]) -> Scene {
         let directory = tempfile::tempdir().unwrap();
-        let plan = load(&directory, workload);
+        let mut plan = load(&directory, workload);
+        let database = plan.target.nodes.all();
+        let role = NodeRole::Supporting;
+        let others =
+            names.iter().map(|&it| NodeSpec { name: it.into(), role, ..database[0].clone() });
+        plan.target.nodes = database.iter().cloned().chain(others).collect();
         let folder = RunFolder::for_run(directory.path(), &plan).unwrap();
         let clock = Clock::start();
-        let backend = FakeBackend::new(clock);
+        let backend = FakeBackend::new(clock, plan.target.nodes.all_names());
         let objects = || {
             let keys = Keys::new("k", 1, None, None);
             Objects::new(&REGISTER, keys, &Transaction::default()).into()

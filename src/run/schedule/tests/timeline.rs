@@ -5,7 +5,7 @@ use std::ops::Range;
 use splitbrain_checkers::history::Kind;
 
 use super::Scene;
-use super::backend::{NODES, seconds};
+use super::backend::seconds;
 use crate::run::recovery::Response;
 use crate::run::session::is_missing_leader;
 use crate::store::Ending;
@@ -15,7 +15,7 @@ use crate::store::recovery::Service;
 async fn operations(scene: &Scene, during: Range<u32>, end: Kind) {
     for tick in during.start * 100..during.end * 100 {
         scene.at(f64::from(tick) / 100.0).await;
-        for node in NODES {
+        for node in ["n1", "n2", "n3"] {
             scene.operation(node, "read", end);
             scene.operation(node, "write", end);
         }
