@@ -43,6 +43,21 @@ pub enum Stop {
     NoRecovery(String),
 }
 
+impl Stop {
+    /// Without the details.
+    pub fn headline(&self) -> &'static str {
+        match self {
+            Stop::Interrupted => "interrupted",
+            Stop::Error(_) => "a run without faults ended in an error",
+            Stop::CommandFails(_) | Stop::CommandIsNotRepeatable(_) => {
+                "the command fails without any fault"
+            }
+            Stop::CommandIsTooShort(_) | Stop::CommandSendsNothing => "the command tests nothing",
+            Stop::NoRecovery(_) => "the cluster did not recover",
+        }
+    }
+}
+
 impl fmt::Display for Stop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -77,7 +77,7 @@ pub(crate) enum CommandArgs {
     /// Search for a fault schedule that fails, then shrink it
     ///
     /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
-    #[command(mut_args(|flag| TargetUse::Hunt.adapt(flag)), mut_arg("target", |flag| flag.required_unless_present("source")))]
+    #[command(mut_arg("target", |flag| flag.required_unless_present("source")))]
     Hunt(WithTarget<HuntArgs>),
     /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
     Check(CheckArguments),
@@ -197,6 +197,7 @@ Examples:
   splitbrain audit --target etcd
   splitbrain run kill --target my-store.yaml
   splitbrain run failover --target postgres -- pytest tests/
+  splitbrain hunt --compose shop -- pytest tests/
 
 Exit codes:
   0    pass

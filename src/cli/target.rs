@@ -49,9 +49,8 @@ pub struct ExistingCluster {
 /// What a command does with its target. It decides which flags the command supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TargetUse {
-    /// `run`, `plan`, `up` and `audit`.
+    /// `run`, `plan`, `up`, `audit` and `hunt`.
     Run,
-    Hunt,
     Cost,
     Matrix,
     DriverTest,
@@ -87,10 +86,6 @@ impl TargetUse {
     fn rejection(self, flag: Flag) -> Option<&'static str> {
         use Flag::{Attach, Compose, Node, Set};
         Some(match (self, flag) {
-            (Self::Hunt, Attach | Compose) => {
-                "`hunt` does not support existing clusters, because each schedule needs a new \
-                 cluster. Use a target with `start:` or `--node`, or test this cluster with `audit`"
-            }
             (Self::Cost, Attach | Compose) => {
                 "`cost` is not supported on an existing cluster, because it measures in the \
                  sandbox. Use a target with `start:` or `--node`"
@@ -115,7 +110,7 @@ impl TargetUse {
                 "`targets install` installs the software for all settings. Remove the flag"
             }
             (Self::Run | Self::DriverTest, _)
-            | (Self::Hunt | Self::Cost, Set | Node)
+            | (Self::Cost, Set | Node)
             | (Self::Doctor | Self::Heal, Set | Attach | Compose)
             | (Self::Matrix, Attach | Compose | Node)
             | (Self::Install, Node) => return None,
@@ -276,7 +271,7 @@ mod tests {
 
     #[test]
     fn an_existing_cluster_has_one_flag_and_addresses_need_a_target() {
-        for command in ["run register", "plan register", "audit", "up", "doctor", "heal"] {
+        for command in ["run register", "plan register", "audit", "hunt", "up", "doctor", "heal"] {
             let read =
                 |flags| parse::<Invocation>(format!("splitbrain {command} {flags}").split(' '));
             for flags in

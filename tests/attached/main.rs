@@ -9,6 +9,7 @@ mod command;
 mod compose;
 mod databases;
 mod docker;
+mod docker_search;
 mod endings;
 mod flags;
 mod foreign;

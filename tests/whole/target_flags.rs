@@ -27,7 +27,7 @@ const COMMANDS: [Row; 11] = [
     ("up", false, &[]),
     ("audit", false, &[]),
     ("driver-test", true, &[]),
-    ("hunt", false, &[("--attach", "with `audit`"), ("--compose", "with `audit`")]),
+    ("hunt", false, &[]),
     ("cost", false, &[("--attach", "`start:` or `--node`"), ("--compose", "`start:` or `--node`")]),
     ("doctor", false, &[("--node", "`splitbrain doctor` without a target")]),
     ("heal", false, &[("--node", "`splitbrain heal` without a target")]),
@@ -115,7 +115,7 @@ fn a_flag_that_fits_no_single_target_is_rejected() {
         ("matrix etcd reference --compose kv", &[], "`--compose` applies to one target"),
         ("driver-test etcd --target reference", &[], "cannot be used with"),
         ("plan register --compose kv -t", &["etcd --attach nowhere"], "already has `--attach`"),
-        ("hunt --attach nowhere", &[], "does not support existing clusters"),
+        ("hunt --plan -t etcd --attach 127.0.0.1:1", &[], "one schedule at a time"),
     ];
     for (command, arguments, error) in cases {
         directory.assert_rejects(command, arguments, &[error]);

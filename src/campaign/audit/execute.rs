@@ -204,6 +204,7 @@ impl<'a> Execution<'a> {
         };
         let why = text::plain(&stop.to_string());
         say(format!("splitbrain: {why}"));
+        self.state().subject.stopped = Some(stop.headline().into());
         for job in jobs.iter().filter(|job| self.cause(job) == Some(Cause::Interrupted)) {
             self.keep(job, ScheduleResult::not_tested(job.schedule, cause, &why));
         }

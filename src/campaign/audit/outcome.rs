@@ -99,7 +99,8 @@ pub fn decide(results: &[ScheduleResult], subject: &Subject) -> Outcome {
         (Status::Pass, _) => cap.map(|cap| cap.to_string()).unwrap_or_default(),
         _ => String::new(),
     };
-    let headline = headline(results, cap, expected, &reasons);
+    let mut headline = headline(results, cap, expected, &reasons);
+    subject.stopped.iter().for_each(|why| headline += &format!("; {why}"));
     Outcome { status, label, headline, cap, reasons, excused }
 }
 

@@ -51,6 +51,9 @@ pub struct Subject {
     /// When the audit started: `2026-07-01 14:03 +00:00`.
     pub date: String,
     pub command: String,
+    /// Why a control run ended the audit, if one did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stopped: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

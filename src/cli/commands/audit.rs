@@ -88,6 +88,7 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
         expected,
         seed,
         date: now(),
+        stopped: None,
         command: with_command(
             crate::plan::command(&words(base, arguments, seed)),
             user_command.as_ref(),

@@ -1,6 +1,6 @@
 //! Before a run on an existing cluster: announces what it will do, and asks for consent the first time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::fs::{self, OpenOptions};
 use std::io::{self, IsTerminal, Write};
@@ -24,10 +24,20 @@ pub enum Faults {
     Planned,
     /// From `inject`. The plan has only examples of them.
     Interactive,
+    /// From a hunt that repeats the plan.
+    Repeated,
+    /// From a hunt that draws them. The plan has an example of each.
+    Drawn,
+}
+
+impl Faults {
+    fn is_hunt(self) -> bool {
+        matches!(self, Faults::Repeated | Faults::Drawn)
+    }
 }
 
 /// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
-/// user's first run against these nodes has to be confirmed, unless `--yes` was given.
+/// user's first run against these nodes and every hunt have to be confirmed, unless `--yes` was given.
 pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
@@ -40,7 +50,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
-    let agreed = agreed();
+    let agreed = agreed().filter(|_| !faults.is_hunt());
     let is_known = |file: &PathBuf| {
         fs::read_to_string(file).is_ok_and(|lines| lines.lines().any(|line| line == nodes))
     };
@@ -98,7 +108,10 @@ fn announcement(
     let rate = match workload.rate {
         _ if workload.clients == 0 => "none after the readiness checks".to_string(),
         Some(rate) => {
-            format!("{:.0} per second in total", rate * (workload.clients * nodes.len()) as f64)
+            format!(
+                "{:.0} per second in total",
+                rate * (workload.clients * target.nodes.database().len()) as f64
+            )
         }
         None => "as fast as the cluster responds".to_string(),
     };
@@ -118,29 +131,40 @@ fn announcement(
     let keys = format!("new keys with the prefix `splitbrain-`, {keys}");
     let (keys, tables) = match plan.workload.sql {
         Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
-        None => (Some(keys), tables),
+        None => (target.driver.is_some().then_some(keys), tables),
     };
-    let is_planned = faults == Faults::Planned;
+    let is_planned = matches!(faults, Faults::Planned | Faults::Repeated);
+    let unplanned = match faults {
+        Faults::Planned | Faults::Repeated => None,
+        Faults::Interactive => Some("those that you inject".to_string()),
+        Faults::Drawn => {
+            let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();
+            Some(format!("drawn at random for any node: {}", Vec::from_iter(kinds).join(", ")))
+        }
+    };
+    let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());
     let rows = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", Some(nodes.join(", "))),
         ("not running", stopped),
-        ("faults", (!is_planned).then(|| "those that you inject".to_string())),
+        ("faults", unplanned),
         ("partitions", partitions.or(Some("none".to_string())).filter(|_| is_planned)),
         ("links", links.filter(|_| is_planned)),
         ("processes", processes.filter(|_| is_planned)),
         ("signals to", signalled),
-        ("operations", Some(rate)),
+        ("operations", target.driver.is_some().then_some(rate)),
         ("command", plan.command.as_ref().map(|command| command.to_string())),
         ("connections", connections),
         ("keys", keys),
         ("preload", plan.workload.data.preload.map(|preload| preload.to_string())),
         ("tables", tables),
+        ("data", data),
     ];
     let rows =
         rows.into_iter().filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
+    let subject = if faults.is_hunt() { "hunt" } else { "run" };
     format!(
-        "splitbrain: this run affects an existing cluster and its users:{}",
+        "splitbrain: this {subject} affects an existing cluster and its users:{}",
         rows.collect::<String>()
     )
 }

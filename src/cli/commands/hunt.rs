@@ -55,7 +55,7 @@ fn hunted(
     arguments: &HuntArguments,
     options: &HuntOptions,
 ) -> Result<Exit, Exit> {
-    let Selection { target, set } = target.select(TargetUse::Hunt).map_err(refuse)?;
+    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
     let is_planned = arguments.planning.plan.is_some();
     let part = arguments.part.unwrap_or(Part::WHOLE);
     let asked = Asked {
@@ -103,8 +103,8 @@ fn hunted(
     let explorer = explorer();
     if input.plan().target.is_attached() {
         let (plan, faults) = match &explorer {
-            Some(explorer) => (explorer.examples(), Faults::Planned),
-            None => (input.plan().clone(), Faults::Planned),
+            Some(explorer) => (explorer.examples(), Faults::Drawn),
+            None => (input.plan().clone(), Faults::Repeated),
         };
         if let Some(why) = explorer.is_none().then(|| host(&plan)).flatten() {
             return Err(refuse(why));

@@ -111,7 +111,7 @@ impl Search<'_> {
                 format!("no failures in {runs}, {seeds}{}", unknown.unwrap_or_default())
             }
         };
-        print_coverage(&heading, &self.coverage);
+        print_coverage(&heading, &if tally.runs > 0 { self.coverage } else { Coverage::default() });
         Ok(if is_complete { Exit::Valid } else { Exit::Unknown })
     }
 
