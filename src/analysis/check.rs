@@ -21,6 +21,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Value};
 use splitbrain_checkers::keys::{self, KeyResult};
 use splitbrain_checkers::limits::Limits;
 
+use super::violations::invariants;
 use crate::support::text::count;
 use beginning::beginnings;
 pub use beginning::{Clue, clue};
@@ -121,8 +122,9 @@ fn check(
 }
 
 /// Nothing is refuted where events may be missing between others.
-fn finish(reading: &Reading, finding: Finding) -> Finding {
+fn finish(reading: &Reading, mut finding: Finding) -> Finding {
     if !reading.has_gaps() {
+        invariants::refine(&mut finding, &reading.history, reading.clock);
         return finding;
     }
     let events = count(reading.problems.len(), "event", "events");

@@ -10,7 +10,7 @@ use splitbrain_checkers::convergence::{Agreement, KeyState, Lost, Phantom};
 use splitbrain_checkers::finding::{Arrow, Finding, Relation, Validity, Witness};
 use splitbrain_checkers::format::Format;
 use splitbrain_checkers::history::{
-    Function, History, MISMATCH, Name, Operation, Outcome, Time, Value,
+    self, Event, Function, History, MISMATCH, Name, Operation, Outcome, Process, Time, Value,
 };
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
@@ -114,6 +114,30 @@ pub(crate) fn in_context<T>(
     let mut context = Context::new(&recorded, &processes, &[]);
     context.gaps.incomplete.take_if(|_| is_complete);
     check(&context)
+}
+
+/// An event of the nemesis.
+pub fn mark(f: &str, time: Time) -> Event {
+    Event {
+        index: 0,
+        time,
+        process: Process::Nemesis,
+        node: None,
+        kind: history::Kind::Info,
+        f: Function::from_name(f),
+        key: None,
+        value: Value::Nil,
+        intended: None,
+        error: None,
+    }
+}
+
+/// A partition of three nodes, from and to these times in nanoseconds.
+pub fn fault_window(from: u64, to: u64) -> Partition {
+    let (began, healed) = (Time(from), Time(to));
+    let window =
+        partition("isolate n1", &["n1", "n2", "n3"].map(Name::from), 0, SECOND..2 * SECOND);
+    Partition { commanded: began, began, heal_commanded: healed, healed: Some(healed), ..window }
 }
 
 /// The run with its outcome decided again, after a change.

@@ -1,18 +1,31 @@
 //! What released types and outputs hold only as text.
 
-use splitbrain_checkers::history::Operation;
-
 /// The reason in the sentence of a verdict or of a stored summary: what follows the subject and its behaviour.
 pub fn verdict_reason(sentence: &str) -> &str {
     sentence.split_once(": ").map_or(sentence, |(_, reason)| reason)
 }
 
-/// The steps of a transaction, as the checkers display them: `r x -> [7 8]`, `append y 1`. `None` for
-/// other operations.
-pub fn transaction_steps(operation: &Operation) -> Option<Vec<String>> {
-    let shown = (operation.f.as_str() == "txn").then(|| operation.to_string())?;
-    let steps = shown.strip_prefix("T(")?.strip_suffix(')')?;
-    Some(steps.split(", ").map(str::to_string).collect())
+/// The deliveries of a watch that a counterexample is about.
+#[derive(Default)]
+pub struct NamedRevisions {
+    pub events: Vec<i64>,
+    /// Of progress notifications and compaction reports.
+    pub notifications: Vec<i64>,
+}
+
+/// The revisions in the sentence of a watch counterexample, except where the subscription began.
+pub fn named_revisions(sentence: &str) -> NamedRevisions {
+    let mut named = NamedRevisions::default();
+    for (at, word) in sentence.match_indices("evision ") {
+        let digits = sentence[at + word.len()..].split(|c: char| !c.is_ascii_digit()).next();
+        let revision = digits.and_then(|digits| digits.parse::<i64>().ok());
+        match &sentence[..at] {
+            before if before.ends_with("subscribed from r") => {}
+            before if before.ends_with(" for r") => named.notifications.extend(revision),
+            _ => named.events.extend(revision),
+        }
+    }
+    named
 }
 
 /// The standard error of a failed `splitbrain run`, without the notes that it printed before it started.
@@ -28,7 +41,6 @@ pub fn run_errors(stderr: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::notation;
     use splitbrain_checkers::verdict::{Inputs, verdict_of_part};
 
     use super::*;
@@ -50,11 +62,12 @@ mod tests {
     }
 
     #[test]
-    fn the_steps_of_a_transaction_are_read_as_they_are_displayed() {
-        let steps = |line| transaction_steps(&notation::history(line).operations[0]);
-        let transaction = "0 txn [[r x nil] [w y 1]] -> [[r x [7 8]] [w y 1]] 0..9";
-        assert_eq!(steps(transaction).unwrap(), ["r x -> [7 8]", "w y 1"]);
-        assert_eq!(steps("0 write@x 1 0..9"), None);
+    fn the_start_of_a_subscription_is_no_delivery() {
+        let named = named_revisions(
+            "Gap: watcher 1 subscribed from revision 5 and received a progress notification for \
+             revision 7, then revision 9 (put a=2).",
+        );
+        assert_eq!((named.events, named.notifications), (vec![9], vec![7]));
     }
 
     #[test]

@@ -13,8 +13,9 @@ use super::counterexamples::{self, Counterexample};
 use super::labels::{self, Ending};
 use super::leaders::{self, LeaderRow};
 use super::links::{self, LinkStrip};
+use super::recording::{Recording, node_of};
 use super::sample;
-use crate::analysis::RunData;
+use crate::analysis::violations::ViolationKind;
 use crate::support::text;
 
 /// Bins as fine as this, while that is no more than [`BIN_LIMIT`] counts.
@@ -22,6 +23,9 @@ const FINEST_BIN: Duration = Duration::from_millis(100);
 
 /// Bins times nodes: what the page draws in an instant and carries in some hundred kilobytes.
 const BIN_LIMIT: u64 = 30_000;
+
+/// Of more violations than this, the timeline has counts instead of exact times.
+const EXACT_MARKS: usize = 10_000;
 
 /// A quantile is taken over this many bins; of one bin it would be an accident.
 const BINS_PER_WINDOW: u64 = 10;
@@ -40,6 +44,9 @@ pub struct Timeline {
     answered: Vec<Vec<u32>>,
     failed: Vec<Vec<u32>>,
     indeterminate: Vec<Vec<u32>>,
+    /// Served, but stale or lost. These are not in `answered`.
+    stale: Vec<Vec<u32>>,
+    lost: Vec<Vec<u32>>,
     reads: Latencies,
     writes: Latencies,
     faults: Vec<Fault>,
@@ -50,6 +57,7 @@ pub struct Timeline {
     /// The node and the time of each crash.
     crashes: Vec<(Name, f64)>,
     violations: Vec<Violation>,
+    marks: Vec<Marks>,
     /// For the captions, which are text of the page.
     #[serde(skip)]
     pub facts: Facts,
@@ -121,24 +129,34 @@ struct Violation {
     to: f64,
 }
 
+/// The violations of one kind at one node, or at no single node.
+#[derive(Debug, Serialize)]
+struct Marks {
+    kind: ViolationKind,
+    node: Option<Name>,
+    /// A time in milliseconds, and the number of violations from then to the next.
+    counts: Vec<(u64, u32)>,
+}
+
 /// Bins, dots and strips of a run.
-pub fn chart(data: &RunData) -> Timeline {
-    let nodes: Vec<Name> = nodes(data);
+pub fn chart(data: &Recording<'_>) -> Timeline {
+    let nodes = data.nodes.clone();
     let positions: BTreeMap<&str, usize> =
         nodes.iter().enumerate().map(|(position, name)| (&**name, position)).collect();
     let bin = bin_width(data.history.end, nodes.len());
     let bins = Counts::of(data, &positions, bin);
     let candidates = drawable(data, &positions);
     let dots = sample::choose(data, &candidates, sample::LIMIT);
-    let links = links::strips(data, &nodes);
+    let links = data.run.map(|run| links::strips(run, &nodes)).unwrap_or_default();
+    let phases = data.run.map_or(&[][..], |run| &run.phases);
+    let diagnosis = data.run.map(|run| &run.diagnosis);
     let window = bin * BINS_PER_WINDOW as u32;
-    let clients =
-        data.history.operations.iter().filter(|o| labels::class(data, o).is_some()).count();
+    let clients = data.history.operations.iter().filter(|o| data.class(o).is_some()).count();
     let violations = violations(data);
     let facts = Facts {
         has_violations: !violations.is_empty(),
         operations: clients,
-        has_reads: data.availability.classes.contains(&Class::Read),
+        has_reads: data.history.operations.iter().any(|it| data.class(it) == Some(Class::Read)),
         settling: data.history.operations.len() - clients,
         bin,
         window,
@@ -148,9 +166,9 @@ pub fn chart(data: &RunData) -> Timeline {
         links: links.all,
     };
     Timeline {
-        begin: data.phases.first().map_or(0.0, |phase| phase.from.as_secs_f64()),
+        begin: phases.first().map_or(0.0, |phase| phase.from.as_secs_f64()),
         end: data.history.end.as_secs_f64(),
-        clock: data.scope.zero.as_deref().and_then(clock),
+        clock: data.run.and_then(|run| clock(run.scope.zero.as_deref()?)),
         bin: bin.as_secs_f64(),
         window: window.as_secs_f64(),
         reads: latencies(data, &dots, &positions, Class::Read, window),
@@ -158,20 +176,17 @@ pub fn chart(data: &RunData) -> Timeline {
         answered: bins.answered,
         failed: bins.failed,
         indeterminate: bins.indeterminate,
-        faults: data
-            .partitions
-            .iter()
-            .enumerate()
-            .map(|(i, p)| fault(data, i, p, &nodes))
-            .collect(),
-        phases: data.phases.iter().map(phase).collect(),
+        stale: bins.stale,
+        lost: bins.lost,
+        marks: marks(data, bin),
+        faults: data.windows.iter().enumerate().map(|(i, p)| fault(data, i, p, &nodes)).collect(),
+        phases: phases.iter().map(phase).collect(),
         links: links.strips,
-        command: super::command::lane(data),
-        leaders: leaders::rows(&data.diagnosis.leaders, &nodes),
-        crashes: data
-            .diagnosis
-            .crashes
-            .iter()
+        command: data.run.and_then(super::command::lane),
+        leaders: diagnosis.map_or(Vec::new(), |it| leaders::rows(&it.leaders, &nodes)),
+        crashes: diagnosis
+            .into_iter()
+            .flat_map(|it| &it.crashes)
             .map(|(node, at)| (node.clone(), at.as_secs_f64()))
             .collect(),
         violations,
@@ -185,15 +200,23 @@ fn clock(zero: &str) -> Option<i64> {
     Some(zero.naive_local().and_utc().timestamp_millis())
 }
 
-/// The plan's nodes, then whatever other node the history names.
-fn nodes(data: &RunData) -> Vec<Name> {
-    let mut nodes = data.plan.target.nodes.all_names();
-    for name in data.history.operations.iter().filter_map(|operation| operation.node.as_ref()) {
-        if !nodes.contains(name) {
-            nodes.push(name.clone());
+fn marks(data: &Recording<'_>, bin: Duration) -> Vec<Marks> {
+    let resolution = match data.violations.len() {
+        ..=EXACT_MARKS => 1,
+        _ => 2 * bin.as_millis() as u64,
+    };
+    let mut all: BTreeMap<(ViolationKind, &Option<Name>), Vec<(u64, u32)>> = BTreeMap::new();
+    for violation in data.violations {
+        let time = violation.time.0 / 1_000_000;
+        let counts = all.entry((violation.kind, &violation.node)).or_default();
+        match counts.last_mut().filter(|(first, _)| first / resolution == time / resolution) {
+            Some((_, count)) => *count += 1,
+            None => counts.push((time, 1)),
         }
     }
-    nodes
+    all.into_iter()
+        .map(|((kind, node), counts)| Marks { kind, node: node.clone(), counts })
+        .collect()
 }
 
 /// The finest of 100, 200, 500 ms, 1, 2, 5 s ... that keeps the limit.
@@ -213,24 +236,34 @@ struct Counts {
     answered: Vec<Vec<u32>>,
     failed: Vec<Vec<u32>>,
     indeterminate: Vec<Vec<u32>>,
+    stale: Vec<Vec<u32>>,
+    lost: Vec<Vec<u32>>,
 }
 
 impl Counts {
-    fn of(data: &RunData, positions: &BTreeMap<&str, usize>, bin: Duration) -> Counts {
+    fn of(data: &Recording<'_>, positions: &BTreeMap<&str, usize>, bin: Duration) -> Counts {
         let bins = (data.history.end.0 / bin.as_nanos() as u64) as usize + 1;
         let empty = vec![vec![0; bins]; positions.len()];
-        let mut counts =
-            Counts { answered: empty.clone(), failed: empty.clone(), indeterminate: empty };
-        for operation in &data.history.operations {
-            let (Some(node), Some(_)) =
-                (position(operation, positions), labels::class(data, operation))
+        let [answered, failed, indeterminate, stale, lost] = std::array::from_fn(|_| empty.clone());
+        let mut counts = Counts { answered, failed, indeterminate, stale, lost };
+        // A cas can be both. The loss is worse.
+        let mut culprits: Vec<Option<ViolationKind>> = vec![None; data.history.operations.len()];
+        for violation in data.violations {
+            if let Some(kind) = violation.culprit().map(|position| &mut culprits[position]) {
+                *kind = Some(kind.map_or(violation.kind, |other| other.min(violation.kind)));
+            }
+        }
+        for (operation, culprit) in data.history.operations.iter().zip(culprits) {
+            let (Some(node), Some(_)) = (position(operation, positions), data.class(operation))
             else {
                 continue;
             };
-            let rows = match Ending::of(operation) {
-                Ending::Answered => &mut counts.answered,
-                Ending::Failed => &mut counts.failed,
-                Ending::Indeterminate => &mut counts.indeterminate,
+            let rows = match (Ending::of(operation), culprit) {
+                (_, Some(ViolationKind::StaleRead)) => &mut counts.stale,
+                (_, Some(ViolationKind::LostWrite)) => &mut counts.lost,
+                (Ending::Answered, _) => &mut counts.answered,
+                (Ending::Failed, _) => &mut counts.failed,
+                (Ending::Indeterminate, _) => &mut counts.indeterminate,
             };
             let column = (operation.due().0 / bin.as_nanos() as u64) as usize;
             rows[node][column.min(bins - 1)] += 1;
@@ -240,28 +273,28 @@ impl Counts {
 }
 
 fn position(operation: &Operation, positions: &BTreeMap<&str, usize>) -> Option<usize> {
-    positions.get(operation.node.as_deref()?).copied()
+    positions.get(node_of(operation)).copied()
 }
 
 /// Positions of client operations that ended in some way, so that they have a latency.
-fn drawable(data: &RunData, positions: &BTreeMap<&str, usize>) -> Vec<usize> {
+fn drawable(data: &Recording<'_>, positions: &BTreeMap<&str, usize>) -> Vec<usize> {
     let drawable = data.history.operations.iter().enumerate().filter(|(_, operation)| {
         operation.complete.is_some()
-            && labels::class(data, operation).is_some()
+            && data.class(operation).is_some()
             && position(operation, positions).is_some()
     });
     drawable.map(|(i, _)| i).collect()
 }
 
 fn latencies(
-    data: &RunData,
+    data: &Recording<'_>,
     dots: &[usize],
     positions: &BTreeMap<&str, usize>,
     class: Class,
     window: Duration,
 ) -> Latencies {
     let operations = &data.history.operations;
-    let of_class = |operation: &&Operation| labels::class(data, operation) == Some(class);
+    let of_class = |operation: &&Operation| data.class(operation) == Some(class);
     let mut out = Latencies::default();
     let mut drawn: Vec<&Operation> =
         dots.iter().map(|&i| &operations[i]).filter(of_class).collect();
@@ -298,10 +331,10 @@ fn quantile(sorted: &[u64], share: f64) -> Option<f64> {
     Some((*nanoseconds as f64 / 1e3).round() / 1e3)
 }
 
-fn fault(data: &RunData, position: usize, partition: &Partition, nodes: &[Name]) -> Fault {
+fn fault(data: &Recording<'_>, position: usize, partition: &Partition, nodes: &[Name]) -> Fault {
     Fault {
         name: partition.name.clone(),
-        label: format!("{} {}", data.stretch(), position + 1),
+        label: format!("{} {}", data.window_noun(), position + 1),
         // A fault of nodes leaves all of them on one side.
         sides: match partition.components.len() {
             0 | 1 => String::new(),
@@ -320,7 +353,7 @@ fn phase(span: &crate::analysis::PhaseSpan) -> Phase {
 }
 
 /// The counterexamples that have a place in time, in the order of the page.
-fn violations(data: &RunData) -> Vec<Violation> {
+fn violations(data: &Recording<'_>) -> Vec<Violation> {
     let violation = |(example, number): (Counterexample<'_>, usize)| {
         let (from, to) = example.interval()?;
         Some(Violation {
@@ -343,11 +376,12 @@ mod tests {
     #[test]
     fn every_client_operation_is_counted_once() {
         let data = synthetic::stale_reads();
+        let data = Recording::of_run(&data);
         let timeline = chart(&data);
         let sum = |rows: &Vec<Vec<u32>>| rows.iter().flatten().map(|&n| n as usize).sum::<usize>();
         let counted =
             sum(&timeline.answered) + sum(&timeline.failed) + sum(&timeline.indeterminate);
-        let clients = data.history.operations.iter().filter(|o| labels::class(&data, o).is_some());
+        let clients = data.history.operations.iter().filter(|o| data.class(o).is_some());
         assert_eq!(counted, clients.count());
         assert!(sum(&timeline.failed) > 0 && sum(&timeline.indeterminate) > 0);
     }

@@ -1,9 +1,12 @@
-//! The user's command and its output: a section and a lane of the page, and the last lines for the
-//! terminal and JUnit.
+//! The user's command and its output: a section and a lane of the page, its failing assertion, and the
+//! last lines for the terminal and JUnit.
+
+use std::ops::Range;
 
 use serde::Serialize;
 use splitbrain_checkers::history::Time;
 
+use super::assertion;
 use super::logs::{row, table};
 use crate::analysis::{Role, RunData};
 use crate::store::command::{LOG, OutputLine, Stream};
@@ -17,6 +20,9 @@ const LAST: usize = 800;
 const PER_EVENT: usize = 50;
 /// Characters of a line that the page shows.
 const WIDTH: usize = 1000;
+/// Characters of an assertion that the page shows, and lines of it that the terminal shows.
+const ASSERTION_COLUMNS: usize = 100_000;
+const ASSERTION_LINES: usize = 30;
 /// The last lines that the terminal and JUnit show.
 const TERMINAL: usize = 10;
 const JUNIT: usize = 200;
@@ -108,18 +114,62 @@ fn last_lines(data: &RunData, count: usize) -> &[OutputLine] {
     &output[output.len().saturating_sub(count)..]
 }
 
-/// The end of the output, if the command is a reason why the run did not pass.
-pub fn terminal_lines(data: &RunData, screen: Screen) -> Vec<String> {
-    let lines = last_lines(data, TERMINAL);
+/// The output, if the command is a reason why the run did not pass, and its failing assertion.
+fn failed_output(data: &RunData) -> Option<(&[OutputLine], Option<Range<usize>>)> {
     let is_reason = data.outcome.reasons.iter().any(|it| it.role() == Some(Role::Command));
-    if lines.is_empty() || !is_reason {
-        return Vec::new();
+    let output = &data.diagnosis.command.as_ref().filter(|_| is_reason)?.output;
+    let lines: Vec<String> = output.iter().map(uncoloured).collect();
+    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
+    (!output.is_empty()).then(|| (&output[..], assertion::find(&lines)))
+}
+
+fn uncoloured(line: &OutputLine) -> String {
+    anstream::adapter::strip_str(line.text.trim_end()).to_string()
+}
+
+/// For the top of the page: the failing assertion, or else the end of the output.
+pub fn failure(data: &RunData) -> String {
+    let Some((output, assertion)) = failed_output(data) else { return String::new() };
+    let (title, lines) = match assertion {
+        Some(lines) => ("Failing assertion", &output[lines]),
+        None => ("End of the command's output", last_lines(data, TERMINAL)),
+    };
+    let text: Vec<String> = lines.iter().map(|it| uncoloured(it).replace('\t', "    ")).collect();
+    let text = text::fit(&text.join("\n"), ASSERTION_COLUMNS);
+    format!(
+        "<h2>{title}, at {}</h2><pre class=\"assertion\">{}</pre>\
+         <p class=\"more\"><a href=\"#command\">All output</a></p>",
+        lines[0].time,
+        text.lines().map(escape).collect::<Vec<_>>().join("\n"),
+    )
+}
+
+/// The failing assertion with whole lines, and the end of the output after it.
+pub fn terminal_lines(data: &RunData, screen: Screen) -> Vec<String> {
+    let Some((output, assertion)) = failed_output(data) else { return Vec::new() };
+    let mut lines = Vec::new();
+    let assertion = assertion.unwrap_or_default();
+    if !assertion.is_empty() {
+        lines.push(screen.bold(&format!("Failing assertion, at {}", output[assertion.start].time)));
+        let options = textwrap::Options::new(screen.columns).initial_indent("  ");
+        for line in &output[assertion.clone()] {
+            let line = text::plain(&text::fit(&uncoloured(line), WIDTH));
+            let parts = textwrap::wrap(&line, options.clone().subsequent_indent("      "));
+            lines.extend(parts.into_iter().map(String::from));
+        }
+        if lines.len() > ASSERTION_LINES {
+            lines.truncate(ASSERTION_LINES);
+            lines.push(screen.soft("  (the rest is in the report)"));
+        }
     }
+    let end = &output[assertion.end.max(output.len().saturating_sub(TERMINAL))..];
     let line = |line: &OutputLine| {
         let line = format!("  {:>8.3} s | {}", line.time.as_secs_f64(), text::plain(&line.text));
         text::fit(line.trim_end(), screen.columns)
     };
-    [screen.bold("End of the command's output")].into_iter().chain(lines.iter().map(line)).collect()
+    lines.extend((!end.is_empty()).then(|| screen.bold("End of the command's output")));
+    lines.extend(end.iter().map(line));
+    lines
 }
 
 /// The end of the output as in the log, for the JUnit case of the command.
@@ -157,6 +207,18 @@ mod tests {
         let parts = parts.into_iter().chain(["exited with code 1", "heal: isolate n1"]);
         let places: Vec<usize> = parts.map(|part| section.find(part).expect(part)).collect();
         assert!(places.is_sorted() && !section.contains("line 3000."), "{places:?}");
+    }
+
+    #[test]
+    fn a_failing_assertion_is_shown_whole_however_much_follows() {
+        let mut data = chatty("line");
+        let message = format!("E   assert <b>{} == 'end'", "7 ".repeat(200));
+        data.diagnosis.command.as_mut().unwrap().output[4_000].text = message;
+        assert!(failure(&data).contains("assert &lt;b&gt;7 7") && failure(&data).contains("end"));
+        let lines = terminal_lines(&data, Screen::PLAIN);
+        assert!(lines.iter().all(|line| text::columns(line) <= 80), "{lines:#?}");
+        assert!(lines.concat().contains("== 'end'") && lines.concat().contains("line 7999."));
+        assert_eq!(failure(&run(60_000, CommandStatus::Code(0))), "");
     }
 
     #[test]

@@ -4,8 +4,8 @@ use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::finding::{Finding, Relation, Witness};
 use splitbrain_checkers::history::Time;
 
+use super::recording::Recording;
 use super::tables::TOP;
-use crate::analysis::RunData;
 use crate::support::text;
 
 /// A counterexample and the checks that it violates.
@@ -19,9 +19,9 @@ pub struct Counterexample<'a> {
 
 /// The counterexamples of the safety checks, the most severe first. Checks that are violated by the
 /// same operations share one. Availability has its own section.
-pub fn of(data: &RunData) -> Vec<Counterexample<'_>> {
+pub fn of<'a>(recording: &Recording<'a>) -> Vec<Counterexample<'a>> {
     let mut all: Vec<Counterexample<'_>> = Vec::new();
-    for finding in data.safety_violations() {
+    for &finding in &recording.findings {
         let Some(witness) = finding.validity.witness() else { continue };
         match all.iter_mut().find(|other| is_same(other.witness, witness)) {
             Some(other) => other.findings.push(finding),
@@ -97,10 +97,10 @@ impl Counterexample<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::{Role, synthetic};
+    use crate::analysis::{Role, RunData, synthetic};
 
     fn checks(data: &RunData) -> Vec<String> {
-        of(data).iter().map(Counterexample::checks).collect()
+        of(&Recording::of_run(data)).iter().map(Counterexample::checks).collect()
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! `report.html`: a single file that loads nothing. All results are in its HTML; the script only
-//! draws the timeline.
+//! `report.html`: a single file that loads nothing. All results are in its HTML; scripts draw
+//! the timeline and the history browser.
 
 use askama::Template;
 use splitbrain_checkers::availability::wilson::ENOUGH_FOR_AVAILABLE;
@@ -10,21 +10,22 @@ use splitbrain_checkers::history::Name;
 use super::available::{
     self, AvailabilityCell, CutColumn, NodeRow, OutageRow, PeriodColumn, RecoveryCell,
 };
-use super::chart::{self, Facts};
 use super::converged;
 use super::cost::{self, WaitRow};
-use super::counterexamples::{self, Counterexample};
 use super::downtime::{self, DowntimeRow};
 use super::finals::{self, FinalRow};
 use super::isolation;
 use super::labels::{self, State};
 use super::overview::Overview;
+use super::page::{FaultCounts, Sections};
 use super::promises::{self, FreshRow, StepView};
+use super::recording::Recording;
 use super::regions::{self, RegionRow};
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
+use super::{command, logs};
 use crate::analysis::check::Promises;
-use crate::analysis::{PhaseSpan, RunData, Scope, Status, distances, stale};
+use crate::analysis::{RunData, Scope, Status, distances, stale};
 use crate::support::text;
 use crate::support::text::direction;
 
@@ -32,10 +33,6 @@ use crate::support::text::direction;
 pub const COLOURS: &str = include_str!("colours.css");
 /// The look of every page.
 pub const STYLE: &str = concat!(include_str!("colours.css"), include_str!("report.css"));
-const LANES_SCRIPT: &str = include_str!("lanes.js");
-const SCRIPT: &str = include_str!("report.js");
-const CHART_STYLE: &str = include_str!("vendor/uPlot.min.css");
-const CHART_SCRIPT: &str = include_str!("vendor/uPlot.iife.min.js");
 
 /// Why a report could not be written.
 #[derive(Debug, thiserror::Error)]
@@ -59,21 +56,17 @@ struct Page<'a> {
     cuts_links: bool,
     hits_nodes: bool,
     style: &'a str,
-    lanes_script: &'a str,
-    script: &'a str,
-    chart_style: &'a str,
-    chart_script: &'a str,
-    json: String,
+    sections: Sections,
+    counts: FaultCounts,
+    /// The sections on the command and on the logs; either may be empty.
+    command: String,
+    logs: String,
     title: String,
     scope: &'a Scope,
     scope_line: Vec<(&'static str, String)>,
     ladder: Vec<StepView>,
-    facts: Facts,
-    phases: &'a [PhaseSpan],
-    has_links: bool,
     /// Whether a partition was started but has no record, because the run ended first.
     cut_short: bool,
-    counterexamples: Vec<Counterexample<'a>>,
     /// What consistency costs; all three empty if that was not measured.
     distances: Vec<String>,
     waits: Vec<WaitRow>,
@@ -104,7 +97,7 @@ struct Page<'a> {
     finals: Vec<FinalRow>,
     final_keys: usize,
     proofs: Vec<ProofRow>,
-    counts: Vec<CountRow>,
+    operation_counts: Vec<CountRow>,
     errors: Vec<(String, String, String)>,
     other_errors: usize,
     unknowns: Vec<String>,
@@ -113,9 +106,7 @@ struct Page<'a> {
 
 /// The page.
 pub fn html(data: &RunData) -> Result<String, HtmlError> {
-    let chart = chart::chart(data);
-    // No `<` at all, so that no text of the run can end the script element.
-    let json = serde_json::to_string(&chart)?.replace('<', "\\u003c");
+    let recording = Recording::of_run(data);
     let (errors, other_errors) = tables::errors(data);
     let (outages, other_outages) = available::outages(data);
     let convergence = data.convergence.as_ref();
@@ -133,14 +124,13 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         regions: regions::rows(data),
         region_distances: distances(data),
         style: STYLE,
-        lanes_script: LANES_SCRIPT,
-        script: SCRIPT,
-        chart_style: CHART_STYLE,
-        chart_script: CHART_SCRIPT,
+        sections: Sections::of(&recording)?,
+        counts: FaultCounts::of(&recording),
+        command: command::section(data),
+        logs: logs::section(data),
         stretch: data.stretch(),
         cuts_links: data.is_cut(),
         hits_nodes: !data.faults.is_empty(),
-        json,
         title: text::plain(&text::fit(&title, 200)),
         status,
         status_style: state_style(match overview.status {
@@ -156,11 +146,7 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
             Some(isolation) => isolation::steps(isolation),
             None => promises::steps(data),
         },
-        facts: chart.facts,
-        phases: &data.phases,
-        has_links: !data.links.is_empty(),
         cut_short: data.phases.iter().any(|phase| phase.name == "partition"),
-        counterexamples: counterexamples::of(data),
         stale: measured.and_then(|measured| stale(measured, None)).unwrap_or_default(),
         fresh: promises::fresh(data),
         spread_svg: spread::svg(&spread),
@@ -183,7 +169,7 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         finals: convergence.map(|view| finals::rows(view, &final_keys)).unwrap_or_default(),
         final_keys: final_keys.len(),
         proofs: tables::proofs(data),
-        counts: tables::counts(data),
+        operation_counts: tables::counts(data),
         errors,
         other_errors,
         unknowns: unknowns(data),
@@ -193,22 +179,23 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
 }
 
 impl Page<'_> {
-    /// Text that may quote data as HTML, bounded in length.
-    fn prose(text: &str) -> String {
-        direction::isolated(&text::fit(text, labels::LONGEST_SENTENCE))
+    /// The anchor and the title of each section.
+    fn links(&self) -> Vec<(&'static str, &'static str)> {
+        let others = [
+            (!self.command.is_empty(), ("command", "Command")),
+            (!self.logs.is_empty(), ("logs", "Logs")),
+            (self.has_consistency(), ("consistency", "Consistency")),
+            (true, ("available", "Availability")),
+            (true, ("converged", "Convergence")),
+            (true, ("trust", "Evidence")),
+            (true, ("again", "Reproduce")),
+        ];
+        let others = others.into_iter().filter_map(|(exists, link)| exists.then_some(link));
+        [("verdict", "Summary")].into_iter().chain(self.sections.links()).chain(others).collect()
     }
 
-    /// The same for a message that names settings in backticks.
-    fn message(text: &str) -> String {
-        let html = Self::prose(text);
-        if !html.matches('`').count().is_multiple_of(2) || html.contains("<bdi>") {
-            return html;
-        }
-        let part = |(position, part): (usize, &str)| match position % 2 {
-            0 => part.to_string(),
-            _ => format!("<code>{part}</code>"),
-        };
-        html.split('`').enumerate().map(part).collect()
+    fn has_consistency(&self) -> bool {
+        !self.ladder.is_empty() || !self.fresh.is_empty() || !self.spread.is_empty()
     }
 
     fn style(state: &State) -> &'static str {

@@ -1,9 +1,9 @@
-//! Names shared by all outputs: the state of a check, the side of a partition, the class of an
+//! Names shared by all outputs: the state of a check, the side of a partition, the ending of an
 //! operation.
 
 use splitbrain_checkers::availability::{Class, Level, Period, Row};
 use splitbrain_checkers::finding::{Finding, Validity};
-use splitbrain_checkers::history::{Operation, Outcome, Time};
+use splitbrain_checkers::history::{Operation, Outcome};
 use splitbrain_checkers::partition::Partition;
 
 use crate::analysis::checks::{CHECKS, Listing};
@@ -144,16 +144,6 @@ pub fn sides(partition: &Partition) -> String {
     sides.join(" | ")
 }
 
-/// Positions of the partitions that were in force at some time between `from` and `to`.
-pub fn partitions_during(data: &RunData, from: Time, to: Time) -> Vec<usize> {
-    let in_force = |partition: &Partition| {
-        let end = partition.healed.unwrap_or(Time::MAX);
-        partition.began <= to && from <= end
-    };
-    let partitions = data.partitions.iter().enumerate();
-    partitions.filter(|(_, partition)| in_force(partition)).map(|(i, _)| i).collect()
-}
-
 /// What the rows of a class are called: `read`, `write`.
 pub fn class_name(class: Class) -> &'static str {
     match class {
@@ -165,17 +155,6 @@ pub fn class_name(class: Class) -> &'static str {
 /// Whether there were too few operations for what the verdict asks: it asks about cuts only.
 pub fn is_doubtful(row: &Row) -> bool {
     row.level == Level::TooFew && matches!(row.period, Period::Cut { .. })
-}
-
-/// The class of an operation of a client; `None` for what the harness reads while the cluster
-/// settles, as fast as it goes.
-pub fn class(data: &RunData, operation: &Operation) -> Option<Class> {
-    // It is the last phase.
-    let settle = data.phases.iter().rfind(|phase| phase.name == "settle");
-    if settle.is_some_and(|settle| operation.due() >= settle.from) {
-        return None;
-    }
-    Class::of(&operation.f)
 }
 
 /// How an operation ended, as the timeline shows it.

@@ -5,8 +5,8 @@
 const run = JSON.parse(document.getElementById("data").textContent);
 const byId = (id) => document.getElementById(id);
 
-const ENDINGS = ["answered", "failed", "indeterminate"];
-const ENDING_NAMES = ["served", "failed", "indeterminate"];
+const ENDINGS = ["answered", "failed", "indeterminate", "stale", "lost"];
+const ENDING_NAMES = ["served", "failed", "indeterminate", "stale", "lost"];
 let colours = {};
 let patterns = {};
 let view = { min: run.begin, max: run.end };
@@ -16,11 +16,13 @@ let view = { min: run.begin, max: run.end };
 function readColours() {
   const style = getComputedStyle(document.documentElement);
   for (const name of ["ink", "soft", "faint", "rule", "answered", "failed",
-    "indeterminate", "pattern", "fault", "read-dot", "line", "bad", "good", "page"]) {
+    "indeterminate", "pattern", "fault", "read-dot", "line", "bad", "good", "page", "stale", "lost"]) {
     colours[name] = style.getPropertyValue("--" + name).trim();
   }
   patterns = {
     answered: colours.answered,
+    stale: colours.stale,
+    lost: colours.lost,
     failed: tile("failed", (ctx, size) => {
       ctx.strokeStyle = colours.pattern;
       ctx.lineWidth = size / 5;
@@ -156,7 +158,7 @@ function sum(row, from, to) {
   return total;
 }
 
-// From below: answered, failed, indeterminate. Heights are shares.
+// From below: answered, failed, indeterminate, stale, lost. Heights are shares.
 function drawNodes(u) {
   clip(u, (ctx) => {
     run.nodes.forEach((_, node) => {
@@ -164,7 +166,7 @@ function drawNodes(u) {
       const bottom = yOf(u, node + 0.9);
       columns(u, (from, to, left, width) => {
         const counts = ENDINGS.map((ending) => sum(run[ending][node], from, to));
-        const total = counts[0] + counts[1] + counts[2];
+        const total = sum(counts, 0, counts.length);
         if (total === 0) {
           ctx.fillStyle = colours.faint;
           ctx.fillRect(left, (top + bottom) / 2 - px(0.5), width, px(1));

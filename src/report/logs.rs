@@ -3,13 +3,10 @@
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Time;
 
-use crate::analysis::{LeaderSpan, Role, RowKind, RunData, ServerFailure};
+use crate::analysis::{LeaderSpan, Role, RowKind, RunData, ServerFailure, fold};
 use crate::store::exits::Cause;
 use crate::store::node_data::KeptData;
 use crate::support::text::{self, escape};
-
-/// The style of the fragments.
-pub const STYLE: &str = include_str!("logs.css");
 
 /// Rows of the tables of leaders and exits, and names of omitted files.
 const ROWS: usize = 30;
@@ -28,7 +25,8 @@ pub fn excerpt(data: &RunData, finding: &Finding) -> String {
             RowKind::Operation => ("operation", format!("{} client", it.source)),
             RowKind::Event => ("event", it.source.clone()),
         };
-        row(class, &[&time(it.time), &from], &it.text)
+        let class = if it.is_anchor { format!("{class} anchor") } else { class.into() };
+        folded_row(&class, &[&time(it.time), &from], it.folded.as_deref(), &it.text)
     });
     let omitted = match excerpt.omitted {
         0 => String::new(),
@@ -91,7 +89,7 @@ fn severe(data: &RunData) -> String {
         let (count, first) = (text::thousands(group.count as u64), group.first.map(time));
         let cells =
             [&count, group.severity.as_str(), &nodes.join(" "), first.as_deref().unwrap_or("-")];
-        row("", &cells, &group.example)
+        folded_row("", &cells, fold(&group.example).as_deref(), &group.example)
     });
     let listed: usize = severe.groups.iter().map(|group| group.count).sum();
     let unlisted = match severe.total - listed {
@@ -99,8 +97,8 @@ fn severe(data: &RunData) -> String {
         lines => format!(" Not listed: {}.", text::count(lines, "line", "lines")),
     };
     let note = format!(
-        "{} at level error or above, grouped by message. Only the target's errors: patterns fail \
-         a run.{unlisted}",
+        "{} at level error or above, grouped by message, without those of the teardown. Only the \
+         target's errors: patterns fail a run.{unlisted}",
         text::count(severe.total, "line", "lines")
     );
     part("Severe log lines", table(&["count", "level", "nodes", "first", "line"], rows), &note)
@@ -189,8 +187,17 @@ pub(super) fn table(heads: &[&str], rows: impl Iterator<Item = String>) -> Strin
 
 /// Short cells, then one that wraps.
 pub(super) fn row(class: &str, cells: &[&str], last: &str) -> String {
+    folded_row(class, cells, None, last)
+}
+
+/// The same with a short form of the last cell, which unfolds on a click.
+fn folded_row(class: &str, cells: &[&str], short: Option<&str>, last: &str) -> String {
     let cells = cells.iter().map(|cell| escape(cell)).collect::<Vec<_>>().join("</td><td>");
     let last = escape(&text::plain(last));
+    let last = match short {
+        Some(short) => format!("<details><summary>{}</summary>{last}</details>", escape(short)),
+        None => last,
+    };
     format!("<tr class=\"{class}\"><td>{cells}</td><td class=\"text\">{last}</td></tr>\n")
 }
 

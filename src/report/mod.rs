@@ -12,9 +12,10 @@
 //! - [`regions`]: what users of each region see
 //! - [`demo`]: the demo's table and its page over all modes
 //!
-//! `report.html`, `demo.html`, `report.css`, `lanes.js` and `report.js` are real files beside these;
-//! they are built into the program.
+//! Templates, style sheets and scripts are files beside these and in `page/`; they are built into the
+//! program.
 
+mod assertion;
 mod available;
 pub mod badge;
 mod chart;
@@ -36,7 +37,9 @@ mod leaders;
 mod links;
 pub(crate) mod logs;
 mod overview;
+pub(crate) mod page;
 mod promises;
+mod recording;
 pub mod regions;
 mod sample;
 mod spread;

@@ -1,8 +1,9 @@
 //! The top of every report, as plain text: outcome, CAP verdict, checks, faults and the worst
 //! counterexample. The terminal and the page render the same [`Overview`].
 
+use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Witness;
-use splitbrain_checkers::history::{Function, Operation, Outcome};
+use splitbrain_checkers::history::{Operation, Outcome};
 use splitbrain_checkers::invariants;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
@@ -10,11 +11,13 @@ use splitbrain_checkers::verdict::Kind;
 use super::downtime;
 use super::labels::{self, State};
 use super::promises::{at_least, weaker_model};
+use super::recording::Recording;
+use crate::analysis::describe::Description;
+use crate::analysis::violations::Timing;
 use crate::analysis::{
-    CheckResult, Level, Role, RunData, Source, Status, TriggerNote, faults_of, warnings,
+    CheckResult, Level, Role, RunData, Source, Status, TriggerNote, conditions, faults_of, warnings,
 };
 use crate::compat::fault_names;
-use crate::compat::messages::transaction_steps;
 use crate::faults::FaultRecord;
 use crate::support::text;
 
@@ -32,6 +35,8 @@ pub struct Overview {
     /// Sentences on what the rows do not show: further reasons for the status, warnings, weaker models.
     pub notes: Vec<String>,
     pub faults: Vec<FaultRow>,
+    /// The position of the fault that the most severe violation belongs to.
+    pub main_fault: Option<usize>,
     pub counterexample: Option<Counterexample>,
 }
 
@@ -77,6 +82,7 @@ pub struct OperationRow {
 
 impl Overview {
     pub fn of(data: &RunData) -> Overview {
+        let recording = Recording::of_run(data);
         Overview {
             status: data.outcome.status,
             subject: data.subject(),
@@ -85,7 +91,11 @@ impl Overview {
             checks: checks(data),
             notes: notes(data),
             faults: faults(data),
-            counterexample: counterexample(data),
+            main_fault: recording.main_violation().and_then(|it| match it.timing {
+                Timing::FinalReads => data.partitions.len().checked_sub(1),
+                timing => timing.window(),
+            }),
+            counterexample: counterexample(&recording),
         }
     }
 }
@@ -140,6 +150,7 @@ fn notes(data: &RunData) -> Vec<String> {
     let doubts =
         others.filter(|it| ![Source::Check, Source::Limit, Source::Verdict].contains(&it.source));
     let warnings = doubts.map(|reason| reason.message.clone()).chain(warnings(data));
+    let warnings = warnings.chain(conditions(data));
     let warnings = warnings.map(|warning| format!("Warning: {warning}"));
     let messages = data.diagnosis.messages.map(|messages| messages.to_string());
     let facts = [weaker_model(data), isolation(data), messages, audit(data)];
@@ -193,7 +204,7 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
 }
 
 /// A partition into sides is named by its sides, the smallest first.
-fn fault_name(data: &RunData, window: &Partition) -> String {
+pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
     let others = || faults_of(&data.faults, window);
     let is_alone = others().next().is_none();
     let is_named_first = |fault| fault_names::opens(window, fault, &data.availability.nodes);
@@ -233,9 +244,9 @@ fn is_blocked(window: &Partition, from: &str, to: &str) -> bool {
 }
 
 /// That of the most severe violation. Unavailability has none: it is no safety violation.
-fn counterexample(data: &RunData) -> Option<Counterexample> {
-    let finding = *data.safety_violations().first()?;
-    let Witness { sentence, operations, .. } = finding.validity.witness()?;
+pub(super) fn counterexample(recording: &Recording<'_>) -> Option<Counterexample> {
+    let finding = *recording.findings.first()?;
+    let witness @ Witness { sentence, operations, .. } = finding.validity.witness()?;
     let first = operations.first().and_then(|operation| operation.key.as_ref());
     let key = first.filter(|&key| operations.iter().all(|it| it.key.as_ref() == Some(key)));
     let is_transaction =
@@ -245,47 +256,32 @@ fn counterexample(data: &RunData) -> Option<Counterexample> {
         Some(key) if !is_transaction => format!("Counterexample, key {}", text::fit(key, 40)),
         _ => "Counterexample".into(),
     };
-    let operations = operations
-        .iter()
-        .zip(1..)
-        .map(|(it, number)| operation_row(it, number, key.is_none()))
-        .collect();
-    let omits_earliest = data.result_named(&finding.check).is_some_and(|it| it.starts_with_context);
-    Some(Counterexample { title, operations, omits_earliest, explanation: sentence.clone() })
+    let result = recording.run.and_then(|run| run.result_named(&finding.check));
+    Some(Counterexample {
+        title,
+        operations: operation_rows(witness, recording.clock),
+        omits_earliest: result.is_some_and(|it| it.starts_with_context),
+        explanation: sentence.clone(),
+    })
 }
 
-/// The checker's sentence names a transaction by its `number`.
-fn operation_row(operation: &Operation, number: usize, with_key: bool) -> OperationRow {
-    let Operation { f, input, output, .. } = operation;
-    let key = operation.key.as_ref().filter(|_| with_key);
-    let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
-    let is_transaction = f.as_str() == "txn";
-    let request = match (transaction_steps(operation), f, input.as_pair()) {
-        (Some(steps), ..) => format!("T{number}({})", steps.join(", ")),
-        (_, Function::ReplicaRead, _) => format!("final read{key}"),
-        (_, Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
-        _ if *input == Default::default() => format!("{f}{key}"),
-        _ => format!("{f}{key} {input:#}"),
-    };
-    let is_read = matches!(f, Function::Read | Function::ReplicaRead);
-    let returns_value = matches!(f, Function::Other(_)) && !is_transaction && output != input;
-    let response = match operation.outcome {
-        Outcome::Ok if is_read || returns_value || operation.found_empty() => format!("{output:#}"),
-        Outcome::Ok => "ok".into(),
-        Outcome::Fail if operation.answered() => "mismatch".into(),
-        Outcome::Fail => "failed".into(),
-        Outcome::Info => "no response".into(),
-    };
-    let (request, response) = match invariants::describe(operation) {
-        Some((request, result)) => (request, result.unwrap_or(response)),
-        None => (request, response),
-    };
-    let end = operation.complete.filter(|_| operation.outcome != Outcome::Info);
-    let end = end.map(|end| format!("–{:.3}", end.as_secs_f64())).unwrap_or_default();
-    OperationRow {
-        time: format!("{:.3}{end} s", operation.invoke.as_secs_f64()),
+pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRow> {
+    let row = |(operation, description): (&Operation, Description)| OperationRow {
+        time: interval(operation, clock),
         node: operation.node.as_deref().unwrap_or("-").into(),
-        request,
-        response,
+        request: description.request,
+        response: description.response,
+    };
+    witness.operations.iter().zip(Description::of_witness(witness)).map(row).collect()
+}
+
+/// From invocation to response: `14.990–14.996 s`, `events 4–7`.
+pub(super) fn interval(operation: &Operation, clock: Clock) -> String {
+    let (start, end) = (operation.invoke, operation.complete);
+    match (clock, end.filter(|_| operation.outcome != Outcome::Info)) {
+        (Clock::Nanoseconds, Some(end)) => format!("{:.3}–{end}", start.as_secs_f64()),
+        (Clock::Nanoseconds, None) => start.to_string(),
+        (Clock::Events, Some(end)) => format!("events {}–{}", start.0, end.0),
+        (Clock::Events, None) => clock.instant(start),
     }
 }

@@ -5,7 +5,7 @@
 const hero = byId("hero");
 const readout = byId("readout");
 const charts = [];
-const LABELS = 92; // px left of every lane, so that all lanes share one axis
+const LABELS = innerWidth < 600 ? 62 : 92; // px left of every lane, so that all lanes share one axis
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
 const COMMAND_LANE = 22;
 const LEADER_LANE = 15;
@@ -354,7 +354,7 @@ function leaderWords(time) {
 // What each node did in a bin. Of many nodes those that answered everything are summed up.
 function nodeWords(bin) {
   const counts = run.nodes.map((_, node) => ENDINGS.map((ending) => run[ending][node][bin]));
-  const isFine = ([answered, failed, open]) => answered > 0 && failed + open === 0;
+  const isFine = ([answered, ...others]) => answered > 0 && others.every((count) => count === 0);
   const fine = run.nodes.filter((_, node) => isFine(counts[node]));
   const isFolded = run.nodes.length > 5 && fine.length > 1;
   const words = run.nodes.flatMap((name, node) => {

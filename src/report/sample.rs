@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Operation, Time};
 
-use crate::analysis::RunData;
+use super::recording::Recording;
 
 /// Dots in the whole report; more are neither legible nor light.
 pub const LIMIT: usize = 20_000;
@@ -20,7 +20,7 @@ const STRETCHES: u64 = 500;
 
 /// Positions in the history of the operations to draw, in the history's order. The candidates
 /// are positions too; the same run gives the same sample.
-pub fn choose(data: &RunData, candidates: &[usize], limit: usize) -> Vec<usize> {
+pub fn choose(data: &Recording<'_>, candidates: &[usize], limit: usize) -> Vec<usize> {
     if candidates.len() <= limit {
         return candidates.to_vec();
     }
@@ -56,14 +56,14 @@ fn evenly(items: &[usize], room: usize) -> Vec<usize> {
     (0..room).map(|i| items[i * items.len() / room]).collect()
 }
 
-fn witness_indices(data: &RunData) -> BTreeSet<u64> {
+fn witness_indices(data: &Recording<'_>) -> BTreeSet<u64> {
     let witnesses = data.findings.iter().filter_map(|finding| finding.validity.witness());
     witnesses.flat_map(|witness| witness.operations.iter().map(|o| o.index)).collect()
 }
 
 /// The instants at which something was cut or healed, in their order.
-fn edges(data: &RunData) -> Vec<Time> {
-    let partitions = data.partitions.iter();
+fn edges(data: &Recording<'_>) -> Vec<Time> {
+    let partitions = data.windows.iter();
     let edges = partitions.flat_map(|partition| {
         [Some(partition.began), Some(partition.heal_commanded), partition.healed]
     });
@@ -100,14 +100,16 @@ mod tests {
 
     #[test]
     fn few_are_kept_whole() {
-        let data = synthetic::stale_reads();
+        let run = synthetic::stale_reads();
+        let data = Recording::of_run(&run);
         let all: Vec<usize> = (0..100).collect();
         assert_eq!(choose(&data, &all, 100), all);
     }
 
     #[test]
     fn a_sample_keeps_the_witness_and_the_surroundings_of_the_cut() {
-        let data = synthetic::stale_reads();
+        let run = synthetic::stale_reads();
+        let data = Recording::of_run(&run);
         let operations = &data.history.operations;
         let all: Vec<usize> = (0..operations.len()).collect();
         let limit = operations.len() / 2;
@@ -116,7 +118,7 @@ mod tests {
         assert!(chosen.windows(2).all(|pair| pair[0] < pair[1]));
         let indices: BTreeSet<u64> = chosen.iter().map(|&i| operations[i].index).collect();
         assert!(witness_indices(&data).is_subset(&indices));
-        let began = data.partitions[0].began;
+        let began = data.windows[0].began;
         let around = operations.iter().filter(|operation| near(operation, &[began]));
         assert!(around.clone().count() > 20);
         assert!(around.clone().all(|operation| indices.contains(&operation.index)));
@@ -124,7 +126,8 @@ mod tests {
 
     #[test]
     fn the_limit_holds_even_where_everything_matters() {
-        let data = synthetic::stale_reads();
+        let run = synthetic::stale_reads();
+        let data = Recording::of_run(&run);
         let all: Vec<usize> = (0..data.history.operations.len()).collect();
         let chosen = choose(&data, &all, 50);
         assert_eq!(chosen.len(), 50);

@@ -40,7 +40,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum()).max(1 + FAULTS);
     // A run with regions is about their latencies.
     let table = match regions::table(data, LINES / 2, screen) {
-        table if table.is_empty() => faults(&overview.faults, room, screen),
+        table if table.is_empty() => faults(&overview.faults, overview.main_fault, room, screen),
         table => table,
     };
     let parts = above.into_iter().chain([table]).chain(below).filter(|part| !part.is_empty());
@@ -108,19 +108,21 @@ fn checks(rows: &[CheckRow], screen: Screen) -> Vec<String> {
     rows.iter().flat_map(lines).collect()
 }
 
-/// The table of faults: `room` lines at most, and the notes of the faults that are shown.
-fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
-    if rows.is_empty() {
+/// The table of faults: `room` lines at most, and the notes of the faults that are shown. If not all
+/// fit, those are the fault `main` and the ones just before it.
+fn faults(all: &[FaultRow], main: Option<usize>, room: usize, screen: Screen) -> Vec<String> {
+    if all.is_empty() {
         return Vec::new();
     }
-    let shown = if rows.len() < room { rows.len() } else { room - 2 };
+    let shown = if all.len() < room { all.len() } else { room - 2 };
+    let earlier = main.map_or(0, |main| (main + 1).saturating_sub(shown));
+    let rows = &all[earlier..earlier + shown];
     let head = ["fault", "from", "for", "reads down", "writes down"].map(String::from);
     let cells = |row: &FaultRow| {
         let [reads, writes] = row.down.clone();
         [text::plain(&row.name), row.from.clone(), row.length.clone(), reads, writes]
     };
-    let table: Vec<[String; 5]> =
-        [head].into_iter().chain(rows[..shown].iter().map(cells)).collect();
+    let table: Vec<[String; 5]> = [head].into_iter().chain(rows.iter().map(cells)).collect();
     let mut aligned = align(&table, 0, screen.columns).into_iter();
     let mut lines: Vec<String> =
         aligned.next().into_iter().flatten().map(|head| screen.soft(&head)).collect();
@@ -134,11 +136,15 @@ fn faults(rows: &[FaultRow], room: usize, screen: Screen) -> Vec<String> {
             }
         }
     }
-    if shown < rows.len() {
-        let more = text::count(rows.len() - shown, "more fault", "more faults");
+    if shown < all.len() {
+        let more = match (earlier, all.len() - earlier - shown) {
+            (0, later) => text::count(later, "more fault", "more faults"),
+            (_, 0) => text::count(earlier, "earlier fault", "earlier faults"),
+            (_, later) => format!("{earlier} earlier and {later} later faults"),
+        };
         lines.push(screen.soft(&format!("{more} in the report")));
         // A fault's last note is its caveat, which must be shown even if the fault is not.
-        let mut caveats = rows[shown..].iter().filter_map(|row| row.notes.last());
+        let mut caveats = all.iter().filter_map(|row| row.notes.last());
         if let Some(caveat) = caveats.find(|caveat| !noted.contains(caveat)) {
             lines.extend(paragraph("  ", caveat, 3, screen));
         }

@@ -9,11 +9,12 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::{Relation, Witness};
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 
 use super::labels;
-use crate::analysis::RunData;
+use super::recording::Recording;
 use crate::support::text::{self, escape};
 use words::{times, title};
 
@@ -36,7 +37,7 @@ const OPEN_END: f64 = 80.0;
 const WIDE_ENOUGH: f64 = 58.0;
 
 /// The drawing. `id` makes the names inside it unique on the page.
-pub fn svg(data: &RunData, witness: &Witness, id: &str) -> String {
+pub fn svg(data: &Recording<'_>, witness: &Witness, id: &str) -> String {
     let drawing = Drawing::new(data, witness);
     let mut out = String::new();
     drawing.write(&mut out, id).expect("a String takes all that is written to it");
@@ -44,7 +45,7 @@ pub fn svg(data: &RunData, witness: &Witness, id: &str) -> String {
 }
 
 struct Drawing<'a> {
-    data: &'a RunData,
+    data: &'a Recording<'a>,
     witness: &'a Witness,
     /// The text of each operation.
     labels: Vec<Vec<String>>,
@@ -60,7 +61,7 @@ struct Drawing<'a> {
 }
 
 impl<'a> Drawing<'a> {
-    fn new(data: &'a RunData, witness: &'a Witness) -> Drawing<'a> {
+    fn new(data: &'a Recording<'a>, witness: &'a Witness) -> Drawing<'a> {
         let mut by_node: Vec<&Operation> = witness.operations.iter().collect();
         by_node.sort_by_key(|operation| &operation.node);
         let mut lanes: Vec<u64> = Vec::new();
@@ -69,12 +70,12 @@ impl<'a> Drawing<'a> {
                 lanes.push(operation.process);
             }
         }
-        let labels = words::labels(&witness.operations);
+        let labels = words::labels(witness);
         let lines = labels.iter().map(Vec::len).fold(1, usize::max);
         let bar_height = BAR + LINE * (lines - 1) as f64;
         let operations = witness.operations.iter().zip(&labels);
         let widths: Vec<(&Operation, f64)> =
-            operations.map(|(it, label)| (it, words::width(it, label))).collect();
+            operations.map(|(it, label)| (it, words::width(it, label, data.clock))).collect();
         let places = places(data, &widths);
         let last = places.values().copied().fold(GUTTER, f64::max);
         let ends = widths.iter().map(|(operation, width)| match end(operation) {
@@ -118,7 +119,7 @@ impl<'a> Drawing<'a> {
     fn write_cuts(&self, out: &mut String, height: f64) -> std::fmt::Result {
         let Some((_, &left)) = self.places.first_key_value() else { return Ok(()) };
         for (row, &position) in self.cuts.iter().enumerate() {
-            let partition = &self.data.partitions[position];
+            let partition = &self.data.windows[position];
             let healed = partition.healed.unwrap_or(Time::MAX);
             let from = self.places.get(&partition.began).copied().unwrap_or(left - 8.0);
             let to = self.places.get(&healed).copied().unwrap_or(self.right);
@@ -158,10 +159,10 @@ impl<'a> Drawing<'a> {
 
     /// The node of a lane, and its side if one cut was in force at some time of the drawing.
     fn place(&self, node: Option<&str>) -> String {
-        let Some(node) = node else { return "unknown node".to_string() };
+        let Some(node) = node else { return "client".to_string() };
         // With several cuts in the drawing, a node may have been on either side.
         let [cut] = self.cuts[..] else { return node.to_string() };
-        match labels::side(&self.data.partitions[cut], node) {
+        match labels::side(&self.data.windows[cut], node) {
             Some(side) => format!("{node} · {side}"),
             None => node.to_string(),
         }
@@ -179,7 +180,11 @@ impl<'a> Drawing<'a> {
         let top = middle - height / 2.0;
         let class = if Class::of(&operation.f) == Some(Class::Write) { "write" } else { "read" };
         let open = if end(operation).is_none() { " open" } else { "" };
-        write!(out, r#"<g class="op {class}{open}"><title>{}</title>"#, escape(&title(operation)))?;
+        write!(
+            out,
+            r#"<g class="op {class}{open}"><title>{}</title>"#,
+            escape(&title(operation, self.data.clock))
+        )?;
         if end(operation).is_some() {
             let width = right - left;
             write!(
@@ -201,7 +206,11 @@ impl<'a> Drawing<'a> {
             write!(out, r#"<text class="value" x="{x:.1}" y="{y:.1}">{}</text>"#, escape(line))?;
         }
         let y = top + height - 6.5;
-        write!(out, r#"<text class="times" x="{x:.1}" y="{y:.1}">{}</text></g>"#, times(operation))
+        write!(
+            out,
+            r#"<text class="times" x="{x:.1}" y="{y:.1}">{}</text></g>"#,
+            times(operation, self.data.clock)
+        )
     }
 
     fn write_arrows(&self, out: &mut String, id: &str) -> std::fmt::Result {
@@ -267,7 +276,7 @@ impl<'a> Drawing<'a> {
     fn write_stretches(&self, out: &mut String, height: f64) -> std::fmt::Result {
         let y = height - 17.0;
         for ((from, left), (to, right)) in self.places.iter().zip(self.places.iter().skip(1)) {
-            if right - left < WIDE_ENOUGH {
+            if right - left < WIDE_ENOUGH || self.data.clock == Clock::Events {
                 continue;
             }
             write!(
@@ -307,29 +316,29 @@ impl<'a> Drawing<'a> {
 }
 
 /// `partition 1: isolate n1`.
-fn cut_name(data: &RunData, position: usize) -> String {
-    format!("{} {}: {}", data.stretch(), position + 1, data.partitions[position].name)
+fn cut_name(data: &Recording<'_>, position: usize) -> String {
+    format!("{} {}: {}", data.window_noun(), position + 1, data.windows[position].name)
 }
 
 /// Positions of the partitions that were in force at some time of the drawing.
-fn cuts(data: &RunData, places: &BTreeMap<Time, f64>) -> Vec<usize> {
+fn cuts(data: &Recording<'_>, places: &BTreeMap<Time, f64>) -> Vec<usize> {
     let (Some((&first, _)), Some((&last, _))) = (places.first_key_value(), places.last_key_value())
     else {
         return Vec::new();
     };
-    labels::partitions_during(data, first, last)
+    data.windows_during(first, last)
 }
 
 /// Every instant with its place: in order, further apart the more time is between, and far
 /// enough for what is written in the bars.
-fn places(data: &RunData, bars: &[(&Operation, f64)]) -> BTreeMap<Time, f64> {
+fn places(data: &Recording<'_>, bars: &[(&Operation, f64)]) -> BTreeMap<Time, f64> {
     let mut instants: Vec<Time> = bars.iter().map(|(operation, _)| operation.invoke).collect();
     instants.extend(bars.iter().filter_map(|(operation, _)| end(operation)));
     instants.sort_unstable();
     let (Some(&first), Some(&last)) = (instants.first(), instants.last()) else {
         return BTreeMap::new();
     };
-    for partition in &data.partitions {
+    for partition in data.windows {
         let edges = [Some(partition.began), partition.healed];
         instants.extend(edges.into_iter().flatten().filter(|edge| first < *edge && *edge < last));
     }

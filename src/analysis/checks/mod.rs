@@ -51,6 +51,7 @@ pub(crate) use super::context::Context;
 pub(crate) use super::evidence::Evidence;
 use crate::spec::{Check, RunSpec, WorkloadSpec};
 use models::MODELS;
+pub(super) use models::checker_of;
 pub use result::CheckResult;
 
 /// Every check except the [`MODELS`], in the order of the reports.

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use splitbrain_checkers::checker::{Checker, Options};
+use splitbrain_checkers::history::Value;
 use splitbrain_checkers::invariants::INVARIANTS;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::{Level, Model};
@@ -55,19 +56,34 @@ pub(super) fn rank(_: &CheckResult, plan: &RunSpec) -> Rank {
 
 /// The options of a model's checker, with the initial state of the workload's objects.
 pub(super) fn options(context: &Context<'_>) -> Options<'static> {
-    let plan = &context.recorded.plan;
-    let initial = plan.workload.data_type.initial_state(plan.workload.sql.as_ref());
-    Options { initial, ..context.options.clone() }
+    Options { initial: initial_state(&context.recorded.plan), ..context.options.clone() }
+}
+
+fn initial_state(plan: &RunSpec) -> Value {
+    plan.workload.data_type.initial_state(plan.workload.sql.as_ref())
+}
+
+/// The checker that decides a check in this plan, with its options added to `base`. `None` unless
+/// the check is a model.
+pub(in crate::analysis) fn checker_of(
+    def: &CheckDef,
+    plan: &RunSpec,
+    base: Options<'static>,
+) -> Option<(&'static Checker, Options<'static>)> {
+    let (own, request) = (plan.workload.data_type.checker(), def.request?);
+    let (checker, isolation) = match (def.role, request.level()) {
+        (Role::LINEARIZABILITY, _) => return Some((own, base)),
+        (Role::Model(_), Some(level)) => level.select(own),
+        (Role::Model(_), None) => (registry::find(request.as_str())?, None),
+        _ => return None,
+    };
+    Some((checker, Options { isolation, initial: initial_state(plan), ..base }))
 }
 
 pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let Recorded { plan, reading, .. } = context.recorded;
-    let (data_type, request) = (plan.workload.data_type, def.request?);
-    let (checker, isolation) = match request.level() {
-        Some(level) => level.select(data_type.checker()),
-        None => (registry::find(request.as_str())?, None),
-    };
-    let options = Options { isolation, ..options(context) };
+    let data_type = plan.workload.data_type;
+    let (checker, options) = checker_of(def, plan, context.options.clone())?;
     let mut finding = check::run(checker, reading, &options, Duration::MAX);
     if data_type.features().rejects_invented_values && !reading.has_gaps() {
         finding = invented::reject(finding, &reading.history);

@@ -8,7 +8,8 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 
-use super::{LeaderSpan, Quoted};
+use super::{LeaderSpan, Quoted, fold};
+use crate::analysis::describe::Description;
 use crate::store::node_logs::{Line, LogFile, Severity, printable};
 
 const BEFORE: Duration = Duration::from_secs(5);
@@ -40,6 +41,16 @@ pub struct Row {
     pub source: String,
     pub kind: RowKind,
     pub text: String,
+    /// The level and the message of a JSON line.
+    pub folded: Option<String>,
+    /// Whether the excerpt opens at this row: the quoted line, or else the first operation.
+    pub is_anchor: bool,
+}
+
+impl Row {
+    fn new(time: Time, source: String, kind: RowKind, text: String) -> Row {
+        Row { time, source, kind, text, folded: None, is_anchor: false }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +72,7 @@ pub struct Collector<'a> {
     quoted: Option<&'a Quoted>,
     share: usize,
     /// Of the current log.
-    closest: BTreeMap<Closeness, (Time, Option<Severity>, String)>,
+    closest: BTreeMap<Closeness, Row>,
 }
 
 impl<'a> Collector<'a> {
@@ -71,10 +82,15 @@ impl<'a> Collector<'a> {
         quoted: Option<&'a Quoted>,
         logs: usize,
     ) -> Option<Collector<'a>> {
-        let operations = &finding.validity.witness()?.operations;
-        let is_shown = |at: &usize| *at < OPERATIONS || at + OPERATIONS >= operations.len();
-        let rows: Vec<Row> =
-            (0..operations.len()).filter(is_shown).flat_map(|at| rows(&operations[at])).collect();
+        let witness = finding.validity.witness()?;
+        let count = witness.operations.len();
+        let described = witness.operations.iter().zip(Description::of_witness(witness)).enumerate();
+        let shown = described.filter(|(at, _)| *at < OPERATIONS || at + OPERATIONS >= count);
+        let mut rows: Vec<Row> =
+            shown.flat_map(|(at, (it, whole))| rows(it, at + 1, whole)).collect();
+        if let Some(first) = rows.first_mut() {
+            first.is_anchor = quoted.is_none();
+        }
         let times = rows.iter().map(|row| row.time);
         let instants: Vec<Time> = times.chain(quoted.and_then(|it| it.quote.time)).collect();
         let window = *instants.iter().min()? - BEFORE..=*instants.iter().max()? + AFTER;
@@ -104,19 +120,16 @@ impl<'a> Collector<'a> {
                 _ => return,
             }
         }
-        self.closest.insert(key, (time, severity, printable(line.text)));
+        let row = Row::new(time, log.label(), RowKind::Log(severity), printable(line.text));
+        let is_anchor = quoted.is_some_and(|quote| quote.number == line.number);
+        self.closest.insert(key, Row { folded: fold(line.text), is_anchor, ..row });
     }
 
     /// Call after the last line of each log.
-    pub fn end_log(&mut self, log: &LogFile) {
+    pub fn end_log(&mut self) {
         let mut lines: Vec<_> = std::mem::take(&mut self.closest).into_iter().collect();
         lines.sort_by_key(|((.., number), _)| *number);
-        self.excerpt.rows.extend(lines.into_iter().map(|(_, (time, severity, text))| Row {
-            time,
-            source: log.label(),
-            kind: RowKind::Log(severity),
-            text,
-        }));
+        self.excerpt.rows.extend(lines.into_iter().map(|(_, row)| row));
     }
 
     /// `None` if no node logged anything in the window.
@@ -132,7 +145,7 @@ impl<'a> Collector<'a> {
             .map(|span| (span.from, span.node.to_string(), "first sampled as leader".to_string()));
         let events = faults.chain(leaders).filter(|(time, ..)| excerpt.window.contains(time));
         let events: Vec<Row> = (events.take(EVENTS))
-            .map(|(time, source, text)| Row { time, source, kind: RowKind::Event, text })
+            .map(|(time, source, text)| Row::new(time, source, RowKind::Event, text))
             .collect();
         excerpt.rows.extend(events);
         excerpt.rows.sort_by_key(|row| row.time);
@@ -140,22 +153,22 @@ impl<'a> Collector<'a> {
     }
 }
 
-/// The invocation and, if there was one, the response.
-fn rows(operation: &Operation) -> Vec<Row> {
-    let key = operation.key.as_ref().map(|key| format!(" on {key}")).unwrap_or_default();
-    let row = |time, what: &str| Row {
-        time,
-        source: operation.node.as_deref().unwrap_or_default().to_string(),
-        kind: RowKind::Operation,
-        text: printable(&format!("{what}: {operation}{key}")),
+/// The invocation and, if there was one, the response. `number` is the operation's position in the
+/// counterexample, from 1, and `description` how it appears there.
+fn rows(operation: &Operation, number: usize, description: Description) -> Vec<Row> {
+    let pending = Operation { outcome: Outcome::Info, ..operation.clone() };
+    let request = Description::of(&pending, &format!("T{number}"), true).request;
+    let row = |time, what: &str, text: &str| {
+        let node = operation.node.as_deref().unwrap_or_default().to_string();
+        Row::new(time, node, RowKind::Operation, printable(&format!("{what}: {text}")))
     };
-    let what = match operation.outcome {
-        Outcome::Ok => "acknowledged",
-        Outcome::Fail => "failed",
-        Outcome::Info => "no response",
+    let (what, text) = match operation.outcome {
+        Outcome::Ok => ("acknowledged", description.in_one_line()),
+        Outcome::Fail => ("failed", description.request),
+        Outcome::Info => ("no response", description.request),
     };
-    let response = operation.complete.map(|time| row(time, what));
-    [row(operation.invoke, "invoked")].into_iter().chain(response).collect()
+    let response = operation.complete.map(|time| row(time, what, &text));
+    [row(operation.invoke, "invoked", &request)].into_iter().chain(response).collect()
 }
 
 #[cfg(test)]
@@ -188,7 +201,7 @@ mod tests {
                 Line { number: index + 1, offset: 0, time: Some(Time(time * MILLISECOND)), text };
             collector.add(&server_log(node), &line, None);
         }
-        collector.end_log(&server_log(node));
+        collector.end_log();
     }
 
     #[test]
@@ -209,6 +222,14 @@ mod tests {
     }
 
     #[test]
+    fn a_transaction_has_its_number_and_its_results_come_with_the_response() {
+        let operations = notation::history("0 txn [[r x nil]] -> [[r x [1]]] 0..1").operations;
+        let rows = Collector::new(&finding(operations), None, 1).unwrap().excerpt.rows;
+        let rows: Vec<_> = rows.iter().map(|row| (&*row.text, row.is_anchor)).collect();
+        assert_eq!(rows, [("invoked: T1(r x)", true), ("acknowledged: T1(r x -> [1])", false)]);
+    }
+
+    #[test]
     fn the_quoted_line_is_kept_within_a_burst() {
         let mut burst = vec![(7, "frame"); 500];
         burst[300].1 = "panic";
@@ -216,7 +237,14 @@ mod tests {
         let quoted = Quoted { log: server_log("n1"), quote };
         let mut collector = Collector::new(&finding(Vec::new()), Some(&quoted), 3).unwrap();
         feed(&mut collector, "n1", &burst);
-        assert!(collector.finish(&[], &[]).unwrap().rows.iter().any(|row| row.text == "panic"));
+        assert!(
+            collector
+                .finish(&[], &[])
+                .unwrap()
+                .rows
+                .iter()
+                .any(|row| row.text == "panic" && row.is_anchor)
+        );
         assert!(Collector::new(&finding(Vec::new()), None, 3).is_none());
     }
 }

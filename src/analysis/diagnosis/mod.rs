@@ -5,20 +5,23 @@ mod excerpt;
 mod leaders;
 mod messages;
 mod severe;
+mod structured;
 
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
-use super::{CommandRun, RunData};
-use crate::store::exits::{Exit, Exits};
+use super::violations::Violation;
+use super::{CommandRun, Processes, RunData};
+use crate::store::exits::Exit;
 use crate::store::node_data::KeptData;
-use crate::store::node_logs::{Line, LogFile, Logs, Quote, Severity};
+use crate::store::node_logs::{Line, LogFile, Quote, Severity};
 use crate::store::{KEPT_DATA, MESSAGES, RunFolder};
 use excerpt::Collector;
 pub use excerpt::{Excerpt, RowKind};
 pub use leaders::LeaderSpan;
 pub use messages::Messages;
 pub use severe::SevereLines;
+pub use structured::fold;
 
 /// Counterexamples that get an excerpt.
 const EXCERPTS: usize = 8;
@@ -36,6 +39,8 @@ pub struct Diagnosis {
     pub kept: Option<KeptData>,
     pub command: Option<CommandRun>,
     pub messages: Option<Messages>,
+    /// In time order.
+    pub(crate) violations: Vec<Violation>,
 }
 
 /// The log line that a check on the servers quotes.
@@ -46,7 +51,11 @@ pub struct Quoted {
 }
 
 /// Reads every log once. Files that cannot be read are left out.
-pub fn diagnose(data: &RunData, folder: &RunFolder, logs: &Logs, exits: Exits) -> Diagnosis {
+pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes) -> Diagnosis {
+    let Processes { exits, logs, recovery, command } = processes;
+    // Nodes that are stopped one by one complain about each other.
+    let last_events = exits.exits.iter().map(|exit| exit.time).chain(recovery.map(|it| it.ended));
+    let teardown = last_events.fold(data.history.end, Time::max);
     let leaders = leaders::spans(&folder.leaders().unwrap_or_default());
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
@@ -60,6 +69,7 @@ pub fn diagnose(data: &RunData, folder: &RunFolder, logs: &Logs, exits: Exits) -
         let visit = |line: Line<'_>| {
             let severity = match log.is_error(line.text) {
                 true => Some(Severity::Panic),
+                false if line.time > Some(teardown) => None,
                 false => Severity::of(line.text),
             };
             severity.into_iter().for_each(|severity| severe.add(log, &line, severity));
@@ -67,7 +77,7 @@ pub fn diagnose(data: &RunData, folder: &RunFolder, logs: &Logs, exits: Exits) -
         };
         // `error-free` reports an unreadable log.
         let _ = logs.each_line(log, visit);
-        collectors.iter_mut().for_each(|collector| collector.end_log(log));
+        collectors.iter_mut().for_each(Collector::end_log);
     }
     let excerpt = |collector: Collector<'_>| collector.finish(&data.partitions, &leaders);
     Diagnosis {
@@ -76,7 +86,8 @@ pub fn diagnose(data: &RunData, folder: &RunFolder, logs: &Logs, exits: Exits) -
         crashes: exits.crashes().map(|exit| (exit.node.clone(), exit.time)).collect(),
         exits: exits.exits,
         kept: folder.read_json(KEPT_DATA).ok(),
-        command: None,
+        command,
+        violations: Vec::new(),
         messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, &data.history)),
         leaders,
     }

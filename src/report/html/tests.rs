@@ -5,6 +5,7 @@ use splitbrain_checkers::history::Value;
 
 use super::*;
 use crate::analysis::synthetic;
+use crate::report::page::message;
 
 /// Elements that are never closed.
 const VOID: [&str; 9] = ["meta", "br", "link", "img", "input", "hr", "rect", "line", "path"];
@@ -55,7 +56,7 @@ fn every_page_is_well_formed_and_says_its_verdict_in_text() {
     for data in all() {
         let page = html(&data).unwrap();
         assert_eq!(ill_formed(&page), None);
-        assert!(markup(&page).contains(&Page::message(&data.outcome.headline)));
+        assert!(markup(&page).contains(&message(&data.outcome.headline)));
     }
 }
 
@@ -118,7 +119,7 @@ fn a_long_run_stays_small() {
     let data = invented.run();
     assert!(data.history.operations.len() > 150_000);
     let size = html(&data).unwrap().len();
-    assert!(size < 1_500_000, "{size} bytes");
+    assert!(size < 3_500_000, "{size} bytes");
 }
 
 #[test]
@@ -202,8 +203,8 @@ fn huge_values_keys_and_errors_are_abbreviated() {
 
 #[test]
 fn backticks_become_code() {
-    assert_eq!(Page::message("set `a<b`"), "set <code>a&lt;b</code>");
-    assert_eq!(Page::message("one ` alone"), "one ` alone");
+    assert_eq!(message("set `a<b`"), "set <code>a&lt;b</code>");
+    assert_eq!(message("one ` alone"), "one ` alone");
 }
 
 #[test]

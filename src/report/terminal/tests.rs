@@ -90,6 +90,26 @@ fn faults_that_do_not_fit_are_counted() {
 }
 
 #[test]
+fn the_faults_just_before_the_violation_are_shown() {
+    let row = |number: usize| FaultRow {
+        name: format!("kill n{number}"),
+        from: String::new(),
+        length: String::new(),
+        down: Default::default(),
+        notes: Vec::new(),
+        triggers: Vec::new(),
+    };
+    let rows: Vec<FaultRow> = (0..9).map(row).collect();
+    let shown = |main| faults(&rows, main, 5, Screen::PLAIN)[1..].join(", ");
+    assert_eq!(
+        shown(Some(6)),
+        "kill n4, kill n5, kill n6, 4 earlier and 2 later faults in the report"
+    );
+    assert_eq!(shown(Some(8)), "kill n6, kill n7, kill n8, 6 earlier faults in the report");
+    assert_eq!(shown(Some(1)), shown(None));
+}
+
+#[test]
 fn a_long_counterexample_keeps_its_last_operation() {
     let mut example = Overview::of(&synthetic::stale_reads()).counterexample.unwrap();
     let row = |number: usize| OperationRow {

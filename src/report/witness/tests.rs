@@ -1,11 +1,11 @@
 //! Tests of the drawing of a witness.
 
 use super::*;
-use crate::analysis::synthetic;
+use crate::analysis::{RunData, synthetic};
 
 fn drawn(data: &RunData) -> String {
     let witness = data.findings[0].validity.witness().unwrap();
-    svg(data, witness, "w1")
+    svg(&Recording::of_run(data), witness, "w1")
 }
 
 #[test]
@@ -25,12 +25,13 @@ fn every_operation_and_every_arrow_is_drawn() {
 fn bars_keep_the_order_of_time_and_room_for_their_text() {
     let data = synthetic::stale_reads();
     let witness = data.findings[0].validity.witness().unwrap();
-    let drawing = Drawing::new(&data, witness);
+    let recording = Recording::of_run(&data);
+    let drawing = Drawing::new(&recording, witness);
     let places: Vec<f64> = drawing.places.values().copied().collect();
     assert!(places.windows(2).all(|pair| pair[0] < pair[1]));
     for (operation, label) in witness.operations.iter().zip(&drawing.labels) {
         let (left, right) = drawing.bar(operation);
-        assert!(right - left > words::width(operation, label) - 0.001);
+        assert!(right - left > words::width(operation, label, recording.clock) - 0.001);
     }
 }
 
@@ -39,7 +40,7 @@ fn what_may_still_happen_has_no_end() {
     let data = synthetic::lost_writes();
     let mut witness = data.findings[0].validity.witness().unwrap().clone();
     witness.operations[0].outcome = Outcome::Info;
-    let svg = svg(&data, &witness, "w1");
+    let svg = svg(&Recording::of_run(&data), &witness, "w1");
     assert!(svg.contains(" open\"") && svg.contains(">no response<"));
 }
 

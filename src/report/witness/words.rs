@@ -1,10 +1,13 @@
 //! The text in the bars of a counterexample, and the space that it needs.
 
+use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Operation, Outcome};
 use splitbrain_checkers::{abbreviate, invariants};
 
 use super::end;
-use crate::compat::messages::transaction_steps;
+use crate::analysis::describe::{Description, is_transaction};
+use crate::report::overview::interval;
 use crate::support::screen::wrap;
 use crate::support::text;
 
@@ -14,20 +17,22 @@ const LINES: usize = 16;
 
 /// The lines in the bar of each operation. Transactions are numbered as in the checker's sentence,
 /// by position.
-pub fn labels(operations: &[Operation]) -> Vec<Vec<String>> {
+pub fn labels(witness: &Witness) -> Vec<Vec<String>> {
+    let operations = &witness.operations;
     let has_keys = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
-    let label = |(position, operation): (usize, &Operation)| {
+    let label = |((operation, description), number): ((&Operation, Description), usize)| {
         let shown = text::plain(&operation.to_string());
-        let parts = match (transaction_steps(operation), &operation.key) {
-            (Some(steps), _) => {
-                let steps = steps.iter().map(|step| text::plain(step));
-                [format!("T{}", position + 1)].into_iter().chain(steps).collect()
+        let parts = match (&description.parts[..], &operation.key) {
+            (parts @ [_, ..], _) => {
+                let name = is_transaction(operation).then(|| format!("T{number}"));
+                let parts = parts.iter().map(|part| text::plain(part));
+                [name.unwrap_or_else(|| operation.f.to_string())].into_iter().chain(parts).collect()
             }
             // Those of a SQL workload name themselves.
-            (None, Some(key)) if has_keys && invariants::describe(operation).is_none() => {
+            ([], Some(key)) if has_keys && invariants::describe(operation).is_none() => {
                 vec![format!("{}: {shown}", text::plain(&abbreviate::name(key)))]
             }
-            (None, _) => vec![shown],
+            ([], _) => vec![shown],
         };
         let mut lines: Vec<String> = parts.iter().flat_map(|part| wrap(part, WIDTH)).collect();
         if lines.len() > LINES {
@@ -36,18 +41,19 @@ pub fn labels(operations: &[Operation]) -> Vec<Vec<String>> {
         }
         lines
     };
-    operations.iter().enumerate().map(label).collect()
+    operations.iter().zip(Description::of_witness(witness)).zip(1..).map(label).collect()
 }
 
 /// The minimum width of the bar, in pixels.
-pub fn width(operation: &Operation, label: &[String]) -> f64 {
+pub fn width(operation: &Operation, label: &[String], clock: Clock) -> f64 {
     let columns = label.iter().map(|line| text::columns(line)).max().unwrap_or(0);
-    let times = text::columns(&times(operation));
+    let times = text::columns(&times(operation, clock));
     18.0 + (7.9 * columns as f64).max(6.4 * times as f64)
 }
 
-pub fn times(operation: &Operation) -> String {
+pub fn times(operation: &Operation, clock: Clock) -> String {
     match end(operation) {
+        _ if clock == Clock::Events => interval(operation, clock),
         Some(end) => {
             format!("{:.3} – {:.3} s", operation.invoke.as_secs_f64(), end.as_secs_f64())
         }
@@ -56,7 +62,7 @@ pub fn times(operation: &Operation) -> String {
 }
 
 /// The tooltip of a bar.
-pub fn title(operation: &Operation) -> String {
+pub fn title(operation: &Operation, clock: Clock) -> String {
     let key = operation.key.as_deref().map(|key| format!(" on key {}", abbreviate::name(key)));
     let error = |none| abbreviate::message(operation.error.as_deref().unwrap_or(none));
     let outcome = match operation.outcome {
@@ -64,7 +70,7 @@ pub fn title(operation: &Operation) -> String {
         Outcome::Fail => format!("failed: {}", error("no error message")),
         Outcome::Info => format!("indeterminate: {}", error("no response")),
     };
-    let (key, times) = (key.unwrap_or_default(), times(operation));
+    let (key, times) = (key.unwrap_or_default(), times(operation, clock));
     format!("{operation}{key}, event {}, {times}, {outcome}", operation.index)
 }
 
@@ -75,7 +81,8 @@ mod tests {
     use super::*;
 
     fn of(lines: &str) -> Vec<Vec<String>> {
-        labels(&notation::history(lines).operations)
+        let operations = notation::history(lines).operations;
+        labels(&Witness { sentence: String::new(), operations, arrows: Vec::new(), instead: None })
     }
 
     #[test]

@@ -47,6 +47,7 @@ fn compare(
     if let (Some((write, value)), Some(end)) = (missing.first(), end) {
         let found = format!("reached the end without finding {value:#}");
         audit.lost = missing.len();
+        audit.lost_writes = missing.iter().map(|(write, _)| write.index).collect();
         audit.counterexample = Some(trail.counterexample(write, end, &found));
     }
     audit

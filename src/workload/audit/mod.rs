@@ -77,6 +77,8 @@ pub struct Audit {
     pub acknowledged: usize,
     /// A lower bound where writes cannot be told apart.
     pub lost: usize,
+    /// The indices of the lost writes, if each can be identified.
+    pub lost_writes: Vec<u64>,
     /// Of `lost`, the writes that were replaced by an earlier write which their client had not seen.
     pub reordered: usize,
     /// Present if anything was lost.

@@ -29,6 +29,9 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
     // Each indeterminate dequeue may have removed one value.
     let excused = dequeues(Outcome::Info).count();
     audit.lost = missing.len().saturating_sub(excused);
+    if excused == 0 {
+        audit.lost_writes = missing.iter().map(|enqueue| enqueue.index).collect();
+    }
     let found = match excused {
         0 => "found the queue empty, and the value was never dequeued".to_string(),
         _ => format!(

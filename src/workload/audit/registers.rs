@@ -70,7 +70,8 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
     if let Some((read, value)) = finals.last() {
         let is_lost =
             |write: &&&Operation| finals.iter().all(|(_, value)| writers.misses(value, write));
-        audit.lost = writes.iter().filter(is_lost).count();
+        audit.lost_writes = writes.iter().filter(is_lost).map(|write| write.index).collect();
+        audit.lost = audit.lost_writes.len();
         let has_seen = |write: &Operation, value: &Value| {
             succeeded(&trail.workload).any(|it| {
                 (it.process == write.process && it.index <= write.index)

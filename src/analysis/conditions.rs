@@ -1,0 +1,117 @@
+//! Conditions that distorted a run's timing: an overloaded host, and links that were much slower than
+//! requested. They do not affect the outcome.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+use splitbrain_checkers::partition::{Partition, Pulse};
+
+use super::{RunData, faults_of};
+use crate::faults::FaultRecord;
+use crate::support::{duration, text};
+
+/// A link is much slower if its p99 delay exceeds twice the requested delay by this margin.
+const MARGIN: Duration = Duration::from_millis(50);
+/// Options that delay packets by an amount that they do not state.
+const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
+
+/// One sentence each.
+pub(crate) fn conditions(data: &RunData) -> Vec<String> {
+    overload(data).into_iter().chain(slow_link(data)).collect()
+}
+
+fn overload(data: &RunData) -> Option<String> {
+    let weak_pulse = |window: &Partition| -> Option<Pulse> {
+        let of_faults = faults_of(&data.faults, window).map(|fault| fault.pulse);
+        window.pulse.into_iter().chain(of_faults).find(|pulse| pulse.is_weak())
+    };
+    let weak: Vec<Pulse> = data.partitions.iter().filter_map(weak_pulse).collect();
+    let during = weak.first().map(|pulse| {
+        let windows = text::count(data.partitions.len(), "fault", "faults");
+        format!(" during {} of {windows} ({pulse})", weak.len())
+    });
+    let paces = data.history.nemesis.iter().filter(|event| event.f.as_str() == "pace");
+    let slowest =
+        paces.filter_map(|it| if let Value::Int(it) = it.value { Some(it) } else { None });
+    let slowed = slowest.min().filter(|percent| *percent < 100);
+    let slowed = slowed.map(|percent| format!(" Clients slowed to {percent} % of their rate."));
+    (during.is_some() || slowed.is_some()).then(|| {
+        format!(
+            "the host was overloaded{}, which inflates latency and downtime.{}",
+            during.unwrap_or_default(),
+            slowed.unwrap_or_default()
+        )
+    })
+}
+
+/// The link fault that exceeded its request by most.
+fn slow_link(data: &RunData) -> Option<String> {
+    let slow = data.faults.iter().filter_map(|fault| {
+        let (measured, requested) = (fault.one_way_at_most?, requested(fault, &data.faults)?);
+        (measured > 2 * requested + MARGIN).then_some((fault, measured, requested))
+    });
+    let (fault, measured, requested) = slow.max_by_key(|(_, measured, it)| *measured - *it)?;
+    Some(format!(
+        "links were much slower than requested at {:.1} s: the p99 delay was {} instead of {}.",
+        fault.began.as_secs_f64(),
+        text::duration(measured),
+        text::duration(requested),
+    ))
+}
+
+/// The longest delay that the fault and those that overlap it ask for; `None` if that is not known.
+fn requested(fault: &FaultRecord, all: &[FaultRecord]) -> Option<Duration> {
+    let overlaps = |other: &&FaultRecord| {
+        other.fault == fault.fault
+            && other.commanded < fault.healed
+            && fault.commanded < other.healed
+    };
+    let delay = |fault: &FaultRecord| {
+        let option = |name| fault.options.text(name).and_then(|it| duration::parse(&it).ok());
+        let is_stated = OTHER_DELAYS.iter().all(|name| fault.options.value(name).is_none());
+        is_stated
+            .then(|| option("delay").unwrap_or_default() + option("jitter").unwrap_or_default())
+    };
+    all.iter().filter(overlaps).map(delay).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::history::{Event, Time};
+
+    use super::*;
+    use crate::analysis::{cost, synthetic};
+
+    #[test]
+    fn overload_is_reported_from_the_pulse_or_from_the_pace() {
+        let mut data = synthetic::consistent();
+        assert_eq!(conditions(&data), [""; 0]);
+        data.history
+            .nemesis
+            .push(Event { value: Value::Int(50), ..synthetic::mark("pace", Time(1)) });
+        assert!(conditions(&data)[0].ends_with("Clients slowed to 50 % of their rate."));
+        data.partitions[1].pulse = Some(Pulse { wanted: 100, kept: 40, idle_percent: Some(1) });
+        assert!(conditions(&data)[0].contains("during 1 of 2 faults (60 of 100 timer wakeups"));
+    }
+
+    #[test]
+    fn only_a_delay_far_above_all_requests_is_reported() {
+        let millis = Duration::from_millis;
+        let mut fault = cost::tests::slow(0, 5);
+        fault.options.set("delay", "20ms".into());
+        let reported = |faults: &[&FaultRecord], measured| {
+            let mut data = synthetic::consistent();
+            let measure = |it: &&FaultRecord| FaultRecord {
+                one_way_at_most: Some(measured),
+                ..(*it).clone()
+            };
+            data.faults = faults.iter().map(measure).collect();
+            slow_link(&data)
+        };
+        assert_eq!(reported(&[&fault], millis(30)), None);
+        assert!(reported(&[&fault], millis(120)).unwrap().contains("120 ms instead of 20.0 ms"));
+        assert_eq!(reported(&[&fault, &fault], millis(120)), None);
+        fault.options.set("rate", "1Mbit/s".into());
+        assert_eq!(reported(&[&fault], millis(900)), None);
+    }
+}

@@ -1,0 +1,236 @@
+//! Operations as the reports print them.
+
+use splitbrain_checkers::finding::Witness;
+use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
+use splitbrain_checkers::invariants;
+use splitbrain_checkers::watch::{Event, Response};
+
+use crate::compat::messages::{NamedRevisions, named_revisions};
+use crate::support::text;
+
+/// Steps of a transaction beyond this number are counted instead of printed.
+const STEPS: usize = 32;
+/// The same for the responses of a watch.
+const RESPONSES: usize = 6;
+
+/// One step of a transaction: `[f key value]`.
+#[derive(Clone, Copy)]
+pub(crate) struct Step<'h> {
+    f: &'h str,
+    pub key: &'h Value,
+    /// What it wrote, or what it read. `None` for a read of a transaction that did not succeed.
+    pub value: Option<&'h Value>,
+}
+
+impl Step<'_> {
+    pub fn is_read(&self) -> bool {
+        matches!(self.f, "r" | "read")
+    }
+
+    pub fn is_append(&self) -> bool {
+        self.f == "append"
+    }
+
+    /// `r x -> [7 8]`, `append y 1`.
+    fn text(&self) -> String {
+        let Step { f, key, value } = self;
+        match value {
+            Some(value) if self.is_read() => format!("r {key:#} -> {value:#}"),
+            Some(value) => format!("{f} {key:#} {value:#}"),
+            None => format!("r {key:#}"),
+        }
+    }
+}
+
+pub(crate) fn is_transaction(operation: &Operation) -> bool {
+    operation.f.as_str() == "txn"
+}
+
+pub(crate) fn is_receive(operation: &Operation) -> bool {
+    operation.f.as_str() == "receive"
+}
+
+/// The steps of a transaction; none for other operations. Keys may be of any type, as in Elle.
+pub(crate) fn steps(operation: &Operation) -> Vec<Step<'_>> {
+    let is_ok = operation.outcome == Outcome::Ok;
+    let steps = match if is_ok { &operation.output } else { &operation.input } {
+        Value::List(steps) if is_transaction(operation) => &steps[..],
+        _ => &[],
+    };
+    let steps = steps.iter().filter_map(|step| {
+        let Value::List(parts) = step else { return None };
+        let [Value::Text(f), key, value] = &parts[..] else { return None };
+        let step = Step { f, key, value: Some(value) };
+        Some(if step.is_read() && !is_ok { Step { value: None, ..step } } else { step })
+    });
+    steps.collect()
+}
+
+/// An operation for people. No text in it is escaped.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Description {
+    /// `write 1`, `T2(r x -> [7], append y 1)`.
+    pub request: String,
+    /// `ok`, `nil`, `failed`.
+    pub response: String,
+    /// One line for each step of a transaction, or for each response of a watch that matters.
+    pub parts: Vec<String>,
+}
+
+impl Description {
+    /// `name` is that of a transaction: `T2`.
+    pub fn of(operation: &Operation, name: &str, with_key: bool) -> Description {
+        let Operation { f, input, output, .. } = operation;
+        let key = operation.key.as_ref().filter(|_| with_key);
+        let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
+        let parts = shortened(steps(operation).iter().map(Step::text), STEPS);
+        let request = match (f, input.as_pair()) {
+            _ if !parts.is_empty() => format!("{name}({})", parts.join(", ")),
+            (Function::ReplicaRead, _) => format!("final read{key}"),
+            (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
+            _ if *input == Value::Nil => format!("{f}{key}"),
+            _ => format!("{f}{key} {input:#}"),
+        };
+        let is_read = matches!(f, Function::Read | Function::ReplicaRead);
+        let returns_value =
+            matches!(f, Function::Other(_)) && !is_transaction(operation) && output != input;
+        let response = match (operation.outcome, responses(operation)) {
+            (Outcome::Ok, Some(responses)) => summarise(&responses),
+            (Outcome::Ok, _) if is_read || returns_value || operation.found_empty() => {
+                format!("{output:#}")
+            }
+            (Outcome::Ok, _) => "ok".into(),
+            (Outcome::Fail, _) if operation.answered() => "mismatch".into(),
+            (Outcome::Fail, _) => "failed".into(),
+            (Outcome::Info, _) => "no response".into(),
+        };
+        let (request, response) = match invariants::describe(operation) {
+            Some((request, result)) => (request, result.unwrap_or(response)),
+            None => (request, response),
+        };
+        Description { request, response, parts }
+    }
+
+    /// The operations of a counterexample. Transactions are numbered as in its sentence, and a
+    /// `receive` shows only the responses that the sentence names.
+    pub fn of_witness(witness: &Witness) -> Vec<Description> {
+        let operations = &witness.operations;
+        let with_key = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
+        let describe = |(operation, number): (&Operation, usize)| {
+            let whole = Description::of(operation, &format!("T{number}"), with_key);
+            let named = |it: Vec<_>| focus(&it, &named_revisions(&witness.sentence));
+            responses(operation).and_then(named).unwrap_or(whole)
+        };
+        operations.iter().zip(1..).map(describe).collect()
+    }
+
+    /// `write 1`, `read → 1`.
+    pub fn in_one_line(&self) -> String {
+        match self.response.as_str() {
+            "ok" => self.request.clone(),
+            response => format!("{} → {response}", self.request),
+        }
+    }
+}
+
+/// The first `limit` lines, and a line that counts the others.
+fn shortened(lines: impl ExactSizeIterator<Item = String>, limit: usize) -> Vec<String> {
+    let more = lines.len().saturating_sub(limit);
+    lines.take(limit).chain((more > 0).then(|| format!("… {more} more"))).collect()
+}
+
+fn responses(operation: &Operation) -> Option<Vec<Response<'_>>> {
+    let is_delivery = is_receive(operation) && operation.outcome == Outcome::Ok;
+    Response::parse_all(&operation.output).filter(|_| is_delivery)
+}
+
+/// `progress 322, events 303 to 322`.
+fn summarise(responses: &[Response<'_>]) -> String {
+    let summary = |response: &Response<'_>| match response {
+        Response::Events(events) => match &events[..] {
+            [] => "no event".into(),
+            [only] => event(only),
+            [first, .., last] => format!("events {} to {}", first.revision, last.revision),
+        },
+        Response::Progress(revision) => format!("progress {revision}"),
+        Response::Compacted(revision) => format!("compacted {revision}"),
+        _ => "closed".into(),
+    };
+    match responses {
+        [] => "nothing".into(),
+        _ => shortened(responses.iter().map(summary), RESPONSES).join(", "),
+    }
+}
+
+/// `event 303 (put a=28)`.
+fn event(&Event { revision, name, value }: &Event<'_>) -> String {
+    match value {
+        Value::Nil => format!("event {revision} (delete {name:#})"),
+        _ => format!("event {revision} (put {name:#}={value:#})"),
+    }
+}
+
+/// A `receive` with only the named responses; `None` if it has none of them.
+fn focus(responses: &[Response<'_>], named: &NamedRevisions) -> Option<Description> {
+    let (mut parts, mut others) = (Vec::new(), 0);
+    for response in responses {
+        match response {
+            Response::Events(events) => {
+                let (shown, hidden): (Vec<&Event<'_>>, Vec<_>) =
+                    events.iter().partition(|it| named.events.contains(&it.revision));
+                parts.extend(shown.into_iter().map(event));
+                others += hidden.len();
+            }
+            Response::Progress(revision) | Response::Compacted(revision)
+                if named.notifications.contains(revision) =>
+            {
+                parts.push(summarise(std::slice::from_ref(response)));
+            }
+            _ => {}
+        }
+    }
+    let parts = shortened(parts.into_iter(), RESPONSES);
+    let response = match others {
+        0 => "ok".into(),
+        _ => text::count(others, "other event", "other events"),
+    };
+    let request = format!("receive {}", parts.join(", then "));
+    (!parts.is_empty()).then_some(Description { request, response, parts })
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::notation;
+    use splitbrain_checkers::watch::WATCH;
+
+    use super::*;
+
+    fn described(line: &str) -> Description {
+        Description::of(&notation::history(line).operations[0], "T1", false)
+    }
+
+    #[test]
+    fn a_transaction_shows_its_results_only_if_it_succeeded() {
+        let request = "0 txn [[r 7 nil] [append y 1]]";
+        let done = described(&format!("{request} -> [[r 7 [7 8]] [append y 1]] 0..9"));
+        assert_eq!(done.in_one_line(), "T1(r 7 -> [7 8], append y 1)");
+        assert_eq!(described(&format!("{request} 0..9 info")).parts, ["r 7", "append y 1"]);
+    }
+
+    #[test]
+    fn a_watch_counterexample_shows_the_notification_and_the_late_event() {
+        let history = notation::history(
+            "0 put@k [[a 1]] -> [5 []]  10..11
+             0 put@k [[a 2]] -> [6 []]  12..13
+             0 put@k [[b 3]] -> [7 []]  14..15
+             1 watch@k nil -> 4          0..5
+             1 receive@k -> [[progress 7] [events [[5 a 1] [6 a 2] [7 b 3]]]] 60..70",
+        );
+        let finding = WATCH.run(&history, &Default::default());
+        let shown = Description::of_witness(finding.validity.witness().unwrap());
+        assert_eq!(shown[1].parts, ["progress 7", "event 5 (put a=1)"]);
+        assert_eq!(shown[1].response, "2 other events");
+        let whole = Description::of(history.operations.last().unwrap(), "", false);
+        assert_eq!(whole.in_one_line(), "receive → progress 7, events 5 to 7");
+    }
+}

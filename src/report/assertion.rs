@@ -1,0 +1,103 @@
+//! Finds the first failing assertion in the output of a test runner.
+
+use std::ops::Range;
+
+/// The most lines of one assertion.
+const LINES: usize = 200;
+/// How far above pytest's error the failing statement may begin.
+const STATEMENT: usize = 20;
+
+/// The line with which other runners begin a failure: Go, Jest, TAP and minitest.
+const HEADINGS: [&str; 4] = ["--- FAIL", "● ", "not ok ", "Failure:"];
+/// Text in the first line of a failure in Rust, Java, Node.js and C.
+const MESSAGES: [&str; 7] = [
+    "panicked at",
+    "AssertionError",
+    "AssertionFailedError",
+    "ComparisonFailure",
+    "Assertion failed",
+    "assertion failed",
+    "Assertion `",
+];
+
+/// Its lines; `None` if no known format is recognised.
+pub(super) fn find(lines: &[&str]) -> Option<Range<usize>> {
+    let found = pytest(lines).or_else(|| traceback(lines)).or_else(|| block(lines))?;
+    Some(found.start..found.end.min(found.start + LINES))
+}
+
+/// The first line from `start` on that does not belong.
+fn end(lines: &[&str], start: usize, belongs: impl Fn(&str) -> bool) -> usize {
+    start + lines[start..].iter().take_while(|line| belongs(line)).count()
+}
+
+fn is_indented(line: &str) -> bool {
+    line.starts_with([' ', '\t'])
+}
+
+/// The statement behind `>`, the lines behind `E`, and the location after them.
+fn pytest(lines: &[&str]) -> Option<Range<usize>> {
+    let first = lines.iter().position(|line| line.starts_with("E   "))?;
+    let above = first.saturating_sub(STATEMENT)..first;
+    let start = above.rev().find(|at| lines[*at].starts_with('>')).unwrap_or(first);
+    let last = end(lines, first, |line| line == "E" || line.starts_with("E "));
+    let next = end(lines, last, |line| line.trim().is_empty());
+    let has_location = lines.get(next).is_some_and(|line| line.contains(".py:"));
+    Some(start..if has_location { next + 1 } else { last })
+}
+
+/// Python's traceback, with the exception's message up to an empty line. One with an `AssertionError`
+/// is preferred, and else the last, since a program may log tracebacks and continue.
+fn traceback(lines: &[&str]) -> Option<Range<usize>> {
+    let starts = (0..lines.len()).filter(|at| lines[*at] == "Traceback (most recent call last):");
+    let all: Vec<(usize, usize)> =
+        starts.map(|start| (start, end(lines, start + 1, is_indented))).collect();
+    let is_assertion =
+        |it: &&(usize, usize)| lines.get(it.1).is_some_and(|it| it.starts_with("AssertionError"));
+    let &(start, message) = all.iter().find(is_assertion).or(all.last())?;
+    Some(start..end(lines, message, |line| !line.is_empty()))
+}
+
+/// A heading with the indented lines below it, or a message up to an empty line.
+fn block(lines: &[&str]) -> Option<Range<usize>> {
+    let is_heading = |line: &str| HEADINGS.iter().any(|it| line.trim_start().starts_with(it));
+    let is_message = |line: &str| MESSAGES.iter().any(|it| line.contains(it));
+    let first = lines.iter().position(|line| is_heading(line) || is_message(line))?;
+    // `go test -v` prints the messages above the heading.
+    let is_go = lines[first].starts_with("--- FAIL");
+    let above = lines[..first].iter().rev().take_while(|line| is_go && is_indented(line)).count();
+    let text = match is_heading(lines[first]) && !lines[first].ends_with(':') {
+        true => first + 1,
+        false => end(lines, first, |line| !line.is_empty()),
+    };
+    let last = end(lines, text, |line| line.is_empty() || is_indented(line));
+    let blank = lines[..last].iter().rev().take_while(|line| line.trim().is_empty()).count();
+    Some(first - above..last - blank)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The expected lines are between `<<` and `>>`.
+    #[test]
+    fn the_assertion_of_common_runners_is_found_whole() {
+        for output in [
+            "def test():\n  a = 1\n<<>   assert a == \\\n      2\nE   assert 1 == 2\nE\nE   diff\n\n\
+             t.py:3: AssertionError>>\n== summary ==\nFAILED t.py - AssertionError",
+            "Traceback (most recent call last):\n  File \"a\"\nOSError: refused\n\n\
+             <<Traceback (most recent call last):\n  File \"t\"\nAssertionError: 1 != 2\n- 1\n+ 2>>\n\nRan 1",
+            "=== RUN TestA\n<<    a_test.go:7: got 1\n--- FAIL: TestA (0.00s)>>\nFAIL",
+            "ok\n<<--- FAIL: TestA (0.00s)\n    a_test.go:7: got 1>>\nFAIL",
+            "running\n<<thread 'a' panicked at a.rs:1:1:\nassertion `left == right` failed\n  left: 1>>\n\nfailures:",
+            "FAIL a.js\n<<  ● adds\n\n    Expected: 3\n    Received: 4>>\n\nTests: 1 failed",
+            "<<org.opentest4j.AssertionFailedError: expected: 1\n\tat A.b(A.java:1)>>",
+        ] {
+            let expected = &output[output.find("<<").unwrap() + 2..output.rfind(">>").unwrap()];
+            let output = output.replacen("<<", "", 1).replace(">>", "");
+            let lines: Vec<&str> = output.lines().collect();
+            assert_eq!(lines[find(&lines).expect(expected)].join("\n"), expected);
+        }
+        assert_eq!(find(&["Error: 3 orders are missing", "E"]), None);
+    }
+}

@@ -1,0 +1,180 @@
+//! Counts the violations by kind, fault and node: a card for each kind, and columns of the fault table.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use askama::Template;
+use splitbrain_checkers::history::Name;
+
+use crate::analysis::violations::{Proof, Timing, Violation, ViolationKind};
+use crate::report::recording::Recording;
+use crate::support::text;
+
+/// The most periods on a card, and the most nodes in a period. Those with most violations are shown.
+const PERIODS: usize = 4;
+const NODES: usize = 4;
+
+#[derive(Template)]
+#[template(path = "page/cards.html", config = "src/report/askama.toml")]
+struct Cards {
+    cards: Vec<Card>,
+}
+
+struct Card {
+    class: &'static str,
+    /// `2,572 stale reads`.
+    title: String,
+    link: String,
+    /// `2,101 at n3`, and `during fault 1: partition n3 | n1 n2`.
+    periods: Vec<(String, String)>,
+    note: String,
+}
+
+/// The violations of each fault window.
+pub(in crate::report) struct FaultCounts {
+    /// The CSS class and the heading of each column.
+    pub columns: Vec<(&'static str, &'static str)>,
+    /// By window and column.
+    rows: Vec<Vec<usize>>,
+}
+
+/// As in the page's data.
+pub(super) fn class(kind: ViolationKind) -> &'static str {
+    match kind {
+        ViolationKind::LostWrite => "lost-write",
+        ViolationKind::StaleRead => "stale-read",
+        ViolationKind::BrokenInvariant => "broken-invariant",
+        ViolationKind::Counterexample => "counterexample",
+        ViolationKind::Crash => "crash",
+        ViolationKind::LoggedError => "logged-error",
+        ViolationKind::FailedCommand => "failed-command",
+    }
+}
+
+/// Singular and plural.
+pub(super) fn nouns(kind: ViolationKind) -> (&'static str, &'static str) {
+    match kind {
+        ViolationKind::LostWrite => ("lost write", "lost writes"),
+        ViolationKind::StaleRead => ("stale read", "stale reads"),
+        ViolationKind::BrokenInvariant => ("failed invariant check", "failed invariant checks"),
+        ViolationKind::Counterexample => ("counterexample", "counterexamples"),
+        ViolationKind::Crash => ("crash", "crashes"),
+        ViolationKind::LoggedError => ("logged error", "logged errors"),
+        ViolationKind::FailedCommand => ("failed command", "failed commands"),
+    }
+}
+
+/// The kinds that occur, that of the most severe check first.
+pub(super) fn kinds(recording: &Recording<'_>) -> Vec<ViolationKind> {
+    let kinds: BTreeSet<ViolationKind> = recording.violations.iter().map(|it| it.kind).collect();
+    let main = recording.main_violation().map(|it| it.kind);
+    main.into_iter().chain(kinds.into_iter().filter(|kind| Some(*kind) != main)).collect()
+}
+
+pub(super) fn render(recording: &Recording<'_>) -> askama::Result<String> {
+    Cards { cards: kinds(recording).into_iter().map(|kind| card(recording, kind)).collect() }
+        .render()
+}
+
+impl FaultCounts {
+    pub fn of(recording: &Recording<'_>) -> FaultCounts {
+        let has_window = |kind: &ViolationKind| {
+            recording.violations.iter().any(|it| it.kind == *kind && it.timing.window().is_some())
+        };
+        let kinds: Vec<ViolationKind> = kinds(recording).into_iter().filter(has_window).collect();
+        let mut rows = vec![vec![0; kinds.len()]; recording.windows.len()];
+        for violation in recording.violations {
+            let column = kinds.iter().position(|kind| *kind == violation.kind);
+            if let Some((window, column)) = violation.timing.window().zip(column) {
+                rows[window][column] += 1;
+            }
+        }
+        let columns = kinds.into_iter().map(|kind| (class(kind), nouns(kind).1)).collect();
+        FaultCounts { columns, rows }
+    }
+
+    pub fn row(&self, window: &usize) -> Vec<String> {
+        self.rows[*window].iter().map(|count| text::thousands(*count as u64)).collect()
+    }
+}
+
+fn card(recording: &Recording<'_>, kind: ViolationKind) -> Card {
+    let all: Vec<&Violation> = recording.violations.iter().filter(|it| it.kind == kind).collect();
+    let mut periods: BTreeMap<Timing, Vec<&Violation>> = BTreeMap::new();
+    for violation in &all {
+        periods.entry(violation.timing).or_default().push(violation);
+    }
+    let mut periods: Vec<(Timing, Vec<&Violation>)> = periods.into_iter().collect();
+    periods.sort_by_key(|(_, violations)| (Reverse(violations.len()), violations[0].time));
+    let others: usize = periods.iter().skip(PERIODS).map(|(_, violations)| violations.len()).sum();
+    periods.truncate(PERIODS);
+    periods.sort_by_key(|(_, violations)| violations[0].time);
+    let period = |(timing, violations): (Timing, Vec<&Violation>)| {
+        (place(recording, &violations, all.len()), recording.describe(timing))
+    };
+    let others =
+        (others > 0).then(|| format!("{} at other times.", text::thousands(others as u64)));
+    let (singular, plural) = nouns(kind);
+    Card {
+        class: class(kind),
+        title: text::count(all.len(), singular, plural),
+        link: match kind {
+            ViolationKind::Crash | ViolationKind::LoggedError => "#why".into(),
+            ViolationKind::FailedCommand => "#command".into(),
+            _ => format!("#history?kind={}", class(kind)),
+        },
+        periods: periods.into_iter().map(period).collect(),
+        note: others.into_iter().chain(sample_note(recording, &all)).collect::<Vec<_>>().join(" "),
+    }
+}
+
+/// `471 at n1 (400) and n2 (71)`, `2 involving n1 and n3`, or `at n1 at 4.210 s` if it is the only one.
+fn place(recording: &Recording<'_>, violations: &[&Violation], of_kind: usize) -> String {
+    let mut counts: BTreeMap<&Name, usize> = BTreeMap::new();
+    let has_nodes = violations.iter().all(|it| it.node.is_some());
+    for violation in violations {
+        let involved = match &violation.proof {
+            Proof::Witness { witness, .. } if violation.node.is_none() => &witness.operations[..],
+            _ => &[],
+        };
+        for node in violation.node.iter().chain(involved.iter().flat_map(|it| &it.node)) {
+            *counts.entry(node).or_default() += 1;
+        }
+    }
+    let mut counts: Vec<(&Name, usize)> = counts.into_iter().collect();
+    counts.sort_by_key(|(_, count)| Reverse(if has_nodes { *count } else { 0 }));
+    let name = |(node, count): &(&Name, usize)| match has_nodes && counts.len() > 1 {
+        true => format!("{} ×{}", recording.node_label(node), text::thousands(*count as u64)),
+        false => recording.node_label(node),
+    };
+    let more = Some(counts.len().saturating_sub(NODES)).filter(|more| *more > 0);
+    let more = more.map(|more| text::count(more, "other node", "other nodes"));
+    let names: Vec<String> = counts.iter().take(NODES).map(name).chain(more).collect();
+    let nodes = match (names.is_empty(), has_nodes, violations[0].kind) {
+        (true, ..) => None,
+        (_, true, ViolationKind::LostWrite) => {
+            Some(format!("acknowledged by {}", text::list(&names)))
+        }
+        (_, true, _) => Some(format!("at {}", text::list(&names))),
+        (_, false, _) => Some(format!("involving {}", text::list(&names))),
+    };
+    let count = (of_kind > 1).then(|| text::thousands(violations.len() as u64));
+    let time =
+        (of_kind == 1).then(|| format!("at {}", recording.clock.instant(violations[0].time)));
+    [count, nodes, time].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+/// Says if the checks counted more violations than could be located.
+fn sample_note(recording: &Recording<'_>, violations: &[&Violation]) -> Option<String> {
+    let is_its = |check: &str| {
+        violations.iter().any(|violation| match &violation.proof {
+            Proof::Witness { check: own, .. } | Proof::Process { check: own } => own == check,
+            Proof::Stale { .. } | Proof::Lost { .. } => false,
+        })
+    };
+    let findings = recording.findings.iter().filter(|finding| is_its(&finding.check));
+    let most = findings.max_by_key(|finding| finding.violations)?;
+    let counted = text::count(most.violations, "violation", "violations");
+    (most.violations > violations.len())
+        .then(|| format!("A sample: {} counted {counted}.", most.check))
+}

@@ -1,0 +1,96 @@
+//! The page of `splitbrain check --html`: a history file with the result of one model.
+
+use askama::Template;
+use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::history::{History, Time};
+
+use super::{FaultCounts, Sections};
+use crate::analysis::nemesis::fault_windows;
+use crate::analysis::violations::{self, Model, Violated};
+use crate::report::html::{HtmlError, STYLE, state_style};
+use crate::report::labels::State;
+use crate::report::recording::Recording;
+use crate::support::text::{self, direction};
+
+/// A history that begins later than this has wall-clock times.
+const LATEST_START: Time = Time(24 * 3600 * 1_000_000_000);
+
+/// A history file and its result.
+pub(crate) struct Checked<'a> {
+    /// As the user gave it.
+    pub path: &'a str,
+    /// `not linearizable: 3 of 10 keys`.
+    pub headline: &'a str,
+    /// Lines on how the file was read.
+    pub notes: Vec<String>,
+    pub history: History,
+    pub clock: Clock,
+    pub finding: Finding,
+    pub model: Option<Model<'a>>,
+}
+
+#[derive(Template)]
+#[template(path = "page/check.html", config = "src/report/askama.toml")]
+struct Page<'a> {
+    path: &'a str,
+    headline: &'a str,
+    notes: &'a [String],
+    status: &'static str,
+    status_style: &'static str,
+    style: &'static str,
+    /// The name, the start and the end of each fault window.
+    faults: Vec<(String, String, String)>,
+    counts: FaultCounts,
+    sections: Sections,
+}
+
+pub(crate) fn page(checked: Checked<'_>) -> Result<String, HtmlError> {
+    let Checked { path, headline, mut notes, mut history, clock, mut finding, model } = checked;
+    let starts = history.operations.iter().map(|it| it.invoke);
+    let start = starts.chain(history.nemesis.iter().map(|it| it.time)).min();
+    if let Some(start) = start.filter(|start| *start > LATEST_START) {
+        shift(&mut history, &mut finding, start);
+        notes.push(format!("0 s on this page is {start} in the file"));
+    }
+    let windows = fault_windows(&history);
+    let checks = finding.validity.is_invalid().then_some(Violated { finding: &finding, model });
+    let violations = violations::of_history(&history, &windows, checks.as_slice());
+    let recording = Recording::of_file((&history, clock), &windows, &finding, &violations);
+    let state = State::of(&finding);
+    let faults = windows.iter().map(|it| {
+        (text::plain(&it.name), clock.instant(it.began), clock.instant(it.heal_commanded))
+    });
+    let page = Page {
+        path,
+        headline,
+        notes: &notes,
+        status: match state {
+            State::Valid => "PASS",
+            State::Refuted => "FAIL",
+            _ => "UNKNOWN",
+        },
+        status_style: state_style(state),
+        style: STYLE,
+        faults: faults.collect(),
+        counts: FaultCounts::of(&recording),
+        sections: Sections::of(&recording)?,
+    };
+    Ok(direction::visible(&page.render()?))
+}
+
+/// Moves `start` to zero.
+fn shift(history: &mut History, finding: &mut Finding, start: Time) {
+    let back = |time: &mut Time| *time = Time(time.0.saturating_sub(start.0));
+    let of_witness = match &mut finding.validity {
+        Validity::Invalid { witness } => &mut witness.operations[..],
+        _ => &mut [],
+    };
+    for operation in history.operations.iter_mut().chain(of_witness) {
+        let times =
+            [Some(&mut operation.invoke), operation.complete.as_mut(), operation.intended.as_mut()];
+        times.into_iter().flatten().for_each(back);
+    }
+    history.nemesis.iter_mut().for_each(|event| back(&mut event.time));
+    back(&mut history.end);
+}

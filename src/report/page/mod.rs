@@ -1,0 +1,173 @@
+//! The sections that the page of a run shares with that of a history file, and their scripts.
+
+mod assets;
+mod browser;
+mod cards;
+pub(crate) mod check;
+mod transactions;
+
+use askama::Template;
+use serde::Serialize;
+use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::finding::Witness;
+
+use super::chart::{self, Facts};
+use super::counterexamples::{self, Counterexample};
+use super::html::HtmlError;
+use super::overview::{self, OperationRow};
+use super::recording::Recording;
+use super::{labels, logs, witness};
+use crate::analysis::PhaseSpan;
+use crate::support::text::{self, direction};
+pub(super) use assets::STYLE;
+pub(super) use cards::FaultCounts;
+
+/// Rendered HTML. A section is empty if it has nothing to show.
+pub(super) struct Sections {
+    /// What was violated, at which node and under which fault.
+    pub cards: String,
+    /// The counterexample of the most severe check, for the top of the page.
+    pub main_counterexample: String,
+    pub timeline: String,
+    pub browser: String,
+    pub counterexamples: String,
+    /// The data and the code of the timeline and the history browser.
+    pub scripts: String,
+}
+
+#[derive(Template)]
+#[template(path = "page/timeline.html", config = "src/report/askama.toml")]
+struct TimelineSection<'a> {
+    recording: &'a Recording<'a>,
+    facts: &'a Facts,
+    phases: &'a [PhaseSpan],
+    /// The CSS class and the name of each kind of violation.
+    kinds: Vec<(&'static str, &'static str)>,
+}
+
+#[derive(Template)]
+#[template(path = "page/counterexamples.html", config = "src/report/askama.toml")]
+struct CounterexamplesSection<'a> {
+    recording: &'a Recording<'a>,
+    counterexamples: Vec<Counterexample<'a>>,
+}
+
+#[derive(Template)]
+#[template(path = "page/summary.html", config = "src/report/askama.toml")]
+struct MainCounterexample {
+    example: overview::Counterexample,
+    /// Replaces the list of operations.
+    diagram: Option<String>,
+    link: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "page/steps.html", config = "src/report/askama.toml")]
+struct Steps<'a> {
+    rows: &'a [OperationRow],
+}
+
+impl Sections {
+    pub fn of(recording: &Recording<'_>) -> Result<Sections, HtmlError> {
+        let browser = browser::Browser::of(recording)?;
+        let mut scripts = data_script("history-data", &browser)?;
+        let mut timeline = String::new();
+        // Without times there is only an order, which the history browser shows.
+        if recording.clock == Clock::Nanoseconds {
+            let chart = chart::chart(recording);
+            let phases = recording.run.map_or(&[][..], |run| &run.phases);
+            let kinds = cards::kinds(recording).into_iter();
+            let kinds = kinds.map(|kind| (cards::class(kind), cards::nouns(kind).0)).collect();
+            timeline =
+                TimelineSection { recording, facts: &chart.facts, phases, kinds }.render()?;
+            scripts = scripts + &data_script("data", &chart)? + &assets::timeline_scripts();
+        }
+        let counterexamples = counterexamples::of(recording);
+        Ok(Sections {
+            cards: cards::render(recording)?,
+            main_counterexample: main_counterexample(recording)?,
+            timeline,
+            browser: browser.render()?,
+            counterexamples: CounterexamplesSection { recording, counterexamples }.render()?,
+            scripts: scripts + &assets::modules(),
+        })
+    }
+
+    /// The anchor and the title of each section that is not empty.
+    pub fn links(&self) -> Vec<(&'static str, &'static str)> {
+        let all = [
+            (&self.timeline, ("timeline", "Timeline")),
+            (&self.browser, ("history", "History")),
+            (&self.counterexamples, ("why", "Counterexamples")),
+        ];
+        all.into_iter().filter(|(html, _)| !html.trim().is_empty()).map(|(_, link)| link).collect()
+    }
+}
+
+fn main_counterexample(recording: &Recording<'_>) -> askama::Result<String> {
+    let Some(example) = overview::counterexample(recording) else { return Ok(String::new()) };
+    let witness = recording.findings.first().and_then(|finding| finding.validity.witness());
+    MainCounterexample {
+        example,
+        diagram: witness.and_then(|it| transactions::svg(recording, it, "main")),
+        link: witness.and_then(|it| history_link(recording, it)),
+    }
+    .render()
+}
+
+/// The address of a counterexample in the history browser.
+fn history_link(recording: &Recording<'_>, witness: &Witness) -> Option<String> {
+    let violation = recording.shown_by(witness)?;
+    let index = recording.history.operations[violation.operation()?].index;
+    Some(format!("#history?kind={}&operation={index}", cards::class(violation.kind)))
+}
+
+impl CounterexamplesSection<'_> {
+    /// The diagram of an example. A narrow screen gets a list instead of one that is laid out by time.
+    fn figure(&self, example: &Counterexample<'_>) -> askama::Result<String> {
+        let Counterexample { witness, id, .. } = example;
+        if let Some(svg) = transactions::svg(self.recording, witness, id) {
+            return Ok(svg);
+        }
+        let rows = overview::operation_rows(witness, self.recording.clock);
+        Ok(format!(
+            "<div class=\"scroll wide\" tabindex=\"0\">{}</div><div class=\"narrow\">{}</div>",
+            witness::svg(self.recording, witness, id),
+            Steps { rows: &rows }.render()?
+        ))
+    }
+
+    fn excerpt(&self, example: &Counterexample<'_>) -> String {
+        self.recording.run.map_or(String::new(), |run| logs::excerpt(run, example.findings[0]))
+    }
+}
+
+/// JSON without any `<`, so that no text in it can end its script element.
+fn embedded(value: &impl Serialize) -> serde_json::Result<String> {
+    Ok(serde_json::to_string(value)?.replace('<', "\\u003c"))
+}
+
+fn data_script(id: &str, value: &impl Serialize) -> serde_json::Result<String> {
+    Ok(format!("<script type=\"application/json\" id=\"{id}\">{}</script>\n", embedded(value)?))
+}
+
+/// Text that may quote data as HTML, bounded in length.
+pub(crate) fn prose(text: &str) -> String {
+    direction::isolated(&text::fit(text, labels::LONGEST_SENTENCE))
+}
+
+/// The same for a message that names settings in backticks.
+pub(crate) fn message(text: &str) -> String {
+    let html = prose(text);
+    if !html.matches('`').count().is_multiple_of(2) || html.contains("<bdi>") {
+        return html;
+    }
+    let part = |(position, part): (usize, &str)| match position % 2 {
+        0 => part.to_string(),
+        _ => format!("<code>{part}</code>"),
+    };
+    html.split('`').enumerate().map(part).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,113 @@
+//! Tests of the shared sections, on histories that the checkers have judged.
+
+use serde_json::Value as Json;
+use splitbrain_checkers::checker::{Checker, Options};
+use splitbrain_checkers::history::{History, Time};
+use splitbrain_checkers::notation;
+use splitbrain_checkers::register::CAS_REGISTER;
+use splitbrain_checkers::transactions::LIST_APPEND;
+
+use super::browser::Browser;
+use super::check::{Checked, page};
+use super::*;
+use crate::analysis::synthetic::mark;
+use crate::analysis::violations::{Model, Violated, of_history};
+
+/// Process `p` is at node `n(p + 1)`, and a fault lasts from 100 to 200.
+fn history(lines: &str) -> History {
+    let mut history = notation::history(lines);
+    for operation in &mut history.operations {
+        operation.node = Some(format!("n{}", operation.process + 1).into());
+    }
+    history.nemesis = vec![mark("start-partition", Time(100)), mark("stop-partition", Time(200))];
+    history
+}
+
+fn page_of(checker: &Checker, history: History, clock: Clock) -> String {
+    let finding = checker.run(&history, &Options::default());
+    let model = Some(Model { checker, options: Options::default() });
+    let (path, headline, notes) = ("history.edn", "a headline", Vec::new());
+    page(Checked { path, headline, notes, history, clock, finding, model }).unwrap()
+}
+
+fn data(page: &str, id: &str) -> Json {
+    let json = page.split_once(&format!("id=\"{id}\">")).unwrap().1;
+    serde_json::from_str(json.split_once("</script>").unwrap().0).unwrap()
+}
+
+const STALE: &str = "0 write@x 1 0..10 \n 0 write@x 2 110..120 \n 1 read@x -> 2 121..125
+                     2 read@x -> 1 130..140 \n 2 read@x -> 1 150..160 \n 1 read@x -> 1 300..310
+                     0 write@y 1 0..10 \n 2 read@y -> 1 130..140";
+
+#[test]
+fn stale_reads_are_counted_by_node_and_fault_and_are_not_drawn_as_served() {
+    let page = page_of(&CAS_REGISTER, history(STALE), Clock::Nanoseconds);
+    for text in [
+        "3 stale reads</a>",
+        "<b>2 at n3</b> during fault 1: start-partition",
+        "<b>1 at n2</b> after fault 1: start-partition",
+        "data-label=\"stale reads\">3<",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+    let chart = data(&page, "data");
+    assert_eq!(chart["stale"], serde_json::json!([[0], [1], [2]]));
+    assert_eq!(chart["answered"], serde_json::json!([[3], [1], [1]]));
+}
+
+#[test]
+fn the_browser_has_only_violated_keys_and_links_each_read_to_its_writes() {
+    let page = page_of(&CAS_REGISTER, history(STALE), Clock::Nanoseconds);
+    let keys = data(&page, "history-data")["keys"].take();
+    let [key] = &keys.as_array().unwrap()[..] else { panic!("{keys}") };
+    let saw: Vec<String> =
+        key["operations"].as_array().unwrap().iter().map(|it| it[9].to_string()).collect();
+    assert_eq!(saw, ["[]", "[]", "[1]", "[0]", "[0]", "[0]"]);
+    assert_eq!(key["violations"][0]["evidence"], serde_json::json!([[1, "missed", null]]));
+    assert!(!page.contains("id=\"history-omitted\""));
+}
+
+#[test]
+fn a_valid_history_has_no_marks_and_an_untimed_one_no_timeline() {
+    let valid =
+        page_of(&CAS_REGISTER, history("0 write 1 0..1 \n 1 read -> 1 2..3"), Clock::Nanoseconds);
+    assert!(valid.contains(">PASS<") && valid.contains("id=\"timeline\""));
+    assert!(
+        ["history", "violations", "why"].iter().all(|id| !valid.contains(&format!("id=\"{id}\"")))
+    );
+    let untimed = page_of(&CAS_REGISTER, history(STALE), Clock::Events);
+    assert!(!untimed.contains("id=\"timeline\"") && untimed.contains("events 0–10"));
+}
+
+#[test]
+fn transactions_get_labelled_edges_and_their_keys_stay_text() {
+    let skew = "0 txn [[r \"<b>\" nil] [append y 1]] -> [[r \"<b>\" []] [append y 1]] 0..9
+                1 txn [[r y nil] [append \"<b>\" 1]] -> [[r y []] [append \"<b>\" 1]] 0..9";
+    let page = page_of(&LIST_APPEND, history(skew), Clock::Nanoseconds);
+    // The diagram is in the summary and among the counterexamples.
+    assert_eq!(page.matches(">rw</text>").count(), 4);
+    assert!(page.contains("r &lt;b&gt; -&gt; []") && !page.contains("r <b>"));
+    assert!(page.contains("involving n1 and n2"));
+}
+
+#[test]
+fn a_large_history_is_sampled_within_its_budget_and_says_so() {
+    let reads = (0..3_000).map(|at| format!("1 read@k{} -> 1 {at}50..{at}60\n", at % 3));
+    let writes = (0..3).map(|key| format!("0 write@k{key} 1 0..1 \n 0 write@k{key} 2 2..3\n"));
+    let history = history(&writes.chain(reads).collect::<String>());
+    let finding = CAS_REGISTER.run(&history, &Options::default());
+    let model = Some(Model { checker: &CAS_REGISTER, options: Options::default() });
+    let violations = of_history(&history, &[], &[Violated { finding: &finding, model }]);
+    let recording = Recording::of_file((&history, Clock::Nanoseconds), &[], &finding, &violations);
+    let browser = Browser::within(&recording, 60_000).unwrap();
+    let json = embedded(&browser).unwrap();
+    assert!((50_000..63_000).contains(&json.len()), "{} bytes", json.len());
+    assert!(browser.render().unwrap().contains(" of 3,000 violations and "));
+    for key in serde_json::from_str::<Json>(&json).unwrap()["keys"].as_array().unwrap() {
+        let has =
+            |index: &Json| key["operations"].as_array().unwrap().iter().any(|it| it[0] == *index);
+        let violations = key["violations"].as_array().unwrap();
+        assert!(violations.iter().all(|it| has(&it["operation"]) && has(&it["evidence"][0][0])));
+        assert!(violations.last().unwrap()["time"].as_u64() > Some(250_000));
+    }
+}
