@@ -135,8 +135,8 @@ impl Clocks {
         Ok(Clocks { keeper: Arc::new(ours) })
     }
 
-    /// Creates a clock without skew. `file` must not exist yet, and the clock's processes must be able
-    /// to read it at the same path.
+    /// Creates a clock without skew. `file` must not exist yet. Before Linux 5.6, the clock's processes
+    /// must be able to read it at the same path.
     ///
     /// # Errors
     /// If the file cannot be created.

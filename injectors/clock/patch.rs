@@ -1,10 +1,13 @@
 //! Gives a program that has just begun the clock of its node.
 
 use std::ffi::{c_int, c_long};
+use std::fs::File;
 use std::io::{Error, Result};
+use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::path::Path;
 use std::slice;
 
+use super::notice::send;
 use super::page::{CODE, SIZE};
 use super::tracee::{Call, EVENT_STOP, Tracee};
 use super::vdso::{Function, Vdso};
@@ -78,13 +81,22 @@ fn replace(
     let path: Vec<u64> =
         path.as_chunks().0.iter().map(|bytes| u64::from_ne_bytes(*bytes)).collect();
     // Below the stack, where the new program has nothing yet.
-    let scratch = (before.stack() - 256 - 8 * path.len() as u64) & !15;
+    let scratch = (before.stack() - 256 - 8 * path.len().max(MESSAGE_WORDS) as u64) & !15;
     tracee.write(scratch, &path)?;
     let mut map = || -> Result<(u64, u64)> {
         let (read, execute) = (libc::PROT_READ as u64, libc::PROT_EXEC as u64);
         let (shared, private) = (libc::MAP_SHARED as u64, libc::MAP_PRIVATE as u64);
         let (here, size) = (libc::AT_FDCWD as u64, SIZE as u64);
-        let file = call(libc::SYS_openat, [here, scratch, libc::O_RDONLY as u64, 0, 0, 0])?;
+        let opened = call(libc::SYS_openat, [here, scratch, libc::O_RDONLY as u64, 0, 0, 0]);
+        let file = opened.or_else(|unreachable| {
+            pass(tracee, clock, scratch, &mut call).map_err(|error| match error.raw_os_error() {
+                Some(libc::ESRCH) => error,
+                _ => Error::other(format!(
+                    "it cannot open {} ({unreachable}), nor receive it ({error})",
+                    clock.display()
+                )),
+            })
+        })?;
         let data = call(libc::SYS_mmap, [0, size, read, shared, file, 0]);
         let code = call(libc::SYS_mmap, [0, size, read | execute, private, file, CODE as u64]);
         call(libc::SYS_close, [file, 0, 0, 0, 0, 0])?;
@@ -103,6 +115,48 @@ fn replace(
         };
         tracee.write(base + at, &[(code + place(label)).wrapping_sub(base)])
     })
+}
+
+/// A `msghdr`, and a control message with one descriptor.
+const MESSAGE_WORDS: usize = 10;
+
+/// Gives a file to a process that has another root, and returns its descriptor there. `call` makes a
+/// system call in the process, and `scratch` is free memory of it. Requires Linux 5.6.
+fn pass(
+    tracee: Tracee,
+    file: &Path,
+    scratch: u64,
+    call: &mut dyn FnMut(c_long, [u64; 6]) -> Result<u64>,
+) -> Result<u64> {
+    let own = |descriptor: c_long| match descriptor {
+        -1 => Err(Error::last_os_error()),
+        // SAFETY: the kernel has just created it.
+        descriptor => Ok(unsafe { OwnedFd::from_raw_fd(descriptor as c_int) }),
+    };
+    call(libc::SYS_socketpair, [libc::AF_UNIX as u64, libc::SOCK_DGRAM as u64, 0, scratch, 0, 0])?;
+    let mut pair: [c_int; 2] = [0; 2];
+    tracee.read(scratch, &mut pair)?;
+    let mut receive = || {
+        // SAFETY: a system call without pointers.
+        let process = own(unsafe { libc::syscall(libc::SYS_pidfd_open, tracee.0, 0) })?;
+        // SAFETY: as above.
+        let sender =
+            own(unsafe { libc::syscall(libc::SYS_pidfd_getfd, process.as_raw_fd(), pair[0], 0) })?;
+        send(sender.as_raw_fd(), b"", Some(File::open(file)?.as_raw_fd()), 0)?;
+        // No address and no data. The control message has 24 bytes, and its descriptor is at offset 16.
+        let control = scratch + 56;
+        let message: [u64; MESSAGE_WORDS] = [0, 0, 0, 0, control, 24, 0, 0, 0, u64::MAX];
+        tracee.write(scratch, &message)?;
+        call(libc::SYS_recvmsg, [pair[1] as u64, scratch, libc::MSG_DONTWAIT as u64, 0, 0, 0])?;
+        let mut descriptor: [c_int; 1] = [-1];
+        tracee.read(control + 16, &mut descriptor)?;
+        u64::try_from(descriptor[0]).map_err(|_| Error::from_raw_os_error(libc::EMFILE))
+    };
+    let received = receive();
+    for end in pair {
+        call(libc::SYS_close, [end as u64, 0, 0, 0, 0, 0])?;
+    }
+    received
 }
 
 /// Lets it run until what was requested has happened.

@@ -41,6 +41,7 @@ pub(super) enum Unverified {
     NoLinkEvidence { detail: String },
     NoClockChange,
     NoDiskWrite,
+    SharedVolume { volume: String, writers: Vec<Name> },
     NoAdminEffect { detail: String },
     NoPartition { detail: String },
 }
@@ -160,6 +161,11 @@ impl fmt::Display for Unverified {
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")
             }
+            Unverified::SharedVolume { volume, writers } => write!(
+                f,
+                "the shared volume {volume} kept its unsynced writes (cut the power of {} in one fault)",
+                text::list(writers)
+            ),
             Unverified::NoDiskWrite => f.write_str(
                 "nothing was written to the data directory, so the power cut had nothing to discard \
                  (keep the data in `{data}`, or use `kill` for an in-memory store)",

@@ -1,9 +1,11 @@
 //! `power-cut`: all processes of a node stop at once, and its unsynced data is discarded.
 
 use std::io;
+use std::sync::Arc;
 
 use async_trait::async_trait;
-use splitbrain_injectors::disk::{Lost, Survivors};
+use splitbrain_checkers::history::Name;
+use splitbrain_injectors::disk::{Damage, Lost, Survivors};
 
 use super::effect::{Dropped, Unverified};
 use super::options::share;
@@ -12,6 +14,7 @@ use super::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
     Options,
 };
+use crate::sandbox::SharedDisk;
 use crate::support::text;
 
 pub const POWER_CUT: Fault = Fault {
@@ -48,15 +51,44 @@ impl Injector for PowerCut {
         // All nodes are paused first, so that none sees another fail and no sync in progress completes.
         context.each(|server| server.halt()).await?;
         context.each(|server| async { server.disk()?.power_off().await }).await?;
+        let volumes = SharedVolumes::power_off(&context).await?;
         context.each(|server| server.kill()).await?;
         let wiped = wipe::apply(&context).await?;
-        Ok(Box::new(PoweredOff { context, wiped }))
+        Ok(Box::new(PoweredOff { context, wiped, volumes }))
     }
 }
 
 struct PoweredOff {
     context: FaultContext,
     wiped: Wiped,
+    volumes: SharedVolumes,
+}
+
+/// The volumes that the affected nodes share with other writers.
+#[derive(Default)]
+struct SharedVolumes {
+    off: Vec<Arc<SharedDisk>>,
+    /// About one that was written and keeps its power, because a writer is not affected.
+    spared: Option<Unverified>,
+}
+
+impl SharedVolumes {
+    async fn power_off(context: &FaultContext) -> io::Result<SharedVolumes> {
+        let (affected, mut volumes) = (Vec::from_iter(context.names()), SharedVolumes::default());
+        let shared = context.each(|server| async { Ok(server.disk()?.shared.clone()) }).await?;
+        for volume in shared.concat() {
+            if volume.writers.iter().all(|writer| affected.contains(writer)) {
+                if !volumes.off.iter().any(|other| Arc::ptr_eq(other, &volume)) {
+                    volume.disk.power_off().await?;
+                    volumes.off.push(volume);
+                }
+            } else if volume.disk.was_written().await? {
+                let (volume, writers) = (volume.name.clone(), volume.writers.clone());
+                volumes.spared = Some(Unverified::SharedVolume { volume, writers });
+            }
+        }
+        Ok(volumes)
+    }
 }
 
 #[async_trait]
@@ -66,22 +98,27 @@ impl Ongoing for PoweredOff {
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let PoweredOff { context, wiped } = *self;
+        let PoweredOff { context, wiped, volumes } = *self;
         let share = kept(&context.options).map_err(io::Error::other)?;
         let survivors = Survivors { share, seed: context.seed };
         let damage = context
             .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
             .await?;
+        let mut damage: Vec<(Name, Damage)> = context.names().zip(damage).collect();
+        for volume in volumes.off {
+            let name = format!("the volume {}", volume.name);
+            damage.push((name.into(), volume.disk.power_on_with_damage(survivors).await?));
+        }
         context.start().await?;
         if wipe::is_requested(&context.options) {
             let words = format!("all processes were killed{}", wiped.words);
             return Ok((words.into(), Effect::unverified(wiped.unverified)));
         }
-        let lost: Vec<Lost> = damage.iter().map(|damage| damage.lost).collect();
+        let lost: Vec<Lost> = damage.iter().map(|(_, damage)| damage.lost).collect();
         // A database that keeps its files elsewhere would survive any power cut.
-        let is_unused = damage.iter().all(|damage| !damage.was_written);
-        let unverified = is_unused.then_some(Unverified::NoDiskWrite);
-        let dropped = Dropped::of(&context.names().zip(damage).collect::<Vec<_>>());
+        let is_unused = damage.iter().all(|(_, damage)| !damage.was_written);
+        let unverified = volumes.spared.or(is_unused.then_some(Unverified::NoDiskWrite));
+        let dropped = Dropped::of(&damage);
         Ok((evidence(&lost).into(), Effect { unverified, dropped, trigger: None }))
     }
 }

@@ -14,6 +14,9 @@ pub(crate) struct User {
 }
 
 impl User {
+    /// The mounts that replace the image's users.
+    pub const DATABASES: [&str; 3] = ["/etc", "/etc/passwd", "/etc/group"];
+
     pub fn of(spec: &str, files: &Tree) -> Result<User, String> {
         User::find(spec, &files.text("/etc/passwd"), &files.text("/etc/group"))
     }

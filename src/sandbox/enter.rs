@@ -34,6 +34,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use splitbrain_injectors::clock::Clocks;
 
+use super::ids::IdRange;
 use super::memory::MemoryGroups;
 use super::namespaces::{Copy, split};
 use super::refusal::Refusal;
@@ -120,6 +121,11 @@ pub enum Side {
 /// # Panics
 /// If the process has more than one thread.
 pub fn enter() -> Result<Side, Refusal> {
+    enter_with(IdRange::Own)
+}
+
+/// As [`enter`], with more IDs if the host has them.
+pub(crate) fn enter_with(ids: IdRange) -> Result<Side, Refusal> {
     let _ = std::io::stdout().flush();
     let mut awaited = SigSet::from_iter(RELAYED);
     awaited.add(Signal::SIGCHLD);
@@ -131,7 +137,7 @@ pub fn enter() -> Result<Side, Refusal> {
     let refused = |errno| Refusal::new("setting the signal mask", errno);
     let previous = SigSet::thread_get_mask().map_err(refused)?;
     awaited.thread_block().map_err(refused)?;
-    match split() {
+    match split(ids) {
         Ok(Copy::Outside(child)) => {
             let exit_code = supervise(child.pid, &awaited);
             previous.thread_set_mask().map_err(refused)?;
@@ -170,7 +176,7 @@ pub fn throwaway<T: Serialize + DeserializeOwned>(
     let _ = std::io::stdout().flush();
     let (result, answer) =
         pipe2(OFlag::O_CLOEXEC).map_err(|errno| Refusal::new("creating a pipe", errno))?;
-    match split()? {
+    match split(IdRange::Own)? {
         Copy::Outside(child) => {
             drop(answer);
             let mut text = Vec::new();

@@ -3,6 +3,7 @@
 //! - [`enter`]: the program moves into the sandbox before it starts a thread;
 //! - [`Network`]: a bridge, and one network namespace per node;
 //! - [`NodeDisk`]: a data folder on a disk that can fail;
+//! - `container`: the root, user and namespaces of a node that runs an image;
 //! - [`Prober`]: what gets through between the nodes, link by link, while the run goes on;
 //! - [`SandboxLinks`]: links that are slow, lossy or flaky for a while;
 //! - [`shell`]: a command inside a node of a run that is up.
@@ -11,11 +12,13 @@
 //! and mounts vanish with their namespaces. All that is cleaned up by code of ours are [`MemoryGroups`].
 
 mod clock;
+pub(crate) mod container;
 pub(crate) mod data_paths;
 mod disk;
 pub(crate) mod dns;
 mod enter;
 pub(crate) mod hosts;
+pub(crate) mod ids;
 pub(crate) mod link_log;
 mod links;
 mod memory;
@@ -31,8 +34,9 @@ mod topology;
 mod user;
 
 pub use clock::{NodeClock, Reading};
-pub(crate) use disk::NodeBreakpoint;
+pub(crate) use disk::{NodeBreakpoint, SharedDisk};
 pub use disk::{NodeDisk, serve_disk};
+pub(crate) use enter::enter_with;
 pub use enter::{Inside, Side, enter, throwaway};
 pub(crate) use hosts::is_node_address;
 pub use links::{LinkSeen, QualityError, SandboxLinks, Worse, try_links};

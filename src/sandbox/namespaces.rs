@@ -20,6 +20,7 @@ use nix::sys::signal::Signal;
 use nix::sys::wait::waitpid;
 use nix::unistd::{Pid, getegid, geteuid, pipe2};
 
+use super::ids::{IdRange, map_subordinate};
 use super::refusal::Refusal;
 
 /// Which copy of the process this is.
@@ -42,24 +43,25 @@ pub(super) struct Child {
 
 /// Makes the namespaces with a user namespace, or as root without one where that is refused.
 /// Returns twice, in the original and in the copy. The refusal is that of the first try.
-pub(super) fn split() -> Result<Copy, Refusal> {
+pub(super) fn split(ids: IdRange) -> Result<Copy, Refusal> {
     let threads = fs::read_dir("/proc/self/task").map_or(1, Iterator::count);
     assert_eq!(threads, 1, "the sandbox has to be entered before a thread is started");
-    match split_with(true) {
-        Err(refusal) if refusal.root => split_with(false).map_err(|_| refusal),
+    match split_with(Some(ids)) {
+        Err(refusal) if refusal.root => split_with(None).map_err(|_| refusal),
         result => result,
     }
 }
 
-fn split_with(user_namespace: bool) -> Result<Copy, Refusal> {
+/// `ids` is `None` for a sandbox without a user namespace.
+fn split_with(ids: Option<IdRange>) -> Result<Copy, Refusal> {
     let failed = |errno| Refusal::new("creating a pipe", errno);
     let (alive, liveness) = pipe2(OFlag::O_CLOEXEC).map_err(failed)?;
     let (complaint, complain) = pipe2(OFlag::O_CLOEXEC).map_err(failed)?;
-    match clone_self(user_namespace)? {
+    match clone_self(ids.is_some())? {
         Some(pid) => {
             drop((alive, complain));
             let child = Child { pid, _liveness: File::from(liveness) };
-            release(child, complaint, user_namespace).map(Copy::Outside)
+            release(child, complaint, ids).map(Copy::Outside)
         }
         None => {
             drop((liveness, complaint));
@@ -106,9 +108,8 @@ fn clone_self(user_namespace: bool) -> Result<Option<Pid>, Refusal> {
 }
 
 /// Outside: gives the copy its user ids and lets it go on, then waits until it has settled in.
-fn release(mut child: Child, complaint: OwnedFd, user_namespace: bool) -> Result<Child, Refusal> {
-    let mapped = if user_namespace { map_ids(child.pid) } else { Ok(()) };
-    if let Err(error) = mapped {
+fn release(mut child: Child, complaint: OwnedFd, ids: Option<IdRange>) -> Result<Child, Refusal> {
+    if let Some(Err(error)) = ids.map(|ids| map_ids(child.pid, ids)) {
         let refusal = Refusal::new("mapping user IDs", errno_of(&error));
         let pid = child.pid;
         drop(child);
@@ -128,8 +129,8 @@ fn release(mut child: Child, complaint: OwnedFd, user_namespace: bool) -> Result
 }
 
 /// Root keeps every id (so that it can read what others own and servers can change to their own
-/// user); anybody else becomes root inside, which is the most that the kernel grants.
-fn map_ids(pid: Pid) -> io::Result<()> {
+/// user); anybody else becomes root inside.
+fn map_ids(pid: Pid, ids: IdRange) -> io::Result<()> {
     let file = |name: &str| format!("/proc/{pid}/{name}");
     let identity = |map: &str| -> io::Result<String> {
         let lines = fs::read_to_string(format!("/proc/self/{map}"))?;
@@ -146,8 +147,13 @@ fn map_ids(pid: Pid) -> io::Result<()> {
     {
         return Ok(());
     }
+    let has_users = ids == IdRange::Subordinate && map_subordinate(pid, "uid", geteuid().as_raw());
+    if !has_users {
+        fs::write(file("uid_map"), format!("0 {} 1\n", geteuid()))?;
+    } else if map_subordinate(pid, "gid", getegid().as_raw()) {
+        return Ok(());
+    }
     fs::write(file("setgroups"), "deny")?;
-    fs::write(file("uid_map"), format!("0 {} 1\n", geteuid()))?;
     fs::write(file("gid_map"), format!("0 {} 1\n", getegid()))
 }
 

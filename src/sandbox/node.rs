@@ -35,6 +35,10 @@ pub struct NodeEntry {
 }
 
 impl NodeEntry {
+    pub(crate) fn host_name(&self) -> &str {
+        &self.host_name
+    }
+
     /// Enters the node's network namespace, and a mount and a UTS namespace of the caller's own,
     /// with the node's /etc/hosts and host name. What runs then has the node's clock and memory, if it has them.
     ///

@@ -17,6 +17,7 @@ use nix::unistd::{ForkResult, Gid, Pid, Uid, execvp, fork, setgid, setuid};
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
+use super::container::{Container, Launch};
 use super::enter::Inside;
 use super::network::hosts_of;
 use super::node::NodeEntry;
@@ -111,7 +112,7 @@ impl Running {
     }
 }
 
-/// Runs `command` (the user's $SHELL if empty) inside a node of the run whose results are in
+/// Runs `command` (if empty, the user's $SHELL or an image's /bin/sh) inside a node of the run whose results are in
 /// `run_dir`, and waits for it. Returns its exit code, 128 + signal if a signal ended it.
 ///
 /// For a process with one thread that ends afterwards: it has entered the sandbox's namespaces.
@@ -139,6 +140,13 @@ pub fn shell(run_dir: &Path, node: &str, command: Vec<String>) -> Result<i32, Sh
     match unsafe { fork() }.map_err(|errno| ShellError::Enter("process table", errno.into()))? {
         ForkResult::Parent { child } => Ok(wait_for(child)),
         ForkResult::Child => {
+            if let Some(container) = Container::of_node(name) {
+                let code = run_in_container(container, entry, command).unwrap_or_else(|error| {
+                    eprintln!("splitbrain: {error}");
+                    127
+                });
+                std::process::exit(code)
+            }
             let error = become_command(&entry, directory.as_deref(), command);
             eprintln!("splitbrain: {error}");
             std::process::exit(127)
@@ -199,6 +207,22 @@ fn become_command(
         Err(_) => Errno::EINVAL,
     };
     ShellError::Exec(command.swap_remove(0), errno.into())
+}
+
+/// In the child. Returns the command's exit code.
+fn run_in_container(
+    mut container: Container,
+    entry: NodeEntry,
+    mut arguments: Vec<String>,
+) -> io::Result<i32> {
+    if arguments.is_empty() {
+        arguments.push("/bin/sh".into());
+    }
+    container.environment.extend(std::env::var("TERM").map(|terminal| ("TERM".into(), terminal)));
+    let Launch { mut command, spawner } =
+        container.launch(&arguments, entry, container.any_namespaces(), true)?;
+    let child = spawner.spawn(|| command.spawn().map(|child| child.id()))?;
+    Ok(wait_for(Pid::from_raw(child as i32)))
 }
 
 /// An interrupt from the terminal is for the command, not for us who wait for it.

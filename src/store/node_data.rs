@@ -15,7 +15,7 @@ use nix::sys::socket::{ControlMessage, ControlMessageOwned, MsgFlags, recvmsg, s
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
-use crate::sandbox::data_paths;
+use crate::sandbox::{container, data_paths};
 use crate::store::RunFolder;
 
 /// The most descriptors that Linux passes in one message.
@@ -50,6 +50,7 @@ impl NodeData {
     /// Inside the sandbox, after the run: hands the data directories to the supervisor.
     pub fn share(&self, nodes: &[Name]) -> io::Result<()> {
         let open = |node: &Name| {
+            container::keep_only_changes(node)?;
             let [behind_disk, plain] = data_paths::data_directories(node);
             File::open(behind_disk).or_else(|_| File::open(plain))
         };

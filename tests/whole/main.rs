@@ -23,6 +23,7 @@ mod external;
 mod fail_fast;
 mod faults;
 mod hunt;
+mod images;
 mod interrupt;
 mod kill;
 mod links;

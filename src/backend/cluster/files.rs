@@ -3,14 +3,17 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
+
+use nix::unistd::geteuid;
 
 /// The contents of a recipe's files, by relative path.
 pub type Files = BTreeMap<PathBuf, String>;
 
 pub fn write(root: &Path, files: &Files) -> io::Result<()> {
     for (path, content) in files {
-        create(&root.join(path), content)?;
+        create(root, path, content)?;
     }
     Ok(())
 }
@@ -25,7 +28,7 @@ pub fn replace(root: &Path, old: &Files, new: &Files) -> io::Result<()> {
         }
     }
     for (path, content) in new.iter().filter(|(path, content)| old.get(*path) != Some(*content)) {
-        create(&root.join(path), content)?.sync_all()?;
+        create(root, path, content)?.sync_all()?;
     }
     File::open(root)?.sync_all()
 }
@@ -59,12 +62,17 @@ fn empty(directory: &Path, is_data: &dyn Fn(&Path) -> bool) -> io::Result<usize>
     Ok(deleted)
 }
 
-fn create(path: &Path, content: &str) -> io::Result<File> {
+/// The file and its directories get the owner of `root`, which is the user of a container.
+fn create(root: &Path, name: &Path, content: &str) -> io::Result<File> {
+    let (path, owner) = (root.join(name), fs::metadata(root)?);
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }
     let mut file = File::create(path)?;
     file.write_all(content.as_bytes())?;
+    for path in name.ancestors().filter(|_| owner.uid() != geteuid().as_raw()) {
+        lchown(root.join(path), Some(owner.uid()), Some(owner.gid()))?;
+    }
     Ok(file)
 }
 

@@ -3,23 +3,27 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::command;
+use super::container::{DATA, NodeContainer};
 use super::files::{self, Files};
 use super::process::Program;
-use crate::spec::ServerSpec;
+use crate::spec::{ServerSpec, quoted};
 
 pub struct Home {
-    /// `{data}`, the working directory of the node's processes.
+    /// The sandbox's path of `{data}`. Without an image, the node's processes work in it.
     pub data: PathBuf,
     /// The node's directory in the results.
     pub results: PathBuf,
+    pub container: Option<Arc<NodeContainer>>,
 }
 
 impl Home {
     /// Fills in the placeholders that depend on this machine.
     pub fn fill(&self, text: &str) -> io::Result<String> {
-        Ok(command::fill(text)?.replace("{data}", &self.data.to_string_lossy()))
+        let data = if self.container.is_some() { &Path::new("/").join(DATA) } else { &self.data };
+        Ok(command::fill(text)?.replace("{data}", &data.to_string_lossy()))
     }
 
     pub fn files(&self, recipe: &ServerSpec) -> io::Result<Files> {
@@ -31,27 +35,50 @@ impl Home {
         &self,
         recipe: &'r ServerSpec,
     ) -> io::Result<Vec<(Option<&'r str>, Program)>> {
-        let beside = recipe.beside.iter().map(|process| (Some(&*process.name), &process.start));
-        let mut programs = Vec::new();
-        for (name, start) in beside.chain([(None, &recipe.start)]) {
-            let environment = recipe.environment.iter();
-            let environment = environment
-                .map(|(name, value)| Ok((name.clone(), self.fill(value)?)))
-                .collect::<io::Result<_>>()?;
-            programs.push((name, Program { command: self.fill(start)?, environment }));
+        let ServerSpec { environment, container, .. } = self.expanded(recipe)?;
+        let entry_point = self.container.as_ref().zip(container.as_ref());
+        let entry_point = entry_point.map(|(image, spec)| image.config.arguments(spec));
+        let program = |(name, start): (Option<&'r str>, &String)| {
+            let entry_point = entry_point.clone().unwrap_or_default();
+            let (command, environment) = (self.fill(start)?, environment.clone());
+            Ok((name, Program { command, entry_point, environment }))
+        };
+        commands(recipe).map(program).collect()
+    }
+
+    /// The recipe with the final environment, and the final arguments of its container. It is never stored.
+    fn expanded(&self, recipe: &ServerSpec) -> io::Result<ServerSpec> {
+        let mut recipe = recipe.clone();
+        let lists =
+            recipe.container.iter_mut().flat_map(|it| [&mut it.entrypoint, &mut it.command]);
+        for text in lists.flatten().flatten().chain(recipe.environment.values_mut()) {
+            *text = self.fill(text)?;
         }
-        Ok(programs)
+        Ok(recipe)
     }
 
     /// Keeps a copy of the files and start commands in a directory of the results.
     pub fn record(&self, recipe: &ServerSpec, directory: &Path) -> io::Result<()> {
         fs::create_dir_all(directory)?;
         files::write(directory, &self.files(recipe)?)?;
-        for (name, Program { command, .. }) in self.programs(recipe)? {
-            fs::write(directory.join(file_name(name, "start")), format!("{command}\n"))?;
+        for (name, start) in commands(recipe) {
+            let command = match self.container.as_ref().zip(recipe.container.as_ref()) {
+                Some((image, spec)) if start.is_empty() => {
+                    Vec::from_iter(image.config.arguments(spec).iter().map(|it| quoted(it)))
+                        .join(" ")
+                }
+                _ => start.clone(),
+            };
+            fs::write(directory.join(file_name(name, "start")), self.fill(&command)? + "\n")?;
         }
         Ok(())
     }
+}
+
+/// The start commands in start order, each with its name under `beside`.
+fn commands(recipe: &ServerSpec) -> impl Iterator<Item = (Option<&str>, &String)> {
+    let beside = recipe.beside.iter().map(|process| (Some(&*process.name), &process.start));
+    beside.chain([(None, &recipe.start)])
 }
 
 /// `start` for the server, `agent.start` for a process beside it.

@@ -4,6 +4,7 @@
 //! logs and exit statuses go to the results. Data is on the sandbox's tmpfs.
 
 pub mod command;
+mod container;
 pub mod family;
 mod files;
 mod home;
@@ -15,10 +16,11 @@ mod process;
 mod ready;
 mod server;
 mod signals;
+mod storage;
+mod volumes;
 pub mod wiring;
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
@@ -26,15 +28,16 @@ use std::sync::Arc;
 use splitbrain_checkers::history::Name;
 
 use crate::faults::{self, Needs};
-use crate::sandbox::data_paths::{DATA_ROOT, backing_of, data_of};
-use crate::sandbox::{Network, NodeDisk};
-use crate::spec::{Configuration, NodeSpec, ServerSpec, Site, TargetSpec};
+use crate::sandbox::Network;
+use crate::sandbox::data_paths::DATA_ROOT;
+use crate::spec::{Configuration, NodeSpec, Site, TargetSpec};
 use crate::support::error::HarnessFault;
 
 pub use node::RunningNode;
 use order::Startup;
 pub use process::Reporting;
 pub use signals::ProcessSet;
+use storage::Storage;
 
 /// What `prepare` said, beside the folder of the nodes.
 const PREPARE_LOG: &str = "prepare.log";
@@ -58,13 +61,8 @@ impl RunningCluster {
             let added = network.add_second_addresses();
             added.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         }
-        let mut disks = BTreeMap::new();
-        for (number, (NodeSpec { name, .. }, _)) in
-            servers(target).enumerate().filter(|_| need.disk)
-        {
-            disks.insert(name, disk(name, number as u64, reporting).await?);
-        }
-        let disks = RefCell::new(disks);
+        let storage = Storage::create(target.nodes.all(), need, network, reporting).await?;
+        let storage = RefCell::new(storage);
         let start = |node: &NodeSpec| {
             let Site::Sandbox(server) = &node.site else { unreachable!("a node of the sandbox") };
             let configuration = Configuration {
@@ -72,8 +70,8 @@ impl RunningCluster {
                 settings: target.settings.clone(),
                 server: server.clone(),
             };
-            let disk = disks.borrow_mut().remove(&node.name);
-            RunningNode::start(configuration, network, nodes_folder, disk, reporting)
+            let storage = storage.borrow_mut().take(&node.name);
+            RunningNode::start(configuration, network, nodes_folder, storage, reporting)
         };
         let startup = Startup::new(target, network, &reporting.monitor);
         let cluster = RunningCluster { nodes: startup.start_all(&start).await? };
@@ -133,28 +131,4 @@ impl RunningCluster {
             node.ended().await;
         }
     }
-}
-
-/// Mounts the disk of a node. `number` tells the disks apart. A failure of the disk itself is a
-/// harness error.
-async fn disk(name: &Name, number: u64, reporting: &Reporting) -> Result<NodeDisk, HarnessFault> {
-    let behind = backing_of(name);
-    let disk = NodeDisk::mount(&data_of(name), &behind, number).await;
-    let disk = disk.map_err(|error| HarnessFault::Sandbox(format!("{name}: {error}")))?;
-    let (failure, faults, name) = (disk.failure(), reporting.faults.clone(), name.clone());
-    tokio::spawn(async move {
-        if let Some(reason) = failure.await {
-            // A closed channel means that the run is over already.
-            let _ = faults.send(HarnessFault::Sandbox(format!("{name}: {reason}")));
-        }
-    });
-    Ok(disk)
-}
-
-/// The nodes that a run starts.
-fn servers(target: &TargetSpec) -> impl Iterator<Item = (&NodeSpec, &ServerSpec)> {
-    target.nodes.all().iter().filter_map(|node| match &node.site {
-        Site::Sandbox(server) => Some((node, server)),
-        _ => None,
-    })
 }

@@ -12,15 +12,18 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
+use super::container::{ContainerProcess, DATA};
 use super::home::{Home, file_name};
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
+use super::storage::NodeStorage;
 use super::{command, files};
 use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
+use crate::image;
 use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
-use crate::spec::{Configuration, Ready, ReadyProbe, ServerSpec};
+use crate::spec::{Configuration, Ready, ReadyProbe, ServerSpec, quoted};
 use crate::store::node_logs::LogFile;
 use crate::support::error::{HarnessFault, LastWords};
 use crate::support::text::assignments;
@@ -52,16 +55,18 @@ struct State {
 
 impl RunningNode {
     /// Starts the processes of a node inside its namespaces. Configuration, logs and exit statuses go to
-    /// its directory under `nodes`. Its data is on `disk` if there is one, and otherwise on tmpfs.
+    /// its directory under `nodes`. Its data is on its disk if it has one, and otherwise on tmpfs.
     pub fn start(
         configuration: Configuration,
         network: &Arc<Network>,
         nodes: &Path,
-        disk: Option<NodeDisk>,
+        NodeStorage { disk, container }: NodeStorage,
         reporting: &Reporting,
     ) -> Result<RunningNode, HarnessFault> {
         let Configuration { node: name, settings, server: recipe } = configuration;
-        let home = Home { data: data_of(&name), results: nodes.join(name.as_str()) };
+        let data =
+            container.as_ref().map_or_else(|| data_of(&name), |it| it.layer.root().join(DATA));
+        let home = Home { data, results: nodes.join(name.as_str()), container };
         let spawn = || -> io::Result<Vec<RunningProcess>> {
             fs::create_dir_all(&home.data)?;
             files::write(&home.data, &home.files(&recipe)?)?;
@@ -79,6 +84,10 @@ impl RunningNode {
                     endings: home.results.join(file_name(process, "exit-status")),
                     restart: recipe.restart,
                     network: Arc::clone(network),
+                    container: home
+                        .container
+                        .as_ref()
+                        .map(|it| ContainerProcess::new(it, process.is_none())),
                 };
                 processes.push(RunningProcess::start(launch, program, reporting)?);
             }
@@ -121,7 +130,12 @@ impl RunningNode {
         Ok(addresses.into_iter().find(|(name, _)| Some(name) == answer).map(|(_, ip)| ip))
     }
 
-    /// The working directory of its processes.
+    /// The configuration of its image, if it runs one.
+    pub(crate) fn image(&self) -> Option<&image::Config> {
+        self.home.container.as_ref().map(|container| &container.config)
+    }
+
+    /// The sandbox's path of `{data}`.
     pub fn data(&self) -> &Path {
         &self.home.data
     }
@@ -153,11 +167,14 @@ impl RunningNode {
         }))
     }
 
-    /// Resets its data directory to the recipe's files. Returns how many other files were deleted.
+    /// Resets its data directory to the recipe's files, and its container to the image. Returns how many
+    /// other files were deleted.
     pub async fn wipe_data(&self) -> io::Result<usize> {
         let _maintenance = self.maintenance.lock().await;
         let own = self.home.files(&self.recipe())?;
-        self.edit_data(move |data| files::wipe(data, &own)).await
+        let container = self.home.container.clone();
+        let reset = || container.map_or(Ok(0), |it| it.layer.reset(Path::new(DATA)));
+        self.edit_data(move |data| Ok(reset()? + files::wipe(data, &own)?)).await
     }
 
     /// Switches to other settings for the next start. Returns whether they differ from the current ones.
@@ -246,8 +263,38 @@ impl RunningNode {
         self.server.current_log()
     }
 
-    /// Runs a shell command in the node's namespaces and data directory.
+    /// Runs a shell command in its container, or else [on the host's files](Self::run_on_host).
     pub async fn run(&self, command: &str) -> io::Result<Output> {
+        match &self.home.container {
+            Some(container) => container.run(&self.fill(command)?).await,
+            None => self.run_on_host(command).await,
+        }
+    }
+
+    /// Runs a program in its container, which must be running, or else on the host's files.
+    pub(crate) async fn exec(&self, arguments: &[String]) -> io::Result<Output> {
+        match &self.home.container {
+            Some(container) => container.exec(arguments).await,
+            None => {
+                let words: Vec<String> = arguments.iter().map(|word| quoted(word)).collect();
+                self.run_on_host(&words.join(" ")).await
+            }
+        }
+    }
+
+    /// Runs a ready command in its container. `None` if it has none, or its image lacks the program.
+    pub(super) async fn probe_in_image(&self, command: &str) -> Option<io::Result<Output>> {
+        const NOT_FOUND: i32 = 127;
+        let arguments = self.home.container.as_ref()?.shell_arguments(command).ok()?;
+        match self.exec(&arguments).await {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            Ok(output) if output.status.code() == Some(NOT_FOUND) => None,
+            result => Some(result),
+        }
+    }
+
+    /// Runs a shell command of the host in the node's namespaces and data directory.
+    pub(super) async fn run_on_host(&self, command: &str) -> io::Result<Output> {
         let entry = self.network.entry(&self.name);
         let mut shell = command::at_node(&self.fill(command)?, self.data(), entry);
         splitbrain_targets::bounded::output(&mut shell).await

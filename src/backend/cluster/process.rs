@@ -17,6 +17,7 @@ use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::container::ContainerProcess;
 use super::monitor::{ExitKind, Monitor, Observed, Reaction};
 use super::{command, family};
 use crate::faults::SERVER;
@@ -35,6 +36,8 @@ const POLL: Duration = Duration::from_millis(1);
 /// A shell command and its environment, with all placeholders filled in.
 pub struct Program {
     pub command: String,
+    /// The arguments that a container runs if the command is empty.
+    pub entry_point: Vec<String>,
     pub environment: BTreeMap<String, String>,
 }
 
@@ -48,6 +51,7 @@ pub struct Launch {
     pub endings: PathBuf,
     pub restart: bool,
     pub network: Arc<Network>,
+    pub container: Option<ContainerProcess>,
 }
 
 /// Where the watchers of processes report.
@@ -107,7 +111,7 @@ impl RunningProcess {
         program: Program,
         reporting: &Reporting,
     ) -> io::Result<RunningProcess> {
-        let child = launch.spawn(&program.command, &program.environment)?;
+        let child = launch.spawn(&program.command, &program)?;
         let state = State {
             group: group(&child),
             wanted: Wanted::Up,
@@ -138,6 +142,12 @@ impl RunningProcess {
 
     pub fn set_paused(&self, is_paused: bool) {
         self.watched.state().is_paused = is_paused;
+    }
+
+    /// If it is an image's entry point: the signal that stops it, and how long that may take.
+    pub fn stop_signal(&self) -> Option<(i32, Duration)> {
+        let process = self.watched.launch.container.as_ref()?;
+        self.watched.state().program.command.is_empty().then(|| process.container.stop_signal())
     }
 
     /// Its process group.
@@ -220,6 +230,9 @@ impl Watched {
         let launch = &self.launch;
         loop {
             let exit = child.wait().await;
+            if let Some(container) = &launch.container {
+                container.exited().await;
+            }
             let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
             let wanted = self.state().wanted;
             match wanted {
@@ -329,9 +342,8 @@ impl Watched {
                     Wanted::Up | Wanted::Again | Wanted::Excused => {
                         let next = state.next.take();
                         state.log_start = self.launch.log_size();
-                        let Program { command, environment } = &state.program;
-                        let child =
-                            self.launch.spawn(next.as_ref().unwrap_or(command), environment)?;
+                        let command = next.as_ref().unwrap_or(&state.program.command);
+                        let child = self.launch.spawn(command, &state.program)?;
                         (state.group, state.wanted) = (group(&child), Wanted::Up);
                         return Ok(Some(child));
                     }
@@ -351,11 +363,14 @@ impl Launch {
         self.log_path().metadata().map_or(0, |file| file.len())
     }
 
-    fn spawn(&self, command: &str, environment: &BTreeMap<String, String>) -> io::Result<Child> {
+    fn spawn(&self, command: &str, program: &Program) -> io::Result<Child> {
         let output = File::options().create(true).append(true).open(self.log_path())?;
+        if let Some(container) = &self.container {
+            return container.spawn(command, program, output);
+        }
         let entry = self.network.entry(&self.log.node);
         command::at_node(command, &self.data, entry)
-            .envs(environment)
+            .envs(&program.environment)
             .stdout(output.try_clone()?)
             .stderr(output)
             .process_group(0)
@@ -378,6 +393,9 @@ impl Launch {
         let panic = exited.and_then(|bytes| logs.panic_line(&self.log, &bytes));
         if let Some(panic) = panic.filter(|panic| panic.number <= skipped) {
             tail = format!("{}\n...\n{tail}", panic.text);
+        }
+        if let Some(hint) = self.container.as_ref().and_then(|it| it.container.hint()) {
+            tail = format!("{tail}\n{hint}");
         }
         LastWords { node: self.log.node.to_string(), log: self.log_path(), tail }
     }

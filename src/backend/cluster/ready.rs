@@ -87,10 +87,16 @@ async fn ask(
             }
         }
         ReadyProbe::Command(command) => {
-            let failed = |error| format!("cannot run sh: {error}");
+            let failed = |error| format!("cannot run the ready check: {error}");
             let command = node.fill(command).map_err(failed)?;
             let mut shell = tokio::process::Command::from(command::shell(&command, node.data()));
-            let output = timeout(PATIENCE, splitbrain_targets::bounded::output(&mut shell))
+            let output = async {
+                match node.probe_in_image(&command).await {
+                    Some(output) => output,
+                    None => splitbrain_targets::bounded::output(&mut shell).await,
+                }
+            };
+            let output = timeout(PATIENCE, output)
                 .await
                 .map_err(|_| format!("no response within {PATIENCE:?}: {command}"))?
                 .map_err(failed)?;

@@ -1,6 +1,7 @@
 //! A sandboxed node as faults see it.
 
 use std::io;
+use std::process::Output;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -80,7 +81,7 @@ impl Server for RunningNode {
         let address = address.unwrap_or_default();
         let lookup =
             format!("[ \"$(getent ahostsv4 {of} | sed -n '1s/ .*//p')\" = \"{address}\" ]");
-        Server::run(self, &lookup).await
+        succeeds(&lookup, self.run_on_host(&lookup)).await
     }
 
     fn keep_on(&self, processors: &[usize]) -> io::Result<()> {
@@ -89,19 +90,7 @@ impl Server for RunningNode {
 
     async fn run(&self, command: &str) -> io::Result<()> {
         let command = &command.replace("{at}", &self.address());
-        let output = timeout(COMMAND_TIMEOUT, RunningNode::run(self, command)).await;
-        let late = || io::Error::other(format!("`{command}` timed out after {COMMAND_TIMEOUT:?}"));
-        let output = output.map_err(|_| late())??;
-        if output.status.success() {
-            return Ok(());
-        }
-        let kind = match output.status.code() {
-            Some(code) if NOT_RUN.contains(&code) => io::ErrorKind::NotFound,
-            _ => io::ErrorKind::Other,
-        };
-        let printed = [output.stdout, output.stderr].concat();
-        let printed = String::from_utf8_lossy(&printed).trim().to_string();
-        Err(io::Error::new(kind, format!("`{command}` failed ({}): {printed}", output.status)))
+        succeeds(command, RunningNode::run(self, command)).await
     }
 
     fn disk(&self) -> io::Result<&NodeDisk> {
@@ -123,4 +112,24 @@ impl RunningNode {
     fn all(&self) -> ProcessSet {
         ProcessSet(self.processes().cloned().collect())
     }
+}
+
+/// Waits for a shell command, and turns its failure into an error.
+async fn succeeds(
+    command: &str,
+    output: impl Future<Output = io::Result<Output>>,
+) -> io::Result<()> {
+    let output = timeout(COMMAND_TIMEOUT, output).await;
+    let late = || io::Error::other(format!("`{command}` timed out after {COMMAND_TIMEOUT:?}"));
+    let output = output.map_err(|_| late())??;
+    if output.status.success() {
+        return Ok(());
+    }
+    let kind = match output.status.code() {
+        Some(code) if NOT_RUN.contains(&code) => io::ErrorKind::NotFound,
+        _ => io::ErrorKind::Other,
+    };
+    let printed = [output.stdout, output.stderr].concat();
+    let printed = String::from_utf8_lossy(&printed).trim().to_string();
+    Err(io::Error::new(kind, format!("`{command}` failed ({}): {printed}", output.status)))
 }

@@ -45,8 +45,22 @@ impl Server for ProcessSet {
 
     async fn stop(&self) -> io::Result<bool> {
         self.0.iter().for_each(RunningProcess::keep_down);
-        self.family()?.keys().for_each(|process| send(*process, Signal::SIGTERM));
-        let deadline = Instant::now() + STOPS_WITHIN;
+        let mut grace = Duration::ZERO;
+        for process in &self.0 {
+            let (leader, family) = (process.group().as_raw(), family::of(&[process.group()])?);
+            // As in Docker, an entry point stops its children itself.
+            if let Some((signal, within)) =
+                process.stop_signal().filter(|_| family.contains_key(&leader))
+            {
+                // SAFETY: a system call without pointers. `nix` has no real-time signals.
+                unsafe { nix::libc::kill(leader, signal) };
+                grace = grace.max(within);
+            } else {
+                family.keys().for_each(|process| send(*process, Signal::SIGTERM));
+                grace = grace.max(STOPS_WITHIN);
+            }
+        }
+        let deadline = Instant::now() + grace;
         while !self.family()?.is_empty() {
             if Instant::now() >= deadline {
                 self.kill().await?;

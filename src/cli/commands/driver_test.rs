@@ -38,7 +38,7 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
     if target.is_attached() {
         return test(None, &target, arguments.json);
     }
-    match sandbox::enter() {
+    match sandbox::enter_with(super::images::ids(&target)) {
         Ok(Side::Inside(inside)) => {
             std::process::exit(test(Some(&inside), &target, arguments.json) as i32)
         }

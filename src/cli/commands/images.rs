@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::refuse;
 use crate::image::{self, ImageError, Tree, User, signal_number};
+use crate::sandbox::ids::IdRange;
 use crate::spec::{ContainerSpec, ImageRef, ServerSpec, Site, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -74,6 +75,12 @@ pub(super) fn require(target: &TargetSpec) -> Result<(), Exit> {
     if is_pinned { Ok(()) } else { prepare(&mut target) }
 }
 
+/// The IDs that the target's sandbox needs.
+pub(super) fn ids(target: &TargetSpec) -> IdRange {
+    let has_image = target.nodes.all().iter().any(|node| node.site.container().is_some());
+    if has_image { IdRange::Subordinate } else { IdRange::Own }
+}
+
 fn unpack(image: &ImageRef) -> Result<image::Image, String> {
     let digest = image.digest.as_deref().unwrap_or_default();
     if !image::is_cached(digest) {
@@ -99,8 +106,9 @@ fn check(
         return Err(format!("the image {source} cannot be stopped: unknown signal `{signal}`"));
     }
     let user = container.user.as_ref().unwrap_or(&config.user);
-    let databases = ["/etc", "/etc/passwd", "/etc/group"];
-    if user.contains('$') || container.mounts.iter().any(|it| databases.contains(&&*it.target)) {
+    if user.contains('$')
+        || container.mounts.iter().any(|it| User::DATABASES.contains(&&*it.target))
+    {
         return Ok(());
     }
     let found = User::of(user, &Tree::new(image.files.clone()));

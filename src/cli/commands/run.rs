@@ -113,7 +113,7 @@ pub(super) fn play(
         recording::end_by_interrupts_again();
         exit as i32
     } else {
-        match sandbox::enter() {
+        match sandbox::enter_with(images::ids(&plan.target)) {
             Ok(Side::Inside(inside)) => {
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);

@@ -8,10 +8,12 @@ mod server;
 use std::io;
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use nix::libc;
 use serde::de::DeserializeOwned;
+use splitbrain_checkers::history::Name;
 #[cfg(doc)]
 use splitbrain_injectors::disk::Disk;
 use splitbrain_injectors::disk::{Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble};
@@ -19,6 +21,7 @@ use tokio::process::{Child, Command};
 use tokio::sync::{Mutex, watch};
 use tokio::task::JoinHandle;
 
+use crate::image::Tree;
 use connection::Connection;
 use protocol::{BreakpointRequest, DiskRequest, Request};
 pub use server::serve_disk;
@@ -34,6 +37,16 @@ pub struct NodeDisk {
     last_breakpoint: AtomicU64,
     /// Added to every seed, so that no two disks fail alike.
     number: u64,
+    /// The volumes that its node writes to together with others.
+    pub(crate) shared: Vec<Arc<SharedDisk>>,
+}
+
+/// The disk of a volume with several writers. It loses power only when all of them do.
+pub(crate) struct SharedDisk {
+    /// Where the first writer mounts it.
+    pub name: String,
+    pub writers: Vec<Name>,
+    pub disk: NodeDisk,
 }
 
 /// A breakpoint on a node's disk. Dropping it disarms it, and the calls that it holds proceed.
@@ -81,10 +94,23 @@ impl NodeDisk {
             imposed,
             last_breakpoint,
             number,
+            shared: Vec::new(),
         };
         // The first response comes after the mount, and reports its error.
         disk.sync().await?;
         Ok(disk)
+    }
+
+    /// As [`mount`](Self::mount), but the disk starts with the files of `base`.
+    pub(crate) async fn mount_over(
+        base: &Tree,
+        folder: &Path,
+        behind: &Path,
+        number: u64,
+    ) -> io::Result<NodeDisk> {
+        std::fs::create_dir_all(behind)?;
+        std::fs::write(behind.join(server::BASE), serde_json::to_vec(base)?)?;
+        NodeDisk::mount(folder, behind, number).await
     }
 
     /// Resolves to the reason when the disk itself fails, or to `None` when it is dropped. After such a
@@ -94,9 +120,17 @@ impl NodeDisk {
         async move { failure.wait_for(Option::is_some).await.ok()?.clone() }
     }
 
-    /// See [`Disk::sync`].
+    /// See [`Disk::sync`]. It includes the node's shared volumes.
     pub async fn sync(&self) -> io::Result<()> {
+        for volume in &self.shared {
+            volume.disk.ask::<()>(DiskRequest::Sync).await?;
+        }
         self.ask(DiskRequest::Sync).await
+    }
+
+    /// See [`Disk::was_written`].
+    pub(crate) async fn was_written(&self) -> io::Result<bool> {
+        self.ask(DiskRequest::WasWritten).await
     }
 
     /// See [`Disk::power_off`].

@@ -1,23 +1,31 @@
 //! The process that serves a disk.
 
 use std::collections::HashMap;
-use std::io;
 use std::path::Path;
 use std::sync::mpsc;
-use std::thread;
+use std::{fs, io, thread};
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use serde_json::Value;
-use splitbrain_injectors::disk::{ArmedBreakpoint, Disk};
+use splitbrain_injectors::disk::{ArmedBreakpoint, Base, Disk};
 
 use super::protocol::{BreakpointRequest, DiskRequest, Message, Request, Response};
+use crate::image::Tree;
+
+/// The file with the disk's initial [`Tree`], if it has one, in its backing directory before the mount.
+pub(super) const BASE: &str = "base.json";
 
 /// Serves a disk until standard input is closed.
 pub fn serve_disk(folder: &Path, behind: &Path) -> io::Result<()> {
     // The disk holds a descriptor for every cached inode, and the soft limit is often only 1,024.
     let (_, limit) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, limit, limit)?;
-    let disk = Disk::mount_monitored(folder, behind, move |error| {
+    let base = match fs::read(behind.join(BASE)) {
+        Ok(tree) => Some(Box::new(serde_json::from_slice::<Tree>(&tree)?) as Box<dyn Base>),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        Err(error) => return Err(error),
+    };
+    let disk = Disk::mount_over(base, folder, behind, move |error| {
         send(&Message::Failure(format!(
             "splitbrain's simulated disk ran out of file descriptors: {error}\n\
              It needs one for each file in the data directory, and the hard limit is {limit}. Raise \
@@ -81,6 +89,7 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
         DiskRequest::Flip { pattern, bits, seed } => {
             return Ok(serde_json::to_value(disk.flip(&pattern, bits, seed)?)?);
         }
+        DiskRequest::WasWritten => return Ok(disk.was_written().into()),
         DiskRequest::TakeCallCounts => return Ok(serde_json::to_value(disk.take_call_counts())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
     }

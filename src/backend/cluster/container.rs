@@ -1,0 +1,213 @@
+//! A node's image at run time: starts its processes, and runs commands beside them.
+
+use std::collections::BTreeMap;
+use std::fs::{File, Permissions};
+use std::io;
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::PermissionsExt;
+use std::process::{Output, Stdio};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use nix::libc;
+use splitbrain_checkers::history::Name;
+use tokio::process::{Child, Command};
+use tokio::runtime::Handle;
+use tokio::sync::{RwLock, oneshot};
+use tokio::time::timeout;
+
+use super::process::Program;
+use crate::image::{Config, signal_number};
+use crate::sandbox::container::{Container, Launch, Layer, Namespaces};
+use crate::sandbox::ids::{Ids, SUBORDINATE_IDS};
+use crate::sandbox::{NodeEntry, SharedDisk};
+use crate::spec::ContainerSpec;
+
+/// `{data}` in a container, relative to its root.
+pub const DATA: &str = "splitbrain";
+const SHELL: &str = "/bin/sh";
+/// Docker's.
+const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(10);
+/// How long the output of a process may take to reach its log after the exit.
+const LOGGED_WITHIN: Duration = Duration::from_secs(1);
+
+pub struct NodeContainer {
+    node: Name,
+    spec: ContainerSpec,
+    pub config: Config,
+    pub layer: Layer,
+    entry: NodeEntry,
+    /// Its environment is the image's.
+    initial: Container,
+    /// As of the server's last start.
+    current: Mutex<Container>,
+    /// Keeps them mounted.
+    _volumes: Vec<Arc<SharedDisk>>,
+}
+
+/// The server of a container, or a process beside it.
+pub struct ContainerProcess {
+    pub container: Arc<NodeContainer>,
+    is_server: bool,
+    /// Read-locked while output is being copied to the log.
+    logging: Arc<RwLock<()>>,
+}
+
+impl NodeContainer {
+    pub fn new(
+        node: Name,
+        spec: ContainerSpec,
+        config: Config,
+        layer: Layer,
+        entry: NodeEntry,
+        initial: Container,
+        volumes: Vec<Arc<SharedDisk>>,
+    ) -> NodeContainer {
+        NodeContainer {
+            node,
+            spec,
+            config,
+            layer,
+            entry,
+            current: Mutex::new(initial.clone()),
+            initial,
+            _volumes: volumes,
+        }
+    }
+
+    fn current(&self) -> MutexGuard<'_, Container> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The arguments that run a shell command. An image without a shell can run only a simple one.
+    pub fn shell_arguments(&self, command: &str) -> io::Result<Vec<String>> {
+        if self.layer.tree().find(SHELL).is_some() {
+            return Ok(vec![SHELL.into(), "-c".into(), command.into()]);
+        }
+        let is_simple = !command.trim().contains(|c| "|&;<>$`\n".contains(c));
+        let mut words = shlex::split(command).filter(|_| is_simple).ok_or_else(|| {
+            let message = format!("`{command}` requires {SHELL}, which the image lacks");
+            io::Error::new(io::ErrorKind::NotFound, message)
+        })?;
+        if words.first().is_some_and(|word| word == "exec") {
+            words.remove(0);
+        }
+        Ok(words)
+    }
+
+    /// Runs a program in the running container. Dropping the future kills it.
+    pub async fn exec(&self, arguments: &[String]) -> io::Result<Output> {
+        let pid =
+            self.current().pid.ok_or_else(|| io::Error::other("the container is not running"))?;
+        self.output(arguments, Namespaces::Of(pid)).await
+    }
+
+    /// Runs a shell command in the container, or on its files if it is down.
+    pub async fn run(&self, command: &str) -> io::Result<Output> {
+        let namespaces = self.current().any_namespaces();
+        self.output(&self.shell_arguments(command)?, namespaces).await
+    }
+
+    async fn output(&self, arguments: &[String], namespaces: Namespaces) -> io::Result<Output> {
+        let Launch { command, spawner } =
+            self.current().launch(arguments, self.entry.clone(), namespaces, false)?;
+        let (runtime, (mut sender, receiver)) = (Handle::current(), oneshot::channel());
+        // The spawn can also block on a disk that a crash point holds.
+        thread::Builder::new().spawn(move || {
+            let mut command = Command::from(command);
+            let output = async {
+                tokio::select! {
+                    output = splitbrain_targets::bounded::output(command.stdin(Stdio::null())) => output,
+                    () = sender.closed() => Err(io::ErrorKind::Interrupted.into()),
+                }
+            };
+            let output = spawner.spawn(|| runtime.block_on(output));
+            // An error means that the caller no longer waits.
+            let _ = sender.send(output);
+        })?;
+        receiver.await.map_err(io::Error::other)?
+    }
+
+    /// The signal that stops the entry point, and how long it may take.
+    pub fn stop_signal(&self) -> (i32, Duration) {
+        let name = self.spec.stop_signal.as_ref().unwrap_or(&self.config.stop_signal);
+        (
+            signal_number(name).unwrap_or(libc::SIGTERM),
+            self.spec.stop_grace.unwrap_or(DEFAULT_STOP_GRACE),
+        )
+    }
+
+    /// A likely cause of a failed start.
+    pub fn hint(&self) -> Option<String> {
+        let may_switch_user = self.initial.user.uid == 0 && Ids::current().is_single();
+        may_switch_user
+            .then(|| format!("splitbrain: the sandbox has only one user ID. {SUBORDINATE_IDS}."))
+    }
+
+    fn with(&self, environment: &BTreeMap<String, String>) -> Container {
+        let mut container = self.initial.clone();
+        container.environment.extend(environment.clone());
+        container
+    }
+}
+
+impl ContainerProcess {
+    pub fn new(container: &Arc<NodeContainer>, is_server: bool) -> ContainerProcess {
+        ContainerProcess { container: Arc::clone(container), is_server, logging: Arc::default() }
+    }
+
+    /// Starts `command` in new namespaces, or the program's entry point if it is empty.
+    pub fn spawn(&self, command: &str, program: &Program, log: File) -> io::Result<Child> {
+        let node = &*self.container;
+        // As PID 1, a shell would ignore SIGTERM.
+        let (arguments, init) = match command.is_empty() {
+            true => (program.entry_point.clone(), node.spec.init),
+            false => (node.shell_arguments(command)?, true),
+        };
+        let mut container = node.with(&program.environment);
+        let Launch { command, spawner } =
+            container.launch(&arguments, node.entry.clone(), Namespaces::New { init }, false)?;
+        let (mut command, output) = (Command::from(command), self.pipe_to(log)?);
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+        let runtime = Handle::current();
+        let spawning = thread::Builder::new().spawn(move || {
+            let _context = runtime.enter();
+            spawner.spawn(|| command.spawn())
+        })?;
+        let child = spawning.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause))?;
+        if self.is_server {
+            container.pid = child.id();
+            container.publish(&node.node)?;
+            *node.current() = container;
+        }
+        Ok(child)
+    }
+
+    /// Images reopen /dev/stdout, which would truncate a file, and as any user.
+    fn pipe_to(&self, mut log: File) -> io::Result<File> {
+        let (mut reader, writer) = io::pipe()?;
+        let writer = File::from(OwnedFd::from(writer));
+        writer.set_permissions(Permissions::from_mode(0o666))?;
+        let guard = Arc::clone(&self.logging).try_read_owned();
+        thread::Builder::new().spawn(move || {
+            // Through `dyn`, because a blocked `splice` would keep the log locked.
+            if let Err(error) = io::copy(&mut (&mut reader as &mut dyn io::Read), &mut log) {
+                tracing::warn!("cannot write a container's log: {error}");
+                // A closed pipe would kill the server.
+                let _ = io::copy(&mut reader, &mut io::sink());
+            }
+            drop(guard);
+        })?;
+        Ok(writer)
+    }
+
+    /// Call when the process has exited. Returns when its log is complete.
+    pub async fn exited(&self) {
+        if self.is_server {
+            self.container.current().pid = None;
+        }
+        // After the timeout the rest still reaches the log.
+        let _ = timeout(LOGGED_WITHIN, self.logging.write()).await;
+    }
+}

@@ -1,0 +1,123 @@
+//! The mounts of a container. Each start makes them anew, in a mount namespace of its own.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use nix::mount::MsFlags;
+use nix::sys::statvfs::{FsFlags, statvfs};
+use serde::{Deserialize, Serialize};
+
+use super::step::{Step, c_string};
+
+/// The directories that every container's root must have, for the kernel's file systems.
+pub(crate) const KERNEL_DIRECTORIES: [&str; 3] = ["proc", "sys", "dev"];
+const DEVICES: [&str; 6] = ["null", "zero", "full", "random", "urandom", "tty"];
+const DEVICE_LINKS: [(&str, &str); 5] = [
+    ("fd", "/proc/self/fd"),
+    ("stdin", "/proc/self/fd/0"),
+    ("stdout", "/proc/self/fd/1"),
+    ("stderr", "/proc/self/fd/2"),
+    ("ptmx", "pts/ptmx"),
+];
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct MountPoint {
+    /// The file or directory of the sandbox that is bound. `None`: an empty tmpfs.
+    pub source: Option<PathBuf>,
+    /// Relative to the container's root, without symbolic links.
+    pub target: PathBuf,
+    pub read_only: bool,
+    pub is_file: bool,
+}
+
+/// Assembles the root on `stage`, and makes it the root. `mounts` has parents before their children.
+pub(super) fn steps(
+    root: &Path,
+    read_only: bool,
+    mounts: &[MountPoint],
+    stage: &Path,
+) -> io::Result<Vec<Step>> {
+    let mut steps = vec![Step::bind(root, stage, MsFlags::empty())];
+    steps.extend(kernel_file_systems(stage));
+    for (position, mount) in mounts.iter().enumerate() {
+        let parent = mounts[..position].iter().rfind(|it| mount.target.starts_with(&it.target));
+        if parent.is_some_and(|parent| parent.source.is_none()) {
+            steps.extend(create_mount_point(stage, mount));
+        }
+        let target = stage.join(&mount.target);
+        let Some(source) = &mount.source else {
+            steps.push(Step::mount("tmpfs", &target, MsFlags::MS_NODEV, "mode=1777"));
+            continue;
+        };
+        steps.push(Step::bind(source, &target, MsFlags::empty()));
+        if mount.read_only {
+            steps.push(make_read_only(source, &target)?);
+        }
+    }
+    if read_only {
+        steps.push(make_read_only(root, stage)?);
+    }
+    steps.push(Step::PivotRoot(c_string(stage)));
+    Ok(steps)
+}
+
+fn kernel_file_systems(stage: &Path) -> Vec<Step> {
+    let [proc, sys, dev] = KERNEL_DIRECTORIES.map(|name| stage.join(name));
+    let inert = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
+    let mut steps = vec![
+        Step::mount("proc", &proc, inert, ""),
+        // A host that hides parts of /sys, as a container does, refuses it.
+        Step::mount("sysfs", &sys, inert | MsFlags::MS_RDONLY, "").optional(),
+        Step::mount("tmpfs", &dev, MsFlags::MS_NOSUID, "mode=755"),
+        Step::Directory(c_string(dev.join("shm"))),
+        Step::mount("tmpfs", &dev.join("shm"), MsFlags::MS_NOSUID | MsFlags::MS_NODEV, "mode=1777"),
+        Step::Directory(c_string(dev.join("pts"))),
+        Step::mount("devpts", &dev.join("pts"), MsFlags::empty(), "newinstance,ptmxmode=0666")
+            .optional(),
+    ];
+    // If root started the sandbox, the container's root could change the host through these.
+    for name in
+        ["sys", "sysrq-trigger"].into_iter().filter(|it| Path::new("/proc").join(it).exists())
+    {
+        let (path, read_only) = (proc.join(name), MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY | inert);
+        steps.extend([MsFlags::empty(), read_only].map(|flags| Step::bind(&path, &path, flags)));
+    }
+    for name in DEVICES {
+        let (source, target) = (Path::new("/dev").join(name), dev.join(name));
+        if source.exists() {
+            steps.extend([
+                Step::File(c_string(&target)),
+                Step::bind(&source, &target, MsFlags::empty()),
+            ]);
+        }
+    }
+    let link =
+        |(name, target)| Step::Symlink { target: c_string(target), link: c_string(dev.join(name)) };
+    steps.extend(DEVICE_LINKS.map(link));
+    steps
+}
+
+/// Inside a tmpfs, which is empty at every start.
+fn create_mount_point(stage: &Path, mount: &MountPoint) -> Vec<Step> {
+    let create = |path: &Path| match c_string(stage.join(path)) {
+        file if mount.is_file && path == mount.target => Step::File(file).optional(),
+        directory => Step::Directory(directory).optional(),
+    };
+    Vec::from_iter(mount.target.ancestors()).into_iter().rev().map(create).collect()
+}
+
+/// A user namespace may not clear the flags that a mount came with.
+fn make_read_only(source: &Path, target: &Path) -> io::Result<Step> {
+    let found = statvfs(source)?.flags();
+    let locked = [
+        (FsFlags::ST_NOSUID, MsFlags::MS_NOSUID),
+        (FsFlags::ST_NODEV, MsFlags::MS_NODEV),
+        (FsFlags::ST_NOEXEC, MsFlags::MS_NOEXEC),
+    ];
+    let kept = locked.into_iter().filter(|(flag, _)| found.contains(*flag)).map(|(_, flag)| flag);
+    Ok(Step::bind(
+        target,
+        target,
+        MsFlags::from_iter(kept) | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY,
+    ))
+}

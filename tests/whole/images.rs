@@ -1,0 +1,314 @@
+//! Container images as nodes, for an ordinary user without a container engine.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use nix::sys::signal::Signal;
+
+use crate::scene::{Scene, Started, faults, text};
+use crate::shared::binary;
+
+const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker");
+
+/// The reference store in the tiny image.
+const TINY: &str = r#"
+driver: reference
+nodes: 1
+warm-up: 0s
+primary: false
+image: tiny.tar
+command: splitbrain reference-node --node {node} --peers {node}={ip}:8000 --data /data --mode single
+environment: { NODE: "{node}" }
+files: { note: "of {node}" }
+volumes: ["./bin/splitbrain:/bin/splitbrain:ro", "./conf:/etc/conf", "./conf/file:/etc/fixed:ro"]
+tmpfs: [/scratch]
+ready: { http: "http://{ip}:8000/status", contains: '"ready":true' }
+"#;
+
+const ETCD: &str = r#"
+driver: etcd
+nodes: 3
+image: etcd.tar
+lists: { members: { each: "{node}=http://{ip}:2380", join: "," } }
+command: >
+  etcd --name {node} --data-dir /data/etcd --initial-cluster {members}
+  --listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
+  --listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379
+ready: { command: "etcdctl --endpoints {ip}:2379 endpoint health", within: 60s }
+"#;
+
+const REDIS: &str = r#"
+driver: redis-replication
+nodes: 1
+primary: false
+image: redis.tar
+settings: { read: [primary], wait: ["0"], lock: [compare-and-set], sync: [always, "no"] }
+command: redis-server --protected-mode no --appendonly yes --appendfsync {sync}
+ready: { command: redis-cli ping, contains: PONG }
+"#;
+
+#[cfg(feature = "postgres")]
+const POSTGRES: &str = r#"
+driver: postgres
+nodes: 1
+user: postgres
+password: { env: POSTGRES_PASSWORD }
+image: postgres.tar
+environment: { POSTGRES_PASSWORD: example }
+settings: { sync: ["on", "off"] }
+command: postgres -c synchronous_commit={sync}
+ready: { command: "pg_isready -h {ip}", contains: accepting, within: 90s }
+"#;
+
+const POWER_CLOCK_DISK: [&str; 6] = [
+    "healthy: 2s",
+    "{ power-cut: all, for: 1s }",
+    "healthy: 4s",
+    "{ clock: { node: n1, jump: 1h }, for: 2s }",
+    "{ disk: { node: all, slow: 20ms }, for: 2s }",
+    "healthy: 2s",
+];
+
+/// A home directory with the program.
+struct User {
+    scene: Scene,
+    home: PathBuf,
+    /// `subordinate` or `own`.
+    ids: &'static str,
+}
+
+impl User {
+    fn new(target: &str) -> User {
+        let scene = Scene::new();
+        let home = scene.path().join("home");
+        fs::create_dir_all(home.join("bin")).unwrap();
+        fs::copy(binary(), home.join("bin/splitbrain")).unwrap();
+        fs::write(home.join("target.yaml"), target).unwrap();
+        let user = User { scene, home, ids: "subordinate" };
+        user.shell("mkdir results conf && echo host >conf/file");
+        std::os::unix::fs::symlink(user.home.join("results"), user.scene.results()).unwrap();
+        user
+    }
+
+    fn with_tiny_image() -> User {
+        let user = User::new(TINY);
+        let mut build = Command::new(Path::new(SCRIPTS).join("tiny-image"));
+        assert!(build.arg(user.home.join("tiny.tar")).arg(binary()).status().unwrap().success());
+        user
+    }
+
+    fn with_image(name: &str, target: &str) -> User {
+        let built = Command::new(Path::new(SCRIPTS).join("images")).output().unwrap();
+        assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
+        let directory = PathBuf::from(String::from_utf8(built.stdout).unwrap().trim());
+        let user = User::new(target);
+        fs::copy(directory.join(name), user.home.join(name)).unwrap();
+        user
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(Path::new(SCRIPTS).join("as-user"));
+        command.arg(self.scene.path()).args([self.ids, "sh", "-ec", line]);
+        command.env("POSTGRES_PASSWORD", "example");
+        command
+    }
+
+    /// Returns standard output and error.
+    #[track_caller]
+    fn shell(&self, line: &str) -> String {
+        let output = self.command(line).output().unwrap();
+        let printed =
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        assert!(output.status.success(), "{line}: {printed}");
+        printed
+    }
+
+    fn start(&self, phases: &[&str], flags: &str) -> Started {
+        let phases: String = phases.iter().map(|phase| format!("  - {phase}\n")).collect();
+        let workload = format!("type: register\nclients: 2\nphases:\n{phases}  - settle: 30s\n");
+        fs::write(self.home.join("faults.yaml"), workload).unwrap();
+        let line = format!("exec splitbrain run faults.yaml --target target.yaml {flags}");
+        self.scene.start_as(self.command(&line))
+    }
+
+    #[track_caller]
+    fn run(&self, phases: &[&str], flags: &str, exit: i32) -> Started {
+        let mut run = self.start(phases, flags);
+        assert_eq!(run.end(), exit, "{}{}", run.stdout(), run.stderr());
+        run
+    }
+
+    fn assert_all_can_be_deleted(&self) {
+        self.scene.assert_nothing_is_left();
+        assert_eq!(self.shell("find results .cache ! -user $(id -u); rm -r results .cache"), "");
+    }
+}
+
+/// A phase that ends the run with 255 unless the script succeeds in the container.
+fn expect(script: &str) -> String {
+    format!("{{ run: {{ node: n1, command: 'set -ex; {script}', undo: 'true' }}, for: 100ms }}")
+}
+
+#[test]
+fn an_image_runs_with_its_own_users_and_loses_unsynced_writes_in_its_writable_layer() {
+    let user = User::with_tiny_image();
+    let phases = [
+        "healthy: 1s",
+        &expect(
+            "[ $ORIGIN,$NODE,$PWD,$(cat /etc/hostname) = image,n1,/data,n1 ]; \
+             [ $(stat -c %u /proc/1) = 70 ]; [ ! -e /usr/bin ]; [ -s {data}/note ]; \
+             if echo x >/etc/fixed; then exit 1; fi; echo x >/scratch/gone; \
+             echo kept >/etc/conf/file; sync /etc/conf/file; echo lost >>/etc/motd; echo lost >/new",
+        ),
+        "{ power-cut: all, for: 100ms }",
+        "healthy: 1s",
+        &expect(
+            "[ $(cat /etc/motd),$(cat /etc/conf/file) = original,kept ]; [ ! -s /new ]; \
+             [ ! -e /scratch/gone ]",
+        ),
+        "{ clock: { node: n1, jump: 1h }, for: 500ms }",
+        "healthy: 1s",
+    ];
+    let run = user.run(&phases, "", 0);
+    let log = text(&run.run().join("nodes/n1/log"));
+    assert_eq!(log.matches("pid 1, user 0, owner 70").count(), 2, "{log}");
+    assert!(text(&run.run().join("plan.yaml")).contains("digest: sha256:"));
+    assert_eq!(text(&user.home.join("conf/file")), "host\n");
+    user.assert_all_can_be_deleted();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_wipe_restores_the_image_on_overlayfs_and_on_the_disk() {
+    let user = User::with_tiny_image();
+    let change =
+        expect("rm /data/seed /bin/ls; mkdir /new; echo x >/etc/motd; echo x >/etc/conf/file");
+    let restored = expect(
+        "[ $(cat /data/seed),$(cat /etc/motd),$(cat /etc/conf/file) = original,original,host ]; \
+         [ ! -e /new ]; ls {data}/note",
+    );
+    for fault in ["stop", "power-cut"] {
+        let wipe = format!("{{ {fault}: {{ node: n1, wipe: true }}, for: 100ms }}");
+        let run = user.run(
+            &["healthy: 1s", &change, &wipe, "healthy: 1s", &restored, "healthy: 1s"],
+            "",
+            1,
+        );
+        assert_eq!(faults(&run.run()).len(), 3);
+        // The failed run keeps what the node wrote, which was readable only for another user.
+        assert!(run.run().join("data/n1/data/journal.jsonl").exists());
+        assert!(!run.run().join("data/n1/bin").exists());
+    }
+    user.assert_all_can_be_deleted();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn process_faults_and_crash_points_work_under_an_init_process() {
+    let user = User::with_tiny_image();
+    fs::write(user.home.join("target.yaml"), format!("{TINY}init: true\n")).unwrap();
+    let phases = [
+        "healthy: 1s",
+        "{ stop: n1, for: 200ms }",
+        "healthy: 1s",
+        "{ pause: n1, for: 300ms }",
+        "{ load: { node: n1, processor: 50% }, for: 500ms }",
+        "{ power-cut: n1, when: { file: journal.jsonl, call: fsync }, for: 2s }",
+        "healthy: 2s",
+    ];
+    let run = user.run(&phases, "", 0);
+    assert!(text(&run.run().join("nodes/n1/log")).contains("pid 2, user 0"));
+    let exits = text(&run.run().join("nodes/n1/exit-status"));
+    assert!(!exits.lines().next().unwrap().contains("SIGKILL"), "{exits}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_shell_enters_the_container_and_a_killed_run_leaves_nothing() {
+    let user = User::with_tiny_image();
+    let mut run = user.start(&["healthy: 1s", "{ disk: { node: n1, slow: 5ms }, for: 50s }"], "");
+    run.until("the first operation", |run| !text(&run.run().join("history.jsonl")).is_empty());
+    let script = "echo $NODE $PWD $(cat /proc/1/comm) $(cat seed)";
+    assert_eq!(
+        user.shell(&format!("splitbrain shell n1 -- sh -c '{script}'")),
+        "n1 /data splitbrain original\n"
+    );
+    run.signal(Signal::SIGKILL);
+    run.end();
+    user.assert_all_can_be_deleted();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn without_subordinate_ids_it_starts_as_the_volumes_owner_or_says_what_is_missing() {
+    let user = User { ids: "own", ..User::with_tiny_image() };
+    let phases = ["healthy: 1s", "{ clock: { node: n1, jump: 1h }, for: 500ms }", "healthy: 1s"];
+    let run = user.run(&phases, "", 0);
+    assert!(run.stderr().contains("n1 starts as user 70"), "{}", run.stderr());
+    fs::write(user.home.join("target.yaml"), format!("{TINY}run-as: root\n")).unwrap();
+    let run = user.run(&phases, "", 255);
+    assert!(run.stderr().contains("newuidmap"), "{}", run.stderr());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_replay_uses_the_recorded_image_or_is_rejected() {
+    let user = User::with_tiny_image();
+    let recorded = user.run(&["healthy: 1s"], "", 0).run();
+    user.shell(
+        "mkdir x; tar -C x -xf tiny.tar; sed -i s/=image/=rebuilt/ x/config.json; rm -f tiny.tar; \
+         tar -C x -cf tiny.tar .",
+    );
+    let replay = format!("splitbrain run {} || echo exit $?", recorded.display());
+    let printed = user.shell(&replay);
+    assert!(printed.contains("has changed") && !printed.contains("exit 2"), "{printed}");
+    let printed = user.shell(&format!("rm -r .cache; {replay}"));
+    assert!(printed.contains("has changed") && printed.contains("exit 254"), "{printed}");
+}
+
+#[test]
+fn a_plan_names_the_command_for_a_missing_image_and_a_run_is_rejected() {
+    let scene = Scene::new();
+    let target = scene.file("redis.yaml", &REDIS.replace("redis.tar", "local/absent:7"));
+    for (command, exit) in [("plan", 0), ("run", 254)] {
+        let mut splitbrain = crate::support::splitbrain();
+        splitbrain.args([command, &scene.workload(&["healthy: 1s"]), "--target", &target]);
+        splitbrain.env("DOCKER_HOST", format!("unix://{}/no-engine", scene.path().display()));
+        let output = splitbrain.current_dir(scene.path()).output().unwrap();
+        let words = String::from_utf8_lossy(&output.stderr)
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ");
+        assert_eq!(output.status.code(), Some(exit), "{words}");
+        assert!(words.contains(" pull local/absent:7"), "{words}");
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_distroless_etcd_image_passes() {
+    let user = User::with_image("etcd.tar", ETCD);
+    user.run(&POWER_CLOCK_DISK, "", 0);
+    user.assert_all_can_be_deleted();
+}
+
+fn assert_loses_writes_only_without_sync(user: &User, off: &str) {
+    user.run(&POWER_CLOCK_DISK, "", 0);
+    let run = user.run(&POWER_CLOCK_DISK[..3], &format!("--set sync={off}"), 1);
+    assert!(run.stdout().contains("unsynced"), "{}", run.stdout());
+    user.assert_all_can_be_deleted();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_redis_image_loses_writes_only_without_sync() {
+    assert_loses_writes_only_without_sync(&User::with_image("redis.tar", REDIS), "no");
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+#[ignore = "long: make test-all"]
+fn the_postgres_image_loses_writes_only_without_sync() {
+    assert_loses_writes_only_without_sync(&User::with_image("postgres.tar", POSTGRES), "off");
+}
