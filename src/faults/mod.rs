@@ -32,6 +32,7 @@ pub(crate) mod restart;
 pub(crate) mod run;
 mod server;
 mod services;
+mod shared_networks;
 mod spec;
 mod stop;
 mod stutter;

@@ -162,6 +162,10 @@ impl FaultSpec {
                 {
                     cut = cut.both_ways(from, to);
                 }
+                cut.links = topology.with_shared_networks(&cut.links);
+                if cut.links.is_empty() {
+                    return Err(CutError::Nothing("shared network namespace"));
+                }
                 Ok(Resolved::partition(cut, options, topology))
             }
             FaultTarget::Nodes(choice) => {

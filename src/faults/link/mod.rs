@@ -164,6 +164,7 @@ impl Injector for BadLinks {
         let asked = Asked::read(&context.options);
         let asked = asked.map_err(|invalid| io::Error::other(invalid[0].message.clone()))?;
         let impairments = asked.impairments(&context.nodes, &context.topology);
+        let impairments = context.topology.once_per_network(impairments);
         let links = context
             .links
             .ok_or_else(|| io::Error::other("the cluster was not prepared for link faults"))?;

@@ -1,5 +1,7 @@
 //! Validates a fault against a cluster.
 
+mod networks;
+
 use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problems, Subject, nodes};
@@ -73,6 +75,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
     }
     if let Some(topology) = &cluster.nodes {
         nodes::check(place, fault, topology, cluster.no_primary, problems);
+        networks::check(&subject, fault, topology, problems);
     }
 }
 

@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 import psycopg  # type: ignore[import-not-found]
-import redis  # type: ignore[import-not-found, import-untyped]
+import redis  # type: ignore[import-not-found]
 
 ERRORS = (psycopg.Error, redis.RedisError)
 queue = redis.Redis("redis", socket_timeout=2, decode_responses=True)

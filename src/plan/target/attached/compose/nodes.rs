@@ -32,7 +32,7 @@ pub fn build(
             }
             Err(why) => errors.push(Rejection::new(
                 format!("cannot use {}: {why}", container.name),
-                format!("start it, or remove `{}` from `--compose`", container.service),
+                format!("check its state, or remove `{}` from `--compose`", container.service),
             )),
         }
     }
@@ -124,7 +124,7 @@ fn share_networks(nodes: &mut [NodeSpec], containers: &[&Container]) -> Result<(
         if is_database(&index) && network != Network::Own {
             return Err(Rejection::new(
                 format!("{} has no network of its own", containers[index].name),
-                "give each database container one, or use `--attach HOST:PORT,...` for servers in \
+                "use one per database container, or `--attach HOST:PORT,...` for servers in \
                  the host's network",
             ));
         }

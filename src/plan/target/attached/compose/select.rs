@@ -103,7 +103,10 @@ fn named<'a>(
             errors.push(Rejection::new(message, instead_of(service, known)));
         }
         if nodes.iter().any(|it| it.container.service == service) {
-            errors.push(Rejection::new(format!("`{service}` is listed twice"), "list it once"));
+            errors.push(Rejection::new(
+                format!("`{service}` is listed twice"),
+                "remove one of the two",
+            ));
         }
         match port {
             Ok(port) => nodes.extend(own.iter().map(|it| Selected::database(it, port))),
@@ -167,7 +170,7 @@ fn discovered<'a>(project: &str, port: u16, containers: &'a [Container]) -> Node
     let listening = missing.iter().copied().filter(|it| it.nearest_port(port).is_some());
     let all: Vec<&Container> = nodes.iter().copied().chain(listening).collect();
     let advice = match all.len() == nodes.len() + missing.len() {
-        true => format!("name the nodes with their ports: {}", naming(&all)),
+        true => format!("use {}", naming(&all)),
         false => format!("check its state, or name the other nodes: {}", naming(&all)),
     };
     let message = format!(
