@@ -180,6 +180,8 @@ fn tree(text: &str, rejects_tags: bool) -> Result<Node, Box<serde_yaml::Error>> 
         strict_booleans: true,
         reject_unsupported_tags: rejects_tags,
         with_snippet: false,
+        // Large Compose files use a few anchors very often. The other limits still bound the expansion.
+        budget: serde_yaml::budget! { enforce_alias_anchor_ratio: false },
     };
     serde_yaml::from_str_with_options(text, options).map_err(Box::new)
 }

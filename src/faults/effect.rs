@@ -44,6 +44,7 @@ pub(super) enum Unverified {
     SharedVolume { volume: String, writers: Vec<Name> },
     NoAdminEffect { detail: String },
     NoPartition { detail: String },
+    FinishedJob,
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -68,6 +69,11 @@ struct DroppedFile {
 impl Effect {
     pub(super) fn unverified(unverified: Option<Unverified>) -> Effect {
         Effect { unverified, ..Effect::default() }
+    }
+
+    /// Of a fault on nothing but setup jobs that had finished.
+    pub(crate) fn on_finished_jobs() -> Effect {
+        Effect::unverified(Some(Unverified::FinishedJob))
     }
 }
 
@@ -157,6 +163,10 @@ impl fmt::Display for Unverified {
             }
             Unverified::NoAdminEffect { detail } => f.write_str(detail),
             Unverified::NoLinkEvidence { detail } => f.write_str(detail),
+            Unverified::FinishedJob => f.write_str(
+                "it hit only a setup job that had finished (label that service `splitbrain.job`, so \
+                 that `one` does not select it)",
+            ),
             Unverified::NoPartition { detail } => f.write_str(detail),
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure (raise it or lengthen the fault)")

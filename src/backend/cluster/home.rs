@@ -49,6 +49,9 @@ impl Home {
     /// The recipe with the final environment, and the final arguments of its container. It is never stored.
     fn expanded(&self, recipe: &ServerSpec) -> io::Result<ServerSpec> {
         let mut recipe = recipe.clone();
+        if is_of_compose(&recipe) {
+            return Ok(recipe);
+        }
         let lists =
             recipe.container.iter_mut().flat_map(|it| [&mut it.entrypoint, &mut it.command]);
         for text in lists.flatten().flatten().chain(recipe.environment.values_mut()) {
@@ -60,6 +63,9 @@ impl Home {
     /// Keeps a copy of the files and start commands in a directory of the results.
     pub fn record(&self, recipe: &ServerSpec, directory: &Path) -> io::Result<()> {
         fs::create_dir_all(directory)?;
+        if is_of_compose(recipe) {
+            return Ok(());
+        }
         files::write(directory, &self.files(recipe)?)?;
         for (name, start) in commands(recipe) {
             let command = match self.container.as_ref().zip(recipe.container.as_ref()) {
@@ -73,6 +79,11 @@ impl Home {
         }
         Ok(())
     }
+}
+
+/// Such a recipe has no placeholders, and has the values of its variables by now. Only the plan records it.
+fn is_of_compose(recipe: &ServerSpec) -> bool {
+    recipe.container.as_ref().is_some_and(|container| container.references.is_some())
 }
 
 /// The start commands in start order, each with its name under `beside`.

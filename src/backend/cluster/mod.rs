@@ -7,6 +7,8 @@ pub mod command;
 mod container;
 pub mod family;
 mod files;
+pub(crate) mod forward;
+mod health;
 mod home;
 mod listening;
 pub mod monitor;
@@ -14,6 +16,9 @@ mod node;
 mod order;
 mod process;
 mod ready;
+pub(crate) mod references;
+#[allow(dead_code)]
+mod secrets;
 mod server;
 mod signals;
 mod storage;
@@ -36,6 +41,7 @@ use crate::support::error::HarnessFault;
 pub use node::RunningNode;
 use order::Startup;
 pub use process::Reporting;
+use references::Expanded;
 pub use signals::ProcessSet;
 use storage::Storage;
 
@@ -57,10 +63,15 @@ impl RunningCluster {
         nodes_folder: &Path,
         reporting: &Reporting,
     ) -> Result<RunningCluster, HarnessFault> {
+        let mut expanded = Expanded::of(target).map_err(HarnessFault::Sandbox)?;
+        expanded.mount_files().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        let target = &expanded.target;
         if target.second_ip {
             let added = network.add_second_addresses();
             added.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         }
+        forward::publish(target, network)
+            .map_err(|error| HarnessFault::Sandbox(format!("cannot publish a port: {error}")))?;
         let storage = Storage::create(target.nodes.all(), need, network, reporting).await?;
         let storage = RefCell::new(storage);
         let start = |node: &NodeSpec| {

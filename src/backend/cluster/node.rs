@@ -13,6 +13,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 
 use super::container::{ContainerProcess, DATA};
+use super::health::Health;
 use super::home::{Home, file_name};
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
@@ -234,9 +235,15 @@ impl RunningNode {
         Ok(())
     }
 
+    /// The health check of its container. It is the ready check if the recipe has none.
+    pub(super) fn health(&self) -> Option<Health> {
+        let own = self.recipe().container?.health;
+        Health::of(own.as_ref(), self.image()?.healthcheck.as_ref())
+    }
+
     /// How long its ready check may take, if it has one.
     pub fn ready_within(&self) -> Option<Duration> {
-        self.recipe().ready.map(|ready| ready.within)
+        self.recipe().ready.map(|ready| ready.within).or_else(|| Some(self.health()?.within))
     }
 
     /// Whether it has a ready check that passes now.
@@ -246,7 +253,10 @@ impl RunningNode {
 
     /// Runs its ready check once, if it has one. The error says why it failed.
     pub(crate) async fn probe_ready(&self) -> Result<(), String> {
-        let Some(ready) = self.recipe().ready else { return Ok(()) };
+        let Some(ready) = self.recipe().ready else {
+            let Some(health) = self.health() else { return Ok(()) };
+            return health.check(self).await;
+        };
         let probed = super::ready::wait(&Ready { within: Duration::ZERO, ..ready }, self).await;
         probed.map_err(|error| match error {
             HarnessFault::NeverReady { reason, .. } => reason,

@@ -142,7 +142,20 @@ impl<'a> Startup<'a> {
         if let Some(probe) = node.recipe().ready {
             return ready::wait(&probe, node).await;
         }
-        if let Some(service) = spec.service.as_ref().filter(|service| !service.ports.is_empty()) {
+        if let Some(health) = node.health() {
+            return health.wait(node).await;
+        }
+        let Some(service) = &spec.service else { return Ok(()) };
+        // A worker often runs the image of a server with another command.
+        let mut deployments = self.target.stack.deployments.values();
+        let is_server = deployments.any(|other| other.depends_on.contains_key(&service.name))
+            || spec.role == NodeRole::Database
+            || spec
+                .site
+                .container()
+                .is_some_and(|it| it.command.is_none() && it.entrypoint.is_none());
+        let exposes = node.image().is_some_and(|image| !image.exposed_ports.is_empty());
+        if !service.ports.is_empty() || is_server && exposes {
             listening::wait(self.network, &spec.name, &service.ports).await;
         }
         Ok(())

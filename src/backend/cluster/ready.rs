@@ -112,6 +112,6 @@ async fn ask(
 }
 
 /// Enough of an answer to see what it is.
-fn shortened(text: &str) -> String {
+pub(super) fn shortened(text: &str) -> String {
     text.trim().chars().take(200).collect()
 }

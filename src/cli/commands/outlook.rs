@@ -16,6 +16,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let mut lines: Vec<String> =
         plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
     lines.extend(fail_fast::note(plan).map(|note| format!("note: {note}")));
+    lines.extend(target_warnings(&plan.target));
     let phases = &plan.workload.phases;
     let partitions: Vec<&PhaseSpec> = phases.iter().filter(|it| it.has_partition()).collect();
     if plan.target.is_attached()
@@ -50,6 +51,11 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
         }
     }
     lines
+}
+
+/// Where the run differs from what its Compose file asks for.
+pub fn target_warnings(target: &TargetSpec) -> Vec<String> {
+    target.stack.warnings.iter().map(|warning| format!("warning: {warning}")).collect()
 }
 
 /// Each reason continues the sentence "no CP or AP verdict is possible".

@@ -6,10 +6,11 @@ use nix::sys::signal::Signal;
 
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
-use super::outlook::outlook;
+use super::outlook::{outlook, target_warnings};
 use super::{again, command, consent, fault, images, refuse};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
+use crate::backend::cluster::references::Expanded;
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
 pub use crate::compat::cli::commands::{played, run, run_with};
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_keeping};
@@ -84,10 +85,11 @@ pub(super) fn play(
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
+    let variables = Expanded::of(&plan.target).map_err(refuse)?;
     images::prepare(&mut plan.target)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
-    for told in outlook(&plan).into_iter().filter(|_| console.is_none()) {
+    for told in if console.is_none() { outlook(&plan) } else { target_warnings(&plan.target) } {
         screen::say(format!("splitbrain: {told}"));
     }
     let faults = if console.is_some() { Faults::Interactive } else { Faults::Planned };
@@ -140,6 +142,7 @@ pub(super) fn play(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
+    variables.mask_results(&folder).map_err(fault)?;
     // The console has rewritten the plan with the faults that were injected.
     let plan = console.map_or(Ok(plan), |_| folder.spec().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {

@@ -229,7 +229,10 @@ impl Services {
             self.all.iter().filter(is_counted).map(|service| u64::from(service.replicas)).sum()
         };
         if count(|service| service.role != NodeRole::Job) == 0 {
-            let accepted = "at least one service that is not a setup job".into();
+            let accepted = match self.compose_files.is_empty() {
+                true => "at least one service that is not a setup job".into(),
+                false => "set COMPOSE_PROFILES if all services have `profiles`".into(),
+            };
             refuse(head, "the target has no service that keeps running".into(), accepted);
         } else if count(|_| true) > MOST_NODES {
             let message = format!("the services have {} replicas in total", count(|_| true));

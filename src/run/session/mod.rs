@@ -26,8 +26,8 @@ use crate::backend::cluster::monitor::{Injection, Monitor};
 use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
-    Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState, Ongoing,
-    Resolved, Roles, Topology,
+    Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,
+    Ongoing, Resolved, Roles, Topology,
 };
 use crate::spec::RunSpec;
 use crate::store::RunFolder;
@@ -292,6 +292,9 @@ impl Session {
         self.mark("healed", name)?;
         record.seen = evidence.words;
         (record.one_way, record.one_way_at_most) = (evidence.one_way, evidence.one_way_at_most);
+        if !record.nodes.is_empty() && record.nodes.iter().all(|it| self.monitor.has_finished(it)) {
+            effect = Effect::on_finished_jobs();
+        }
         effect.trigger = trigger;
         record.set_effect(effect);
         record.pulse = self.heart.between(record.began, record.heal_commanded);

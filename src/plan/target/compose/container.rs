@@ -63,6 +63,8 @@ fn image(service: &Service) -> Option<ImageRef> {
     let source = match project.decoder.text_of(keys, "image") {
         Some(image) => source(&keys.get("image")?.directory, &image),
         None if is_built => ImageSource::Engine(format!("{}-{name}", project.name).to_lowercase()),
+        // It could not be resolved, which has been reported.
+        None if keys.get("extends").is_some() => return None,
         None => {
             let message = format!("the service `{name}` has neither `image` nor `build`");
             return project.decoder.reject(&service.field.place, message, "add one of them");

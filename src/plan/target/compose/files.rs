@@ -98,5 +98,8 @@ fn extended(decoder: &Decoder, root: &Value, service: &Value, depth: usize) -> O
     };
     let mut merged = extended(decoder, root, &base.value, depth + 1)?;
     merge(&mut merged, service.clone());
+    if let Data::Map(fields) = &mut merged.data {
+        fields.retain(|field| field.key != "extends");
+    }
     Some(Value { place: service.place.clone(), ..merged })
 }

@@ -16,19 +16,19 @@ const IGNORED: &str = "annotations attach cgroup_parent develop isolation label_
 /// The service runs without them, after a warning.
 const NOT_APPLIED: &str = "blkio_config cap_add cap_drop cgroup cpu_count cpu_percent cpu_period \
     cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset dns dns_opt dns_search group_add \
-    mac_address mem_limit mem_reservation mem_swappiness memswap_limit oom_kill_disable \
+    ipc mac_address mem_limit mem_reservation mem_swappiness memswap_limit oom_kill_disable \
     oom_score_adj pids_limit security_opt stdin_open storage_opt tty ulimits userns_mode";
 
 /// The service cannot work without them.
 const REJECTED: [(&str, &str); 8] = [
     ("privileged", "a node has no privileges on the host"),
-    ("devices device_cgroup_rules gpus runtime", "a node has no devices of the host"),
+    ("devices device_cgroup_rules gpus", "a node has no devices of the host"),
     ("use_api_socket", "a node cannot use the container engine"),
-    ("pid ipc uts", "every node has namespaces of its own"),
+    ("pid uts", "every node has namespaces of its own"),
     ("external_links", "a node cannot reach containers outside the sandbox"),
     ("volumes_from", "use a named volume in both services"),
     ("pre_start post_start pre_stop", "use a setup job or the entry point"),
-    ("provider models credential_spec", "the sandbox runs only Linux images"),
+    ("runtime provider models credential_spec", "the sandbox runs only ordinary Linux images"),
 ];
 
 /// For a service that the sandbox cannot run.

@@ -1,0 +1,102 @@
+//! Forwards TCP connections from a loopback interface to a node.
+
+use std::io;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::thread;
+use std::time::Duration;
+
+use tokio::io::copy_bidirectional;
+use tokio::net::TcpStream;
+
+use crate::backend::Enter;
+use crate::sandbox::Network;
+use crate::sandbox::hosts::COMMAND_HOST;
+use crate::spec::TargetSpec;
+
+/// The pause after a failed `accept`, which usually means that no descriptor is free.
+const RETRY: Duration = Duration::from_millis(100);
+
+/// A listening port, and the node's address that it leads to.
+pub struct Forward {
+    listener: TcpListener,
+    pub address: SocketAddr,
+    node: SocketAddr,
+}
+
+impl Forward {
+    /// `port` 0 selects a free one.
+    pub fn bind(port: u16, node: SocketAddr) -> io::Result<Forward> {
+        Forward::bind_at((Ipv4Addr::LOCALHOST, port).into(), node)
+    }
+
+    fn bind_at(address: SocketAddr, node: SocketAddr) -> io::Result<Forward> {
+        let listener = TcpListener::bind(address)?;
+        listener.set_nonblocking(true)?;
+        Ok(Forward { address: listener.local_addr()?, listener, node })
+    }
+
+    /// Forwards connections on a thread of its own, until the process exits.
+    pub fn start(&self, enter: Enter) -> io::Result<()> {
+        let (listener, node) = (self.listener.try_clone()?, self.node);
+        let serve = move || {
+            let served = enter().map_err(io::Error::other).and_then(|()| {
+                let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+                runtime.block_on(serve(listener, node))
+            });
+            if let Err(error) = served {
+                tracing::warn!("cannot forward connections to {node}: {error}");
+            }
+        };
+        thread::Builder::new().name("forward".into()).spawn(serve).map(drop)
+    }
+}
+
+/// Publishes the ports of services on the loopback interface of the command's host, if there is one. The connections to the
+/// nodes start there too, so faults on `clients` apply to them.
+pub fn publish(target: &TargetSpec, network: &Network) -> io::Result<()> {
+    if network.hosts().addresses().iter().all(|(host, _)| **host != *COMMAND_HOST) {
+        return Ok(());
+    }
+    let start = || {
+        network.enter(COMMAND_HOST)?;
+        for node in target.nodes.all() {
+            let published = target.stack.deployments.get(&node.name).map(|it| &it.published);
+            for (&port, &inner) in published.into_iter().flatten() {
+                let bind = |at: SocketAddr| Forward::bind_at(at, (node.ip, inner).into());
+                // `localhost` may mean either, and the host may lack IPv6.
+                let ipv6 = bind((Ipv6Addr::LOCALHOST, port).into()).ok();
+                for forward in [bind((Ipv4Addr::LOCALHOST, port).into())?].iter().chain(&ipv6) {
+                    // Its thread inherits the namespace.
+                    forward.start(Box::new(|| Ok(())))?;
+                }
+            }
+        }
+        Ok(())
+    };
+    thread::scope(|scope| scope.spawn(start).join())
+        .unwrap_or_else(|cause| std::panic::resume_unwind(cause))
+}
+
+async fn serve(listener: TcpListener, node: SocketAddr) -> io::Result<()> {
+    let listener = tokio::net::TcpListener::from_std(listener)?;
+    loop {
+        match listener.accept().await {
+            Ok((client, _)) => drop(tokio::spawn(relay(client, node))),
+            Err(_) => tokio::time::sleep(RETRY).await,
+        }
+    }
+}
+
+async fn relay(mut client: TcpStream, node: SocketAddr) {
+    let relayed = async {
+        let mut server = TcpStream::connect(node).await?;
+        client.set_nodelay(true)?;
+        server.set_nodelay(true)?;
+        copy_bidirectional(&mut client, &mut server).await
+    };
+    if relayed.await.is_err() {
+        // A refused or reset connection reaches the client as a reset, not as an orderly end.
+        let linger = nix::libc::linger { l_onoff: 1, l_linger: 0 };
+        let _ = nix::sys::socket::setsockopt(&client, nix::sys::socket::sockopt::Linger, &linger);
+    }
+}
