@@ -51,6 +51,7 @@ TEST = $(LINTED) SPLITBRAIN="$(CURDIR)/$(TESTED)" cargo test --all-features $(QU
 
 style:
 	cargo fmt --all --check
+	scripts/check-javascript
 
 # Lints the code that no test builds: the library without optional drivers, and the benchmarks.
 lint:

@@ -10,12 +10,28 @@ use splitbrain_checkers::format::parse_value;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 
-use super::duration;
+use super::{CheckArguments, duration};
 use crate::analysis::check::Beginning;
 use crate::analysis::{Role, checks};
 use crate::plan::nearest;
 use crate::spec::CHECKS;
 use crate::support::bytes;
+
+#[derive(Debug, Args)]
+pub(crate) struct CheckArgs {
+    #[command(flatten)]
+    pub check: CheckArguments,
+    /// Write an HTML report with the timeline, the history browser and the counterexample
+    /// [default: check.html]
+    #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "check.html")]
+    pub html: Option<PathBuf>,
+}
+
+impl From<CheckArguments> for CheckArgs {
+    fn from(check: CheckArguments) -> CheckArgs {
+        CheckArgs { check, html: None }
+    }
+}
 
 // Separate from `CheckArguments`, whose public `isolation` cannot hold every level.
 #[derive(Debug, Args)]

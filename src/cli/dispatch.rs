@@ -41,13 +41,15 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Hunt(WithTarget { target, arguments }) => {
             commands::hunt::execute(&target, &arguments.hunt, &arguments.options)
         }
-        CommandArgs::Check(arguments) => commands::check::check(&arguments),
-        CommandArgs::Report(arguments) => commands::report::report(&arguments),
+        CommandArgs::Check(arguments) => {
+            commands::check::execute(&arguments.check, arguments.html.as_deref())
+        }
+        CommandArgs::Report(arguments) => commands::report::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {
             commands::plan::execute(&target, &arguments.plan, &arguments.options)
         }
-        CommandArgs::List(arguments) => commands::list::list(&arguments),
+        CommandArgs::List(arguments) => commands::list::execute(&arguments),
         CommandArgs::Schema { kind } => commands::schema::schema(kind),
         CommandArgs::Targets { command: TargetsArgs::Install(install) } => {
             commands::targets::execute(&install.target, &install.arguments)

@@ -7,11 +7,14 @@ use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 use splitbrain_targets::{maelstrom, reference};
 
+use super::check::CheckArgs;
+use super::commands::list::ListArgs;
+use super::commands::report::ReportArgs;
 use super::{
-    AuditArguments, CheckArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments,
-    DoctorArguments, DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments,
-    ListArguments, MatrixArguments, PlanArgs, ReportArguments, RevertArguments, RunArgs,
-    ShellArguments, SuperviseArguments, TargetUse, UpArguments, WithTarget,
+    AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArguments,
+    DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
+    PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArguments,
+    WithTarget,
 };
 use crate::plan::Kind;
 use crate::support::screen::COLUMNS;
@@ -80,11 +83,11 @@ pub(crate) enum CommandArgs {
     #[command(mut_arg("target", |flag| flag.required_unless_present("source")))]
     Hunt(WithTarget<HuntArgs>),
     /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
-    Check(CheckArguments),
+    Check(CheckArgs),
     /// Check a recorded run again and regenerate its reports
     ///
-    /// For the directory of an audit, prints its scorecard again.
-    Report(ReportArguments),
+    /// For the directory of an audit or a hunt, prints its result again.
+    Report(ReportArgs),
     /// Show the differences between two recorded runs
     ///
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
@@ -92,8 +95,8 @@ pub(crate) enum CommandArgs {
     Compare(CompareArguments),
     /// Print the timeline and firewall rules of a run without starting it
     Plan(WithTarget<PlanArgs>),
-    /// List targets, workloads, faults, checkers, metrics or data types
-    List(ListArguments),
+    /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
+    List(ListArgs),
     /// Print the JSON schema of workload or target files
     Schema {
         /// Kind of file

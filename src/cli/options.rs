@@ -85,6 +85,10 @@ pub struct HuntOptions {
     /// Keep each failing schedule as it is
     #[arg(long)]
     pub no_shrink: bool,
+    /// Number of clusters to run in parallel while shrinking [default: one per CPU, at most 3;
+    /// always 1 for an existing cluster or with COMMAND]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub at_once: Option<u16>,
     /// Do not draw these faults (repeatable)
     #[arg(
         long,

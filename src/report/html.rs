@@ -133,11 +133,7 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         hits_nodes: !data.faults.is_empty(),
         title: text::plain(&text::fit(&title, 200)),
         status,
-        status_style: state_style(match overview.status {
-            Status::Pass => State::Valid,
-            Status::Unknown => State::Unknown,
-            Status::Fail => State::Refuted,
-        }),
+        status_style: status_style(overview.status),
         overview,
         data,
         scope: &data.scope,
@@ -216,6 +212,15 @@ pub fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
         ("date", scope.date.clone()),
         ("faults", or_none(scope.faults.join("; "))),
     ]
+}
+
+/// The class of the style sheet for an outcome.
+pub(crate) fn status_style(status: Status) -> &'static str {
+    state_style(match status {
+        Status::Pass => State::Valid,
+        Status::Unknown => State::Unknown,
+        Status::Fail => State::Refuted,
+    })
 }
 
 /// The class of the style sheet for a state.

@@ -22,6 +22,11 @@ const SENTENCE: usize = 4;
 
 /// The summary. Every line ends with a line break.
 pub fn terminal(data: &RunData, screen: Screen) -> String {
+    with_end(data, where_and_again(data, screen), screen)
+}
+
+/// The summary with other lines in place of the paths and the command.
+pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
     let overview = Overview::of(data);
     let notes = overview.notes.iter().flat_map(|note| paragraph("", note, SENTENCE, screen));
     let counterexample = overview.counterexample.as_ref().map(|it| counterexample(it, screen));
@@ -34,7 +39,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
             screen,
         )
     });
-    let end = leads.chain(where_and_again(data, screen)).collect();
+    let end = leads.chain(end).collect();
     let below = [counterexample.unwrap_or_default(), command::terminal_lines(data, screen), end];
     let parts = above.iter().chain(&below).filter(|part| !part.is_empty());
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum()).max(1 + FAULTS);

@@ -47,6 +47,8 @@ struct Cell {
     slices: Vec<Answered>,
     /// Answers since somebody asked last, and how many of them were slow.
     recent: (usize, usize),
+    /// Since the start of the run, at any latency.
+    total: Answered,
 }
 
 /// What is known of a cut when it has begun.
@@ -123,6 +125,13 @@ impl Seen {
         recent.filter(|&(answers, slow)| slow * 10 > answers).count() > 0
     }
 
+    /// The operations of a node that have ended so far.
+    pub(super) fn total(&self, node: &Name) -> Answered {
+        let counts = self.counts();
+        let cells = counts.cells.iter().filter(|cell| cell.node == *node);
+        sum(&cells.map(|cell| cell.total).collect::<Vec<_>>())
+    }
+
     fn counts(&self) -> MutexGuard<'_, Counts> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -134,9 +143,16 @@ impl Counts {
         let place = self.cells.iter().position(|cell| cell.class == class && cell.node == *node);
         let place = place.unwrap_or_else(|| {
             let (slices, recent) = (Vec::new(), (0, 0));
-            self.cells.push(Cell { node: node.clone(), class, slices, recent });
+            self.cells.push(Cell {
+                node: node.clone(),
+                class,
+                slices,
+                recent,
+                total: Answered::default(),
+            });
             self.cells.len() - 1
         });
+        self.cells[place].total.count(answer.is_some());
         if let Some(took) = answer {
             let (answers, slow) = &mut self.cells[place].recent;
             *answers += 1;

@@ -6,6 +6,7 @@
 
 use std::io;
 
+use indicatif::ProgressBar;
 use nix::sys::signal::{self as signals, SaFlags, SigAction, SigHandler, SigSet};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
@@ -60,10 +61,16 @@ fn try_to_record(
             inside.start_clocks()?;
         }
     }
+    // Redrawing would erase the log lines of `--verbose`.
+    let progress = match Progress::new(progress_json, &plan.target.name) {
+        Progress::Json => Progress::Json,
+        bar @ Progress::Bar(_) if verbose == 0 => bar,
+        _ => Progress::Bar(ProgressBar::hidden()),
+    };
     // One worker: the clients have threads of their own.
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    runtime.block_on(play(inside, &plan, folder, progress_json, console))
+    runtime.block_on(play(inside, &plan, folder, &progress, console))
 }
 
 /// Runs, and keeps in `run.json` how that ended.
@@ -71,7 +78,7 @@ async fn play(
     inside: Option<&Inside>,
     plan: &RunSpec,
     folder: &RunFolder,
-    progress_json: bool,
+    progress: &Progress,
     console: Option<&Console>,
 ) -> io::Result<Result<(), String>> {
     let mut record = RunRecord {
@@ -85,13 +92,12 @@ async fn play(
         ending: None,
     };
     folder.write_record(&record)?;
-    let progress = Progress::new(progress_json, &plan.target.name);
     let (stop, stopped) = watch::channel(false);
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
-    let result = run::run_with(inside, plan, folder, &progress, stopped, console).await;
+    let result = run::run_with(inside, plan, folder, progress, stopped, console).await;
     let result = result.map_err(|fault| (message(&fault, plan), fault.log()));
     let ending = result.clone().unwrap_or_else(|(message, log)| Ending::Fault { message, log });
     progress.finish();

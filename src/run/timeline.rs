@@ -1,5 +1,8 @@
 //! Plays the phases of a workload on a session, and sets the pace of the clients.
 
+mod status;
+
+use std::cell::RefCell;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -20,6 +23,7 @@ use crate::store::{Ending, MESSAGES};
 use crate::support::duration;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
+use status::Status;
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);
@@ -43,6 +47,9 @@ pub struct Timeline<'a> {
     pace: (Pace, Time),
     /// The user's command, which is awaited before the final reads.
     pub(super) command: Option<RunningCommand>,
+    /// `None` if this is only the end of a run, which has no live status.
+    whole: Option<&'a RunSpec>,
+    status: Option<RefCell<Status>>,
 }
 
 /// How long something lasts: until enough was seen, but no less and no more than this.
@@ -67,7 +74,14 @@ impl<'a> Timeline<'a> {
             },
             pace: (Pace::default(), Time::default()),
             command: None,
+            whole: Some(plan),
+            status: None,
         }
+    }
+
+    /// For a session whose clients have already run.
+    pub fn ending(plan: &'a RunSpec, session: &'a Session) -> Timeline<'a> {
+        Timeline { whole: None, ..Timeline::new(plan, session) }
     }
 
     /// Plays every phase. When `stop` turns true the faults are healed and the rest is left out.
@@ -76,6 +90,8 @@ impl<'a> Timeline<'a> {
         progress: &Progress,
         stop: watch::Receiver<bool>,
     ) -> Result<Ending, HarnessFault> {
+        let status = self.whole.and_then(|plan| Status::start(plan, self.session, progress));
+        self.status = status.map(RefCell::new);
         self.began = Instant::now();
         let phases = self.phases.clone();
         let first_cut = phases.iter().position(PhaseSpec::is_fault);
@@ -304,14 +320,18 @@ impl<'a> Timeline<'a> {
 
     fn report(&self, phase: &str, progress: &Progress) {
         let tally = &self.session.shared.tally;
-        progress.show(&Update {
+        let update = Update {
             phase: phase.to_string(),
             elapsed_seconds: self.began.elapsed().as_secs_f64(),
             total_seconds: self.total.as_secs_f64(),
             ok: tally.ok.load(Ordering::Relaxed),
             fail: tally.fail.load(Ordering::Relaxed),
             info: tally.info.load(Ordering::Relaxed),
-        });
+        };
+        match &self.status {
+            Some(status) => status.borrow_mut().show(&update, self.session),
+            None => progress.show(&update),
+        }
     }
 }
 

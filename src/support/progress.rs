@@ -1,4 +1,4 @@
-//! Progress of a run: a bar on a terminal, JSON lines for the demo, nothing in a pipe.
+//! Progress of a run: a bar on a terminal, or JSON lines for a parent process. `run::timeline::status` adds to it.
 
 use std::io::Write;
 use std::time::Duration;

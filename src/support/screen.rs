@@ -3,9 +3,11 @@
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
 use std::os::fd::AsFd;
+use std::sync::OnceLock;
 
 use anstream::stream::RawStream;
 use anstream::{AutoStream, ColorChoice};
+use indicatif::{ProgressBar, WeakProgressBar};
 use terminal_size::{Width, terminal_size_of};
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
@@ -62,10 +64,24 @@ pub fn shows_progress() -> bool {
     io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
 }
 
+static PROGRESS: OnceLock<WeakProgressBar> = OnceLock::new();
+
+/// Makes [`say`] print above this bar, which would otherwise draw over the message.
+pub(crate) fn say_above(bar: &ProgressBar) {
+    PROGRESS.get_or_init(|| bar.downgrade());
+}
+
 /// Says something on standard error. On a terminal it is broken between words; elsewhere somebody
 /// may search for it.
 pub fn say(text: impl Display) {
     let text = text.to_string();
+    match PROGRESS.get().and_then(WeakProgressBar::upgrade) {
+        Some(bar) => bar.suspend(|| print_folded(&text)),
+        None => print_folded(&text),
+    }
+}
+
+fn print_folded(text: &str) {
     match terminal_size_of(io::stderr()) {
         Some((Width(width), _)) => {
             let columns = usize::from(width).max(LEAST);

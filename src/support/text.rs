@@ -120,6 +120,15 @@ pub fn escape(text: &str) -> String {
     out
 }
 
+/// A file's path as the path of a URL.
+pub(crate) fn url_path(path: &[u8]) -> String {
+    let encode = |&byte: &u8| match byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    path.iter().map(encode).collect()
+}
+
 /// Columns that the text takes in a terminal.
 pub fn columns(text: &str) -> usize {
     text.chars().map(|c| c.width().unwrap_or(0)).sum()

@@ -4,6 +4,8 @@
 //! Chromium runs without a window. A copy of the page gets a script at its end that presses a key
 //! and writes into the document what a reader would see; the document is then printed.
 
+mod history;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -142,7 +144,7 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     let seen = open(&watched);
     assert_eq!(seen.console, Vec::<String>::new());
     assert!(seen.document.contains(POLICY) && seen.document.contains("loads: none"));
-    for chart in ["nodes", "leaders", "links", "reads", "writes", "rate"] {
+    for chart in ["violations", "nodes", "leaders", "links", "reads", "writes", "rate"] {
         let colours = seen.document.split(&format!("chart {chart}: ")).nth(1);
         let colours = colours.and_then(|rest| rest.split_once(' ')?.0.parse::<usize>().ok());
         assert!(colours.is_some_and(|colours| colours > 3), "{chart} has {colours:?} colours");
@@ -159,6 +161,28 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     ] {
         assert!(seen.document.contains(text), "{text} is missing in\n{}", seen.document);
     }
+
+    assert!(run.story().contains("; served: n1:"), "no status in\n{}", run.story());
+    the_run_is_listed_and_opened(folder.path(), &run.folder);
+}
+
+fn the_run_is_listed_and_opened(results: &Path, run: &Path) {
+    let in_results = |arguments: &[&str]| {
+        let mut command = splitbrain();
+        command.args(arguments).arg("--results").arg(results);
+        command.env("BROWSER", format!("cp -t {}", results.display())).output().unwrap()
+    };
+    let listed = in_results(&["list", "runs", "--json"]);
+    let listed: serde_json::Value = serde_json::from_slice(&listed.stdout).unwrap();
+    assert_eq!(listed.as_array().map(Vec::len), Some(1), "{listed:#}");
+    assert_eq!(listed[0]["status"], "fail");
+    assert_eq!(listed[0]["directory"], *run.to_string_lossy());
+    let index = fs::read_to_string(results.join("index.html")).unwrap();
+    let link = run.strip_prefix(results).unwrap().join("report.html");
+    assert!(index.contains(&format!("href=\"{}\"", link.display())), "{index}");
+
+    assert_eq!(in_results(&["report", "latest", "--open"]).status.code(), Some(1));
+    crate::scene::eventually("the browser's copy", || results.join("report.html").is_file());
 }
 
 #[test]

@@ -124,7 +124,10 @@ fn a_drawn_power_cut_finds_a_missing_sync() {
     let options =
         format!("--set bug=acknowledge-before-fsync --for 3m --no-shrink --exclude {others}");
     let printed = hunt(&options, results.path(), 1);
-    assert!(printed.contains("FAIL") && printed.contains("reproduce: "), "{printed}");
+    assert!(printed.contains("FAIL") && printed.contains("reproduce  "), "{printed}");
+    let page = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
+    let page = fs::read_to_string(page).unwrap();
+    assert!(page.contains("/report.html") && page.contains("found.yaml --seed"), "{page}");
     let plan =
         splitbrain().arg("plan").arg(results.path().join("hunt/found.yaml")).output().unwrap();
     assert!(plan.status.success() && said(&plan).contains("power"), "{}", said(&plan));
@@ -178,5 +181,5 @@ fn of_two_random_minutes_at_most_three_steps_are_left() {
     let together = splitbrain().args(["hunt", "--collect"]).arg(&results).output().unwrap();
     let told = said(&together);
     assert_eq!(together.status.code(), Some(1), "{told}");
-    assert!(told.contains("part 2/2 is missing") && told.contains("reproduce: "), "{told}");
+    assert!(told.contains("part 2/2 is missing") && told.contains("reproduce  "), "{told}");
 }

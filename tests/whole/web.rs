@@ -1,6 +1,6 @@
 //! `up --web` in Chromium, with real mouse clicks.
 
-mod tab;
+pub mod tab;
 
 use std::net::{TcpListener, TcpStream};
 

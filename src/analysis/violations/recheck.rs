@@ -4,7 +4,7 @@
 //!
 //! - one key, if the checker treats keys independently
 //! - one subscription of a watch, with all writes to its prefix
-//! - the transactions from the start of one fault to the next, with all others made indeterminate
+//! - the transactions of one period, with all others made indeterminate
 
 use splitbrain_checkers::checker::{Options, Scope};
 use splitbrain_checkers::finding::{Validity, Witness};
@@ -18,6 +18,10 @@ use super::Model;
 /// The most parts of one history, and the most operations in them together.
 const PARTS: usize = 200;
 const OPERATIONS: usize = 500_000;
+/// A history of transactions is divided into up to this many equal periods, and again at each fault.
+const PERIODS: usize = 24;
+/// In operations. A cycle across two periods is not found.
+const SHORTEST_PERIOD: usize = 100;
 /// The budget of a checker that searches, for one part.
 const STEPS: u64 = 200_000;
 
@@ -51,9 +55,20 @@ pub(super) fn counterexamples(
             let parts = affordable(parts.collect(), |[writes, own]| writes.len() + own.len());
             parts.map(merged).filter_map(check).collect()
         }
-        Scope::Whole(_) if Workload::of(checker.name).is_some() && !windows.is_empty() => {
+        Scope::Whole(_) if Workload::of(checker.name).is_some() => {
             let starts = windows.iter().map(|window| window.commanded);
-            let edges: Vec<Time> = [Time(0)].into_iter().chain(starts).chain([Time::MAX]).collect();
+            let size = history.operations.len().max(1);
+            let affordable_count = (OPERATIONS / size).saturating_sub(windows.len());
+            let count = affordable_count.min(size / SHORTEST_PERIOD).clamp(1, PERIODS);
+            let equal = (0..count).map(|period| history.operations.get(size * period / count));
+            let equal = equal.flatten().map(|operation| operation.invoke);
+            let mut edges: Vec<Time> = equal.chain(starts).chain([Time::MAX]).collect();
+            edges.sort();
+            edges.dedup();
+            if edges.len() <= 2 {
+                // The only period is the whole history, which has been checked.
+                return Vec::new();
+            }
             let periods = affordable(edges.windows(2).collect(), |_| history.operations.len());
             periods.map(|it| only_between(history, it[0], it[1])).filter_map(check).collect()
         }

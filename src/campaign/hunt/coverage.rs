@@ -170,7 +170,8 @@ impl Coverage {
         lines.map(|line| line + "\n").collect()
     }
 
-    fn rows(&self) -> Vec<(&'static str, String)> {
+    /// Labels and values. A value may be empty.
+    pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
         let count = |number: usize| text::thousands(number as u64);
         let (hit, missed): (Vec<_>, Vec<_>) = self.faults.iter().partition(|(_, it)| **it > 0);
         let mut rows = Vec::new();

@@ -6,6 +6,7 @@
 //! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
 //! - `coverage`: what the runs exercised
 //! - `record`: `hunt.json`, the result of one part
+//! - `report`: the findings for the terminal, and `hunt.html`
 //! - `directory`: the files of a hunt, and the copies of the newest
 //! - `collect`: combines the parts of a hunt
 
@@ -21,6 +22,7 @@ mod minimise;
 mod nodes;
 mod novelty;
 mod record;
+pub mod report;
 mod services;
 mod shrink;
 #[cfg(test)]

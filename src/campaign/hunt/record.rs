@@ -45,6 +45,8 @@ pub struct Asked {
     pub keep_going: bool,
     #[serde(default, skip_serializing_if = "Not::not")]
     pub no_shrink: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at_once: Option<u16>,
     /// It is stored only to be printed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command: Option<UserCommand>,
@@ -231,6 +233,7 @@ impl Asked {
             option("--part", part.to_string());
         }
         self.exclude.iter().for_each(|fault| option("--exclude", fault.clone()));
+        self.at_once.iter().for_each(|count| option("--at-once", count.to_string()));
         option("--results", results.to_string());
         words.extend(self.keep_going.then(|| "--keep-going".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));

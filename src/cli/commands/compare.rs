@@ -4,7 +4,7 @@ use std::path::Path;
 
 use splitbrain_checkers::verdict::Kind;
 
-use super::{fault, refuse};
+use super::{fault, recorded, refuse};
 use crate::analysis::{Outcome, RunData, Status, Summary, judge_run};
 use crate::cli::CompareArguments;
 use crate::report::compare as report;
@@ -68,6 +68,8 @@ fn name(folder: &str) -> &str {
 /// A run of which nothing can be judged has no verdict either; that has been said then, as JSON if that
 /// was wanted.
 fn judged(path: &Path, json: bool) -> Result<(RunData, Summary), Exit> {
+    let path =
+        &recorded::resolve(path, Path::new("results"), &[recorded::Kind::Run]).map_err(refuse)?;
     let shown = path.display();
     let folder = RunFolder::open(path).map_err(|error| refuse(format!("{shown}: {error}")))?;
     let plan = folder.spec().map_err(|error| refuse(format!("{shown}: {error}")))?;

@@ -3,6 +3,7 @@
 
 mod clusters;
 mod collected;
+pub(super) mod ending;
 mod findings;
 mod host;
 mod search;
@@ -11,14 +12,14 @@ mod tests;
 
 use std::cell::OnceCell;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::consent::{self, Faults};
 use super::loading::{programs_present, with_registry};
 use super::{command, fault, print_plan, refuse};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
-use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Shown, Subject};
+use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Subject};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::{hunt, hunt_with};
@@ -27,8 +28,8 @@ use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace, load_for_hunt};
 use crate::spec::command::UserCommand;
 use crate::spec::{RunRequest, RunSpec};
 use crate::support::exit::Exit;
-use crate::support::screen::{Screen, say};
-use crate::support::text::{count, plain};
+use crate::support::screen::say;
+use crate::support::text::{list, plain};
 use clusters::Clusters;
 use host::Host;
 use search::Search;
@@ -68,6 +69,7 @@ fn hunted(
         exclude: options.exclude.clone(),
         keep_going: options.keep_going,
         no_shrink: options.no_shrink,
+        at_once: options.at_once,
         command: options.command.given(),
     };
     let input = loaded(&asked, is_planned)?;
@@ -86,8 +88,12 @@ fn hunted(
     };
     let mut coverage = Coverage::default();
     if let Some(mut explorer) = explorer() {
-        for (fault, why) in &explorer.menu().skipped {
-            say(format!("splitbrain: skipping {fault}: {}", plain(why)));
+        let skipped: Vec<String> = explorer.menu().skipped.keys().cloned().collect();
+        if !skipped.is_empty() {
+            say(format!(
+                "splitbrain: skipping {}. The coverage gives the reasons",
+                plain(&list(&skipped))
+            ));
         }
         explorer
             .draw(asked.seed)
@@ -195,29 +201,5 @@ fn with_stress(
     match with_registry(|registry| Ok(load_for_hunt(&request, registry, command))).ok()?.ok()? {
         HuntInput::Open(space) => Some(*space),
         HuntInput::Scheduled(_) => None,
-    }
-}
-
-fn print_coverage(heading: &str, coverage: &Coverage) {
-    let table = coverage.table(Screen::stdout().columns);
-    print!("{heading}\n{}{table}", if table.is_empty() { "" } else { "\n" });
-}
-
-/// Prints each counterexample, the size of its case, and the command that reproduces it.
-fn print_findings(asked: &Asked, findings: &[(Shown, PathBuf)]) {
-    for (position, (shown, file)) in findings.iter().enumerate() {
-        let gap = if position == 0 { "" } else { "\n" };
-        println!("{gap}FAIL  {}\n\nSmallest case: {shown}.", plain(&shown.witness));
-        // The releases stored no rate.
-        if shown.rate.runs > 0 {
-            println!("{}", shown.rate);
-        }
-        if !shown.duplicates.is_empty() {
-            println!(
-                "{} failed in the same way.",
-                count(shown.duplicates.len(), "other seed", "other seeds")
-            );
-        }
-        println!("reproduce: {}", asked.again(file, shown.seed));
     }
 }

@@ -1,11 +1,18 @@
-//! `splitbrain list`: targets, workloads, data types, faults, checkers, and figures that can have a limit.
+//! `splitbrain list`: targets, workloads, data types, faults, checkers, metrics and earlier runs.
 
+mod runs;
+
+use std::path::PathBuf;
+
+use clap::builder::PossibleValue;
+use clap::{Args, ValueEnum};
 use serde::Serialize;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 
 use super::{fault, loading};
-use crate::cli::{ListArguments, Listing};
+use crate::cli::Listing;
+pub use crate::compat::cli::commands::list;
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
 use crate::install::is_present;
@@ -15,6 +22,47 @@ use crate::spec::expect::{FIGURES, Figure, Takes};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, wrap, wrap_beside};
 use crate::workload::TYPES;
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    /// What to list
+    #[arg(value_enum)]
+    pub what: Topic,
+    /// Print as JSON
+    #[arg(long)]
+    pub json: bool,
+    /// Directory of the results that `runs` lists
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Topic {
+    BuiltIn(Listing),
+    Runs,
+}
+
+impl ValueEnum for Topic {
+    fn value_variants<'a>() -> &'a [Topic] {
+        &[
+            Topic::BuiltIn(Listing::Targets),
+            Topic::BuiltIn(Listing::Workloads),
+            Topic::BuiltIn(Listing::Faults),
+            Topic::BuiltIn(Listing::Checkers),
+            Topic::BuiltIn(Listing::Figures),
+            Topic::BuiltIn(Listing::Types),
+            Topic::Runs,
+        ]
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        let about = "Earlier runs, audits and hunts with their outcomes; also writes index.html";
+        match self {
+            Topic::BuiltIn(listing) => listing.to_possible_value(),
+            Topic::Runs => Some(PossibleValue::new("runs").help(about)),
+        }
+    }
+}
 
 /// One thing that there is.
 #[derive(Serialize)]
@@ -119,8 +167,11 @@ const TIMING: [(&str, &str); 7] = [
     ),
 ];
 
-pub fn list(arguments: &ListArguments) -> Exit {
-    let entries = match arguments.what {
+pub(crate) fn execute(arguments: &ListArgs) -> Exit {
+    let Topic::BuiltIn(listing) = arguments.what else {
+        return runs::list(&arguments.results, arguments.json);
+    };
+    let entries = match listing {
         Listing::Targets => targets(),
         Listing::Workloads => {
             WORKLOADS.iter().filter(|(name, _)| is_listed(name)).map(workload).collect()

@@ -25,6 +25,7 @@ pub mod matrix;
 pub mod memory;
 mod outlook;
 pub mod plan;
+mod recorded;
 pub mod reference_node;
 pub mod report;
 pub mod run;

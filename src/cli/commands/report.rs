@@ -1,35 +1,104 @@
-//! `splitbrain report DIR`: checks a recorded run again and writes its reports again. For an audit, it
-//! renders the stored scorecard again.
+//! `splitbrain report DIR`: checks a recorded run again and writes its reports again. For an audit or a
+//! hunt, it renders the stored result again.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use clap::Args;
 
 use super::loading::with_registry;
+use super::recorded::{self, Kind};
 use super::run::print_summary;
-use super::{audit, fault, refuse};
+use super::{audit, fault, hunt, refuse};
 use crate::campaign::audit::Scorecard;
-use crate::cli::ReportArguments;
+pub use crate::compat::cli::commands::report;
 use crate::plan::add_expectations;
 use crate::report::conclude::conclude;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
+use crate::support::screen::say;
 
-pub fn report(arguments: &ReportArguments) -> Exit {
-    let has_options = !arguments.expect.is_empty() || arguments.cuts_per_year.is_some();
-    match Scorecard::read(&arguments.run) {
-        Ok(None) => report_run(arguments),
-        Ok(Some(_)) if has_options => refuse(format!(
-            "{} is an audit. `--expect` and `--cuts-per-year` require one of the runs in it",
-            arguments.run.display()
-        )),
-        Ok(Some(card)) => audit::conclude(&card, &arguments.run, false),
-        Err(error) => {
-            refuse(format!("{}: cannot read the audit: {error}", arguments.run.display()))
-        }
-    }
+/// An opener that has not failed by then is the browser itself.
+const OPENER_FAILS_WITHIN: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Args)]
+pub(crate) struct ReportArgs {
+    /// Directory of a run, an audit or a hunt; a directory above them for the newest in it; or `latest`
+    #[arg(default_value = "latest")]
+    pub run: PathBuf,
+    /// Also require this CAP verdict or limit, in addition to the run's own (repeatable)
+    #[arg(long, value_name = "VERDICT|LIMIT")]
+    pub expect: Vec<String>,
+    /// Also estimate the yearly downtime caused by N such partitions
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub cuts_per_year: Option<u32>,
+    /// Open the page with $BROWSER or xdg-open
+    #[arg(long)]
+    pub open: bool,
+    /// Directory in which `latest` is looked up
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
 }
 
-fn report_run(arguments: &ReportArguments) -> Exit {
-    let folder = match RunFolder::open(&arguments.run) {
+pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
+    let has_options = !arguments.expect.is_empty() || arguments.cuts_per_year.is_some();
+    let kinds: &[Kind] =
+        if has_options { &[Kind::Run] } else { &[Kind::Run, Kind::Audit, Kind::Hunt] };
+    let directory = match recorded::resolve(&arguments.run, &arguments.results, kinds) {
+        Ok(directory) => directory,
+        Err(error) => return refuse(error),
+    };
+    let (kind, shown) = (Kind::of(&directory).unwrap_or(Kind::Run), directory.display());
+    let exit = match kind {
+        Kind::Run => report_run(&directory, arguments),
+        _ if has_options => refuse(format!(
+            "{shown} is {}. `--expect` and `--cuts-per-year` require one of the runs in it",
+            if kind == Kind::Audit { "an audit" } else { "a hunt" }
+        )),
+        Kind::Audit => match Scorecard::read(&directory) {
+            Ok(Some(card)) => audit::conclude(&card, &directory, false),
+            Ok(None) => refuse(format!("{shown}: the audit has been removed")),
+            Err(error) => refuse(format!("{shown}: cannot read the audit: {error}")),
+        },
+        Kind::Hunt => hunt::ending::report(&directory),
+    };
+    let page = directory.join(kind.page());
+    if arguments.open
+        && exit != Exit::BadArguments
+        && let Err(error) = open(&page)
+    {
+        say(format!("splitbrain: cannot open {}: {error}. Set $BROWSER", page.display()));
+    }
+    exit
+}
+
+fn open(page: &Path) -> Result<(), String> {
+    // By convention a list of commands, separated by colons.
+    let browser = env::var("BROWSER").unwrap_or_default();
+    let mut words = browser.split(':').next().unwrap_or_default().split_whitespace();
+    let program = words.next().unwrap_or("xdg-open");
+    let mut command = Command::new(program);
+    command.args(words.filter(|word| *word != "%s"));
+    command.arg(page.canonicalize().map_err(|error| error.to_string())?);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    let mut opener = command.spawn().map_err(|error| format!("{program}: {error}"))?;
+    let started = Instant::now();
+    while started.elapsed() < OPENER_FAILS_WITHIN {
+        match opener.try_wait().map_err(|error| error.to_string())? {
+            Some(status) if status.success() => break,
+            Some(status) => return Err(format!("{program} failed with {status}")),
+            None => std::thread::sleep(OPENER_FAILS_WITHIN / 20),
+        }
+    }
+    Ok(())
+}
+
+fn report_run(directory: &Path, arguments: &ReportArgs) -> Exit {
+    let folder = match RunFolder::open(directory) {
         Ok(folder) => folder,
-        Err(error) => return refuse(format!("{}: {error}", arguments.run.display())),
+        Err(error) => return refuse(format!("{}: {error}", directory.display())),
     };
     if !folder.has_history() {
         return refuse(format!("{}: nothing was recorded", folder.path().display()));

@@ -1,11 +1,11 @@
-//! The released functions of the commands that take a target. Each is re-exported by its command's
+//! The released functions of the commands whose arguments have grown. Each is re-exported by its command's
 //! module in [`crate::cli::commands`].
 
 use clap::Parser;
 use splitbrain_targets::{maelstrom, reference};
 
 use super::arguments::*;
-use super::convert::{cost_args, driver_test_args, target_args};
+use super::convert::{cost_args, driver_test_args, list_args, report_args, target_args};
 use crate::cli::{HuntOptions, RunOptions, TargetArgs, TargetSource, commands};
 use crate::compat::conclusion::Conclusion;
 use crate::support::exit::Exit;
@@ -25,6 +25,18 @@ pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit>
     let options = RunOptions::default();
     let target = target_args(&arguments.plan.target, &arguments.plan.set, &options.source);
     commands::run::test(&target, arguments, &options, verbose).map(Conclusion::of)
+}
+
+pub fn check(arguments: &CheckArguments) -> Exit {
+    commands::check::execute(arguments, None)
+}
+
+pub fn list(arguments: &ListArguments) -> Exit {
+    commands::list::execute(&list_args(arguments))
+}
+
+pub fn report(arguments: &ReportArguments) -> Exit {
+    commands::report::execute(&report_args(arguments))
 }
 
 pub fn plan(arguments: &PlanArguments) -> Exit {

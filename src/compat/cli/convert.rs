@@ -2,6 +2,8 @@
 
 use super::arguments::*;
 use super::parser::{AnyCommand, BasicCommand, Command, CommandLine, TargetsCommand};
+use crate::cli::commands::list::{ListArgs, Topic};
+use crate::cli::commands::report::ReportArgs;
 use crate::cli::{
     CommandArgs, CostArgs, DriverTestArgs, HuntArgs, Invocation, PlanArgs, RunArgs, TargetArgs,
     TargetSource, TargetsArgs, WithTarget,
@@ -38,6 +40,22 @@ pub(super) fn driver_test_args(arguments: &DriverTestArguments) -> DriverTestArg
     let DriverTestArguments { target, set, json } = arguments;
     let flags = target_args(&None, set, &TargetSource::default());
     DriverTestArgs { name: Some(target.clone()), target: flags, json: *json }
+}
+
+pub(super) fn list_args(&ListArguments { what, json }: &ListArguments) -> ListArgs {
+    ListArgs { what: Topic::BuiltIn(what), json, results: "results".into() }
+}
+
+pub(super) fn report_args(arguments: &ReportArguments) -> ReportArgs {
+    let ReportArguments { run, expect, cuts_per_year } = arguments;
+    let (run, expect) = (run.clone(), expect.clone());
+    ReportArgs {
+        run,
+        expect,
+        cuts_per_year: *cuts_per_year,
+        open: false,
+        results: "results".into(),
+    }
 }
 
 fn any(command: AnyCommand) -> CommandArgs {
@@ -91,10 +109,10 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
         Command::Cost(arguments) => CommandArgs::Cost(cost_args(&arguments)),
         Command::DriverTest(arguments) => CommandArgs::DriverTest(driver_test_args(&arguments)),
         Command::Demo(arguments) => CommandArgs::Demo(arguments),
-        Command::Check(arguments) => CommandArgs::Check(arguments),
-        Command::Report(arguments) => CommandArgs::Report(arguments),
+        Command::Check(arguments) => CommandArgs::Check(arguments.into()),
+        Command::Report(arguments) => CommandArgs::Report(report_args(&arguments)),
         Command::Compare(arguments) => CommandArgs::Compare(arguments),
-        Command::List(arguments) => CommandArgs::List(arguments),
+        Command::List(arguments) => CommandArgs::List(list_args(&arguments)),
         Command::Schema { kind } => CommandArgs::Schema { kind },
         Command::Shell(arguments) => CommandArgs::Shell(arguments),
         Command::ReferenceNode(arguments) => CommandArgs::ReferenceNode(arguments),

@@ -128,7 +128,7 @@ fn card(recording: &Recording<'_>, kind: ViolationKind) -> Card {
     }
 }
 
-/// `471 at n1 (400) and n2 (71)`, `2 involving n1 and n3`, or `at n1 at 4.210 s` if it is the only one.
+/// `400 at n1 and 71 at n2`, `2 involving n1 and n3`, or `at n1 at 4.210 s` if it is the only one.
 fn place(recording: &Recording<'_>, violations: &[&Violation], of_kind: usize) -> String {
     let mut counts: BTreeMap<&Name, usize> = BTreeMap::new();
     let has_nodes = violations.iter().all(|it| it.node.is_some());
@@ -143,22 +143,30 @@ fn place(recording: &Recording<'_>, violations: &[&Violation], of_kind: usize) -
     }
     let mut counts: Vec<(&Name, usize)> = counts.into_iter().collect();
     counts.sort_by_key(|(_, count)| Reverse(if has_nodes { *count } else { 0 }));
-    let name = |(node, count): &(&Name, usize)| match has_nodes && counts.len() > 1 {
-        true => format!("{} ×{}", recording.node_label(node), text::thousands(*count as u64)),
+    let preposition = match violations[0].kind {
+        _ if !has_nodes => "involving",
+        ViolationKind::LostWrite => "acknowledged by",
+        _ => "at",
+    };
+    let number = |count: usize| text::thousands(count as u64);
+    let is_per_node = has_nodes && of_kind > 1;
+    let name = |(node, count): &(&Name, usize)| match is_per_node {
+        true => format!("{} {preposition} {}", number(*count), recording.node_label(node)),
         false => recording.node_label(node),
     };
-    let more = Some(counts.len().saturating_sub(NODES)).filter(|more| *more > 0);
-    let more = more.map(|more| text::count(more, "other node", "other nodes"));
-    let names: Vec<String> = counts.iter().take(NODES).map(name).chain(more).collect();
-    let nodes = match (names.is_empty(), has_nodes, violations[0].kind) {
-        (true, ..) => None,
-        (_, true, ViolationKind::LostWrite) => {
-            Some(format!("acknowledged by {}", text::list(&names)))
+    let rest = counts.get(NODES..).filter(|rest| !rest.is_empty()).map(|rest| {
+        let nodes = text::count(rest.len(), "other node", "other nodes");
+        match is_per_node {
+            true => format!("{} {preposition} {nodes}", number(rest.iter().map(|it| it.1).sum())),
+            false => nodes,
         }
-        (_, true, _) => Some(format!("at {}", text::list(&names))),
-        (_, false, _) => Some(format!("involving {}", text::list(&names))),
-    };
-    let count = (of_kind > 1).then(|| text::thousands(violations.len() as u64));
+    });
+    let names: Vec<String> = counts.iter().take(NODES).map(name).chain(rest).collect();
+    if is_per_node {
+        return text::list(&names);
+    }
+    let nodes = (!names.is_empty()).then(|| format!("{preposition} {}", text::list(&names)));
+    let count = (of_kind > 1).then(|| number(violations.len()));
     let time =
         (of_kind == 1).then(|| format!("at {}", recording.clock.instant(violations[0].time)));
     [count, nodes, time].into_iter().flatten().collect::<Vec<_>>().join(" ")

@@ -16,10 +16,10 @@ use super::counterexamples::{self, Counterexample};
 use super::html::HtmlError;
 use super::overview::{self, OperationRow};
 use super::recording::Recording;
-use super::{labels, logs, witness};
-use crate::analysis::PhaseSpan;
+use super::{command, labels, logs, witness};
+use crate::analysis::{PhaseSpan, RunData};
 use crate::support::text::{self, direction};
-pub(super) use assets::STYLE;
+pub(crate) use assets::STYLE;
 pub(super) use cards::FaultCounts;
 
 /// Rendered HTML. A section is empty if it has nothing to show.
@@ -102,6 +102,15 @@ impl Sections {
         ];
         all.into_iter().filter(|(html, _)| !html.trim().is_empty()).map(|(_, link)| link).collect()
     }
+}
+
+/// The cards and the main counterexample of a run, for another page. `address` is that of the run's own.
+pub(crate) fn digest(data: &RunData, address: &str) -> askama::Result<(String, String)> {
+    let recording = Recording::of_run(data);
+    let counterexample = main_counterexample(&recording)? + &command::failure(data);
+    // A quotation mark in any text of the run has been escaped.
+    let linked = |html: String| html.replace("href=\"#", &format!("href=\"{address}#"));
+    Ok((linked(cards::render(&recording)?), linked(counterexample)))
 }
 
 fn main_counterexample(recording: &Recording<'_>) -> askama::Result<String> {

@@ -132,7 +132,7 @@ impl Console {
         // Ctrl-C is the normal end here. Only a crash cuts the final reads short.
         let has_crashed = run.monitor.first_crash().is_some();
         let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));
-        Timeline::new(&ending, session).play(run.progress, crash).await
+        Timeline::ending(&ending, session).play(run.progress, crash).await
     }
 
     /// Returns when the run is stopped and the requests in progress are done.

@@ -1,7 +1,7 @@
-//! `splitbrain check FOLDER`: every file in it, one row each. Nothing is passed over in silence:
-//! what is no history has a row that says so, and so has another form of a history that was checked.
+//! `splitbrain check FOLDER`: every file in it, one row each. A run in a Jepsen store has one row for its
+//! whole directory. The totals and the JSON output cover every file.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -14,13 +14,15 @@ use crate::cli::CheckArguments;
 use crate::cli::commands::{fault, refuse};
 use crate::support::exit::Exit;
 use crate::support::progress;
+use crate::support::screen::wrap_beside;
 use crate::support::text::{columns, count, fit, left, plain, right, thousands};
 
 /// Columns of a terminal.
 const WIDTH: usize = 80;
 
-/// Columns that the name of a file may take.
+/// Columns that the name of a file may take, and those to which the names of runs are aligned.
 const NAME_MAX: usize = 34;
+const RUN_NAME_MAX: usize = 48;
 
 pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
     let files = match runs::files(&arguments.history) {
@@ -33,23 +35,24 @@ pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
         bar.suspend(|| println!("{}", table.head()));
     }
     let (mut rows, mut counts) = (Vec::new(), Counts::default());
-    // Folders of runs of which a history was checked.
-    let mut told: HashSet<&Path> = HashSet::new();
+    // The result of each run whose history was checked.
+    let mut told: HashMap<&Path, Word> = HashMap::new();
     for file in &files {
         let name = table.name(file);
         bar.set_message(name.clone());
         let run = file.parent().filter(|_| runs::form(file).is_some());
-        let (row, json) = match run.is_some_and(|run| told.contains(run)) {
+        let (row, json) = match run.is_some_and(|run| told.contains_key(run)) {
             true => same_run(&name),
             false => row(file, &name, checker, arguments),
         };
+        let is_shown = table.shows(file, row.answer, &told);
         if row.operations.is_some() {
-            told.extend(run);
+            told.extend(run.map(|run| (run, row.answer)));
         }
         counts.add(row.answer);
         if arguments.json {
             rows.push(json);
-        } else {
+        } else if is_shown {
             bar.suspend(|| println!("{}", table.row(&row)));
         }
         bar.inc(1);
@@ -61,6 +64,12 @@ pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
             Err(error) => return fault(error),
         }
     } else {
+        let mut unread: Vec<&&Path> =
+            table.runs.iter().filter(|run| !told.contains_key(*run)).collect();
+        unread.sort();
+        for run in unread {
+            println!("note: no history of {} could be checked", table.name(run));
+        }
         println!("{}", counts.line());
         if runs::are_of_clients(&files) {
             println!(
@@ -173,14 +182,33 @@ impl Word {
 struct Table<'a> {
     folder: &'a Path,
     name_width: usize,
+    /// The directories of Jepsen runs.
+    runs: HashSet<&'a Path>,
 }
 
 impl<'a> Table<'a> {
-    fn new(folder: &'a Path, files: &[PathBuf]) -> Table<'a> {
-        let mut table = Table { folder, name_width: NAME_MAX };
-        let widest = files.iter().map(|file| columns(&table.name(file))).max().unwrap_or(0);
-        table.name_width = widest.clamp("file".len(), NAME_MAX);
+    fn new(folder: &'a Path, files: &'a [PathBuf]) -> Table<'a> {
+        let histories = files.iter().filter(|file| runs::form(file).is_some());
+        let all: HashSet<&Path> = histories.filter_map(|file| file.parent()).collect();
+        // `independent/KEY` in a run has a history of its own.
+        let is_outermost = |run: &&Path| run.ancestors().skip(1).all(|above| !all.contains(above));
+        let runs = all.iter().copied().filter(is_outermost).filter(|run| *run != folder).collect();
+        let mut table = Table { folder, name_width: 0, runs };
+        let others = files.iter().filter(|file| table.run_of(file).is_none());
+        let of_files = others.map(|file| columns(&table.name(file)).min(NAME_MAX));
+        let of_runs = table.runs.iter().map(|run| columns(&table.name(run)).min(RUN_NAME_MAX));
+        table.name_width = of_files.chain(of_runs).fold("file".len(), usize::max);
         table
+    }
+
+    fn run_of<'f>(&self, file: &'f Path) -> Option<&'f Path> {
+        file.ancestors().find(|directory| self.runs.contains(directory))
+    }
+
+    /// Of the files of a run, only those have a row that make its result worse.
+    fn shows(&self, file: &Path, answer: Word, results: &HashMap<&Path, Word>) -> bool {
+        let so_far = |run| results.get(run).copied().unwrap_or(Word::SameRun);
+        self.run_of(file).is_none_or(|run| answer > so_far(run))
     }
 
     /// The path within the folder.
@@ -194,14 +222,25 @@ impl<'a> Table<'a> {
 
     fn row(&self, row: &Row) -> String {
         let operations = row.operations.map_or("-".into(), |count| thousands(count as u64));
-        self.line(&row.name, &operations, row.answer.text(), &plain(&row.why))
+        let (file, answer, why) = (self.folder.join(&row.name), row.answer.text(), plain(&row.why));
+        let run = self
+            .run_of(&file)
+            .filter(|run| file.parent() == Some(run) && runs::form(&file).is_some());
+        let Some(run) = run else { return self.line(&row.name, &operations, answer, &why) };
+        // The test's name and the details stay whole.
+        let name = self.name(run);
+        let name = left(&name, self.name_width.max(columns(&name)));
+        let head = format!("{name}  {}  {answer:10}  ", right(&operations, 10));
+        match columns(&head) + columns(&why) <= WIDTH {
+            true => head + &why,
+            false if row.answer == Word::Valid => head.trim_end().into(),
+            false => {
+                format!("{}\n{}", head.trim_end(), wrap_beside("  ", 2, &why, WIDTH).join("\n"))
+            }
+        }
     }
 
     fn line(&self, name: &str, operations: &str, answer: &str, why: &str) -> String {
-        // The folder of a run says more than the name that all histories have.
-        let run = Path::new(name).parent().and_then(Path::to_str).filter(|run| !run.is_empty());
-        let is_long = columns(name) > self.name_width && runs::form(Path::new(name)).is_some();
-        let name = run.filter(|_| is_long).unwrap_or(name);
         let name = left(&fit_ends(name, self.name_width), self.name_width);
         let line = format!("{name}  {}  {answer:10}  ", right(operations, 10));
         let room = WIDTH - columns(&line);
@@ -209,8 +248,7 @@ impl<'a> Table<'a> {
     }
 }
 
-/// The text in at most `width` columns; of a longer one both ends, which say the name of a test and
-/// when it was run.
+/// The text in at most `width` columns; of a longer one both ends.
 fn fit_ends(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_owned();
@@ -279,7 +317,7 @@ mod tests {
 
     #[test]
     fn a_line_fits_a_terminal() {
-        let table = Table { folder: Path::new("f"), name_width: NAME_MAX };
+        let table = Table { folder: Path::new("f"), name_width: NAME_MAX, runs: HashSet::new() };
         let row = Row {
             name: format!("deep/{}/ä history.edn", "folder/".repeat(9)),
             operations: Some(12_345_678),
@@ -296,11 +334,19 @@ mod tests {
     }
 
     #[test]
-    fn a_run_is_named_by_its_test_and_its_time() {
-        let table = Table { folder: Path::new("store"), name_width: NAME_MAX };
-        let line =
-            table.line("etcd register majority/20240106T150752.000Z/history.edn", "1", "valid", "");
-        assert!(line.starts_with("etcd register ma…40106T150752.000Z "), "{line}");
+    fn a_run_has_one_row_with_its_whole_name() {
+        let run = "append kill,partition,clock/20240106T150752.000Z";
+        let files = ["history.edn", "history.txt", "independent/1/history.edn", "results.edn"];
+        let files = files.map(|file| Path::new("store").join(run).join(file));
+        let table = Table::new(Path::new("store"), &files);
+        let (name, why) = (table.name(&files[0]), "4 anomalies (G1a, G2-item)".to_string());
+        let row = table.row(&Row { name, operations: Some(4), answer: Word::Invalid, why });
+        assert_eq!(row, format!("{run}           4  invalid\n  4 anomalies (G1a, G2-item)"));
+        assert!(table.shows(&files[0], Word::Valid, &HashMap::new()));
+        let checked = HashMap::from([(files[0].parent().unwrap(), Word::Valid)]);
+        let shows = |(at, answer): (usize, Word)| table.shows(&files[at], answer, &checked);
+        let rows = [(1, Word::SameRun), (2, Word::Valid), (2, Word::Invalid), (3, Word::NoHistory)];
+        assert_eq!(rows.map(shows), [false, false, true, false]);
     }
 
     #[test]

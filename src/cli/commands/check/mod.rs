@@ -2,6 +2,7 @@
 
 mod folder;
 mod likely;
+mod page;
 mod plume;
 mod print;
 mod remarks;
@@ -24,10 +25,12 @@ use crate::analysis::check::{
     Beginning, ReadError, clue, isolation_notes, read_recorded, run_from,
 };
 use crate::cli::CheckArguments;
+pub use crate::compat::cli::commands::check;
 use crate::support::exit::Exit;
 use crate::support::memory;
 
-pub fn check(arguments: &CheckArguments) -> Exit {
+/// `html` is the file of `--html`.
+pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
     memory::exit_when_exhausted();
     let Some(checker) = arguments.model else { return refuse(which_model(&arguments.history)) };
     if arguments.initial == Beginning::Unknown
@@ -38,11 +41,17 @@ pub fn check(arguments: &CheckArguments) -> Exit {
     if let Some(why) = arguments.shrink.as_ref().and_then(|file| shrink::unfit(file, arguments)) {
         return refuse(why);
     }
+    if let Some(why) = html.and_then(|file| page::rejection(file, arguments)) {
+        return refuse(why);
+    }
     let is_folder = arguments.history.is_dir();
     if is_folder && !arguments.together {
         return folder::check(checker, arguments);
     }
-    if let Some((finding, completions)) = plume::prove(checker, arguments) {
+    // The page needs the operations, which this path does not keep.
+    if html.is_none()
+        && let Some((finding, completions)) = plume::prove(checker, arguments)
+    {
         return print_valid(&finding, completions, checker, arguments);
     }
     let recorded = match is_folder {
@@ -82,6 +91,12 @@ pub fn check(arguments: &CheckArguments) -> Exit {
         _ => {}
     }
     let exit = Exit::from(&finding.validity);
+    if let Some(file) = html {
+        return match page::write(file, examined, checker, arguments) {
+            Ok(()) => exit,
+            Err(error) => fault(format!("--html {}: {error}", file.display())),
+        };
+    }
     // The process ends here, and to free millions of operations one by one takes its time.
     std::mem::forget(examined);
     exit

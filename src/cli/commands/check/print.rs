@@ -13,7 +13,7 @@ use crate::support::screen::{Screen, wrap};
 use crate::support::text::{columns, count, left, plain, right, thousands};
 
 /// Parse problems and counterexample operations that are printed; `--json` has all of them.
-const PROBLEMS_SHOWN: usize = 10;
+pub(super) const PROBLEMS_SHOWN: usize = 10;
 const OPERATIONS_SHOWN: usize = 50;
 
 /// Prints the result. Prose is wrapped only on a terminal, so that piped output can be searched.
@@ -62,22 +62,32 @@ pub(super) fn head(
 
 /// `invalid: not linearizable: 127 of 212 keys`.
 fn headline(finding: &Finding, checker: &Checker) -> String {
+    let result = match finding.validity {
+        Validity::Valid => "valid",
+        Validity::Unknown { .. } => "unknown",
+        Validity::Invalid { .. } => "invalid",
+    };
+    format!("{result}: {}", claim(finding, checker))
+}
+
+/// `not linearizable: 127 of 212 keys`.
+pub(super) fn claim(finding: &Finding, checker: &Checker) -> String {
     let Finding { check, summary, .. } = finding;
     match &finding.validity {
-        Validity::Valid => format!("valid: {check}: {summary}"),
+        Validity::Valid => format!("{check}: {summary}"),
         Validity::Unknown { reason } if summary.contains(reason) => {
-            format!("unknown: {}: {summary}", checker.name)
+            format!("{}: {summary}", checker.name)
         }
-        Validity::Unknown { reason } => format!("unknown: {}: {reason} ({summary})", checker.name),
+        Validity::Unknown { reason } => format!("{}: {reason} ({summary})", checker.name),
         // Only adjectives such as "serializable" can be negated; "bank" cannot.
         Validity::Invalid { .. } if check.ends_with("izable") => {
-            format!("invalid: not {check}: {summary}")
+            format!("not {check}: {summary}")
         }
-        Validity::Invalid { .. } => format!("invalid: {check}: {summary}"),
+        Validity::Invalid { .. } => format!("{check}: {summary}"),
     }
 }
 
-fn totals(&Completions { ok, fail, info, open }: &Completions) -> String {
+pub(super) fn totals(&Completions { ok, fail, info, open }: &Completions) -> String {
     let all = count(ok + fail + info + open, "invocation", "invocations");
     let [ok, fail, info, open] = [ok, fail, info, open].map(|number| thousands(number as u64));
     format!("{all}: {ok} ok, {fail} fail, {info} info, {open} without completion")

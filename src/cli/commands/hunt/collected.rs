@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::{print_coverage, print_findings};
+use super::ending::{print_collected, print_outcome};
+use crate::analysis::Status;
 use crate::campaign::hunt::{Collection, Together, collect};
 use crate::cli::commands::refuse;
 use crate::plan::command;
@@ -34,7 +35,7 @@ pub fn print(folders: &[PathBuf]) -> Exit {
     for (asked, shown, file) in &earlier {
         let finding = format!("{}: {}", asked.title(), shown.witness);
         paragraph("- ", &finding, 3, Screen::stdout()).iter().for_each(|line| println!("{line}"));
-        println!("  reproduce: {}", asked.again(file, shown.seed));
+        println!("  reproduce  {}", asked.again(file, shown.seed));
     }
     let is_whole = |hunt: &Together| hunt.unknown.is_empty() && hunt.missing.is_empty();
     if hunts.iter().any(|hunt| !hunt.found.is_empty()) {
@@ -57,16 +58,17 @@ fn print_parts(hunt: &Together) {
         say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
     if !hunt.found.is_empty() {
-        return print_findings(asked, &hunt.distinct());
+        return print_collected(asked, &hunt.distinct());
     }
     let parts = count(asked.parts as usize, "part", "parts");
     let runs = count(*runs, "run", "runs");
     let heading = match open.len() as u64 {
         0 => format!("no failures in {runs} of {parts}"),
-        all if all == asked.parts => format!("UNKNOWN  {all} of {parts} had no result"),
+        all if all == asked.parts => format!("{all} of {parts} had no result"),
         some => {
-            format!("UNKNOWN  {some} of {parts} had no result. No failures in the others' {runs}")
+            format!("{some} of {parts} had no result. No failures in the others' {runs}")
         }
     };
-    print_coverage(&heading, coverage);
+    let status = if open.is_empty() { Status::Pass } else { Status::Unknown };
+    print_outcome(status, asked, &heading, coverage);
 }

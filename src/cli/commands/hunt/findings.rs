@@ -48,6 +48,8 @@ pub struct Findings<'a> {
     directory: &'a HuntDirectory,
     clusters: &'a Clusters,
     controls: &'a Controls<'a>,
+    /// `--at-once`.
+    at_once: Option<u16>,
     all: Vec<Finding>,
 }
 
@@ -56,8 +58,9 @@ impl<'a> Findings<'a> {
         directory: &'a HuntDirectory,
         clusters: &'a Clusters,
         controls: &'a Controls<'a>,
+        at_once: Option<u16>,
     ) -> Findings<'a> {
-        Findings { directory, clusters, controls, all: Vec::new() }
+        Findings { directory, clusters, controls, at_once, all: Vec::new() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -156,7 +159,7 @@ struct Reruns<'a, 'b> {
 impl Reruns<'_, '_> {
     /// The outcomes of one or more runs at the same time. `None` after an interrupt or an error.
     fn play(&mut self, case: &Case) -> Option<Vec<Outcome>> {
-        let Findings { directory, clusters, controls, all } = &*self.findings;
+        let Findings { directory, clusters, controls, at_once, all } = &*self.findings;
         let (folder, plan) = (directory.path(), controls.plan);
         let path = folder.join("smaller.yaml");
         let text = clusters.written(case, "The case that `splitbrain hunt` is trying.");
@@ -171,10 +174,11 @@ impl Reruns<'_, '_> {
             expect: Vec::new(),
             results: folder.to_path_buf(),
         };
+        let cpus = std::thread::available_parallelism().map_or(1, usize::from);
         // Two instances of a command would share their files.
         let at_once = match plan.target.is_attached() || plan.command.is_some() {
             true => 1,
-            false => std::thread::available_parallelism().map_or(1, usize::from).min(AT_ONCE),
+            false => at_once.map_or(cpus.min(AT_ONCE), usize::from),
         };
         let runs: Vec<ChildRun> = (1..=at_once).map(child).collect();
         child_runs::play(&runs, at_once, controls.interrupt, &|_, _| {}).into_iter().collect()

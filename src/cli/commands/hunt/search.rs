@@ -7,8 +7,8 @@ use std::{fs, io};
 use splitbrain_checkers::history::Time;
 
 use super::clusters::Clusters;
+use super::ending::conclude;
 use super::findings::{Finding, Findings, failures};
-use super::{print_coverage, print_findings};
 use crate::analysis::{self, Reason, Recorded, Role, SevereLines, Source, Status, Summary};
 use crate::campaign::child_runs::{self, ChildRun, REPEATS};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
@@ -57,7 +57,8 @@ impl Search<'_> {
     /// # Errors
     /// If the results cannot be written or read.
     pub fn run(mut self) -> io::Result<Exit> {
-        let mut findings = Findings::new(self.directory, self.clusters, self.controls);
+        let mut findings =
+            Findings::new(self.directory, self.clusters, self.controls, self.asked.at_once);
         findings.store(self.record(Ended::CutShort, None))?;
         let mut stop = self.baseline().err();
         let (began, first) = (Instant::now(), self.part.seed(self.asked));
@@ -82,18 +83,11 @@ impl Search<'_> {
         let ended =
             if is_complete { Ended::Nothing { runs: tally.clean } } else { Ended::CutShort };
         let record = self.record(ended, stop.as_ref());
-        findings.store(record.clone())?;
+        findings.store(record)?;
         if !findings.is_empty() {
-            print_findings(self.asked, &findings.shown());
-            record.stopped.iter().for_each(|why| println!("\nThe hunt stopped early: {why}"));
-            if self.asked.keep_going {
-                let clean = text::count(tally.clean, "run", "runs");
-                print_coverage(
-                    &format!("\n{clean} of {} had no failure", tally.runs),
-                    &self.coverage,
-                );
-            }
-            return Ok(Exit::Invalid);
+            let clean = text::count(tally.clean, "run", "runs");
+            let others = format!("{clean} of {} had no failure", tally.runs);
+            return conclude(self.directory.path(), self.asked.keep_going.then_some(&others));
         }
         let runs = text::count(tally.runs, "run", "runs");
         let last = first.wrapping_add(tally.runs.saturating_sub(1) as u64);
@@ -101,9 +95,9 @@ impl Search<'_> {
         let heading = match (stop, tally.runs - tally.clean) {
             (Some(Stop::Error(error)), _) => return Ok(fault(error)),
             (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
-            (Some(stop), _) => format!("UNKNOWN  {}", text::plain(&stop.to_string())),
+            (Some(stop), _) => text::plain(&stop.to_string()),
             (None, unknown) if !is_complete => {
-                format!("UNKNOWN  {unknown} of {runs} had no result, {seeds}")
+                format!("{unknown} of {runs} had no result, {seeds}")
             }
             (None, unknown) => {
                 let unknown =
@@ -111,8 +105,7 @@ impl Search<'_> {
                 format!("no failures in {runs}, {seeds}{}", unknown.unwrap_or_default())
             }
         };
-        print_coverage(&heading, &if tally.runs > 0 { self.coverage } else { Coverage::default() });
-        Ok(if is_complete { Exit::Valid } else { Exit::Unknown })
+        conclude(self.directory.path(), Some(&heading))
     }
 
     /// Checks that the command passes without faults, and fits the drawn schedules to it.

@@ -13,6 +13,7 @@ import { addressOf, selecting } from "./view.js";
 /** @typedef {import("./view.js").View} View */
 
 // In pixels.
+const LANE_NAMES = 110;
 const BAND_ROW = 20;
 const LANE = 40;
 const BAR_TOP = 15;
@@ -39,7 +40,7 @@ export function roleName(role) {
  * @param {string} role
  */
 export function roleClass(role) {
-  return /^T\d/.test(role) ? "evidence" : role;
+  return role === "evidence" || /^T\d/.test(role) ? "cited" : role;
 }
 
 /**
@@ -119,7 +120,7 @@ function arrow(from, to, role) {
  */
 export function drawDiagram(container, view, related) {
   const edges = recorded.faults.flatMap(({ from, to }) => [from, to]);
-  const layout = layOut(visibleItems(view, related, container.clientWidth), edges);
+  const layout = layOut(visibleItems(view, related, container.clientWidth), edges, container.clientWidth - LANE_NAMES);
   const lanes = lanesOf(layout.bars);
   const hasFaults = recorded.faults.length > 0;
   const leaderRows = bands(recorded.leaders, layout, (name) => [html("i", {}, name)]);

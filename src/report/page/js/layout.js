@@ -18,6 +18,7 @@ const BAR_PADDING = 12;
 const MARGIN = 10;
 const GAP = 26;
 const BAND_EDGE = 22;
+const MOST_STRETCH = 3;
 /** Characters of a bar. */
 const LONGEST_TEXT = 46;
 
@@ -32,9 +33,10 @@ function distance(nanoseconds) {
 /**
  * @param {Item[]} items in the order of their invocations
  * @param {number[]} edges times at which a fault starts or ends
+ * @param {number} room the width to which a narrow diagram is stretched
  * @returns {Layout}
  */
-export function layOut(items, edges) {
+export function layOut(items, edges, room) {
   const bars = items.map((item) => ({ ...item, left: 0, right: 0 }));
   /** @type {{ time: number, order: number, bar?: Bar }[]} */
   const events = bars.flatMap((bar) => [
@@ -66,7 +68,10 @@ export function layOut(items, edges) {
     anchors.push({ time, x });
     now = time;
   }
-  const width = x + MARGIN;
+  const stretch = Math.max(1, Math.min(room / (x + MARGIN), MOST_STRETCH));
+  for (const bar of bars) [bar.left, bar.right] = [bar.left * stretch, bar.right * stretch];
+  for (const point of [...gaps, ...anchors]) point.x *= stretch;
+  const width = (x + MARGIN) * stretch;
   return { bars, gaps, width, xAt: (time) => interpolate(anchors, time, width) };
 }
 

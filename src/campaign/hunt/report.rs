@@ -1,0 +1,192 @@
+//! The reports of a hunt: its findings for the terminal, and `hunt.html`.
+//!
+//! A finding is shown by the run of its smallest case, which is judged again for that.
+
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use askama::Template;
+
+use super::failure::Failure;
+use super::record::{Asked, Ended, Part, Record, Shown, found};
+use crate::analysis::{RunData, Status, Summary, judge_run};
+use crate::plan::command;
+use crate::report::html::{STYLE, status_style};
+use crate::report::{page, terminal};
+use crate::store::{RunFolder, SUMMARY, finished_runs, write_atomically};
+use crate::support::screen::Screen;
+use crate::support::text::{self, direction};
+
+pub const PAGE: &str = "hunt.html";
+
+/// A finding with what its files add.
+pub struct Finding<'a> {
+    shown: &'a Shown,
+    /// The workload of the smallest case.
+    file: PathBuf,
+    command: String,
+    /// The run that failed with it, and its directory; `None` if it has been removed.
+    run: Option<(RunData, PathBuf)>,
+}
+
+#[derive(Template)]
+#[template(path = "hunt.html", config = "src/report/askama.toml")]
+struct Page<'a> {
+    style: &'a str,
+    status: Status,
+    subject: String,
+    headline: String,
+    record: &'a Record,
+    findings: &'a [Finding<'a>],
+    directory: &'a Path,
+    command: String,
+}
+
+/// `etcd (read=serializable)`.
+pub fn subject(asked: &Asked) -> String {
+    let settings = (!asked.set.is_empty()).then(|| format!(" ({})", asked.set.join(", ")));
+    format!("{}{}", asked.target, settings.unwrap_or_default())
+}
+
+/// The status of a stored hunt, and its headline.
+pub fn outcome(record: &Record) -> (Status, String) {
+    let findings = record.findings();
+    match (findings.first(), record.passed_runs(), &record.stopped, &record.ended) {
+        (Some(first), ..) => {
+            let count = text::count(findings.len(), "finding", "findings");
+            (Status::Fail, format!("{count}: {}", first.witness))
+        }
+        (_, Some(runs), ..) => {
+            (Status::Pass, format!("no failures in {}", text::count(runs, "run", "runs")))
+        }
+        (_, _, Some(why), _) => (Status::Unknown, why.clone()),
+        (.., Ended::CutShort) if record.coverage.unknown_runs() == 0 => {
+            (Status::Unknown, "it was interrupted, or is still running".into())
+        }
+        _ => (Status::Unknown, "it did not finish, or most of its runs had no result".into()),
+    }
+}
+
+/// `FAIL  etcd: headline`, as a run begins its summary.
+pub fn header(status: Status, asked: &Asked, headline: &str, screen: Screen) -> Vec<String> {
+    let label = status.as_str().to_uppercase();
+    let text = format!("{}: {headline}", subject(asked));
+    let mut lines = terminal::paragraph(&format!("{label}  "), &text, 8, screen);
+    lines[0] = lines[0].replacen(&label, &screen.status(status, &label), 1);
+    lines
+}
+
+/// The findings of the hunt in this directory.
+pub fn findings<'a>(record: &'a Record, directory: &Path) -> Vec<Finding<'a>> {
+    let findings = record.findings().into_iter().enumerate();
+    findings.map(|(at, shown)| Finding::new(&record.asked, shown, found(directory, at))).collect()
+}
+
+/// Writes the page into the hunt's directory.
+pub fn write_page(
+    record: &Record,
+    findings: &[Finding<'_>],
+    directory: &Path,
+) -> io::Result<PathBuf> {
+    let (status, mut headline) = outcome(record);
+    if !findings.is_empty() {
+        headline = text::count(findings.len(), "finding", "findings");
+    }
+    let part = Part { number: record.part, of: record.asked.parts };
+    let page = Page {
+        style: STYLE,
+        status,
+        subject: subject(&record.asked),
+        headline,
+        record,
+        findings,
+        directory: &directory.canonicalize()?,
+        command: command(&record.asked.words(part, "results")),
+    };
+    let page = direction::visible(&page.render().map_err(io::Error::other)?);
+    write_atomically(directory, PAGE, page.as_bytes())?;
+    Ok(directory.join(PAGE))
+}
+
+impl<'a> Finding<'a> {
+    pub fn new(asked: &Asked, shown: &'a Shown, file: PathBuf) -> Finding<'a> {
+        let run = file.parent().and_then(|directory| smallest_run(directory, shown));
+        Finding { shown, command: asked.again(&file, shown.seed), file, run }
+    }
+
+    /// `1 fault, 3 nodes, 1 client per node, 4 keys. It failed in 5 of 6 runs.`
+    fn case(&self) -> String {
+        let rate = self.shown.rate;
+        // The releases stored no rate.
+        let rate = (rate.runs > 0).then(|| format!(" {rate}"));
+        format!("{}.{}", self.shown, rate.unwrap_or_default())
+    }
+
+    fn duplicates(&self) -> Option<String> {
+        let count = Some(self.shown.duplicates.len()).filter(|count| *count > 0)?;
+        Some(format!("{} failed in the same way.", text::count(count, "other seed", "other seeds")))
+    }
+
+    /// Whether the run's own summary leads with this finding, and not with another failure.
+    fn is_main(&self) -> bool {
+        let witness = self.run.as_ref().and_then(|(data, _)| data.worst_witness());
+        witness.is_some_and(|witness| witness.sentence == self.shown.witness)
+    }
+
+    /// The summary of the run, ending with the size of the case and the command that reproduces it.
+    pub fn terminal(&self, asked: &Asked, screen: Screen) -> String {
+        let mut end = terminal::paragraph("smallest   ", &self.case(), 4, screen);
+        end.extend(self.duplicates().map(|it| format!("           {it}")));
+        let report = self.run.as_ref().map(|(data, _)| text::plain(&data.scope.folder));
+        end.extend(report.map(|directory| format!("report     {directory}/report.html")));
+        // On one line, for scripts.
+        end.push(format!("reproduce  {}", text::plain(&self.command)));
+        match self.run.as_ref().filter(|_| self.is_main()) {
+            Some((data, _)) => terminal::with_end(data, end, screen),
+            None => {
+                let header = header(Status::Fail, asked, &self.shown.witness, screen);
+                text::ended(&[header, end].join(&String::new()))
+            }
+        }
+    }
+
+    fn workload(&self) -> String {
+        let text = fs::read_to_string(&self.file).unwrap_or_default();
+        text.lines()
+            .skip_while(|line| line.starts_with('#') || line.is_empty())
+            .collect::<Vec<_>>()
+            .join("\n")
+    }
+}
+
+/// The last run that failed with the finding's evidence.
+fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
+    let has_evidence = |folder: &RunFolder| {
+        let summary: Summary = folder.read_json(SUMMARY).ok()?;
+        let failures = Failure::of_run(&summary.outcome?, folder).ok()?;
+        failures.iter().any(|failure| failure.evidence == shown.witness).then_some(())
+    };
+    let runs =
+        finished_runs(directory).ok()?.into_iter().filter_map(|it| RunFolder::open(&it).ok());
+    let runs = runs.filter(|folder| has_evidence(folder).is_some());
+    let folder = runs.max_by(|a, b| a.path().file_name().cmp(&b.path().file_name()))?;
+    let (data, _) = judge_run(&folder, folder.spec().ok()?).ok()?;
+    Some((data, folder.path().into()))
+}
+
+impl Page<'_> {
+    /// The relative address of a run's page.
+    fn link(&self, run: &Path) -> String {
+        let page = run.strip_prefix(self.directory).unwrap_or(run).join("report.html");
+        text::url_path(page.as_os_str().as_bytes())
+    }
+
+    fn digest(&self, data: &RunData, run: &Path) -> askama::Result<(String, String)> {
+        page::digest(data, &self.link(run))
+    }
+
+    fn status_style(&self) -> &'static str {
+        status_style(self.status)
+    }
+}

@@ -1,0 +1,150 @@
+//! Finds the runs, audits and hunts below a results directory.
+
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+use std::{fs, io};
+
+use chrono::NaiveDateTime;
+use serde::Serialize;
+
+use crate::campaign::hunt::Record;
+use crate::store::{AUDIT, PLAN};
+
+/// The name that stands for the newest entry.
+const LATEST: &str = "latest";
+/// How far below the results directory an entry may be. The deepest are `hunt/PART/TIME`.
+const DEPTH: usize = 4;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Kind {
+    Run,
+    Audit,
+    Hunt,
+}
+
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub kind: Kind,
+    pub directory: PathBuf,
+    /// In local time.
+    pub started: NaiveDateTime,
+    /// Orders entries that started in the same second.
+    created: Option<SystemTime>,
+}
+
+impl Kind {
+    /// `None` for any other directory, such as `results/hunt` with its copy of the newest record.
+    pub fn of(directory: &Path) -> Option<Kind> {
+        let is_own =
+            |record: Record| record.origin.is_none_or(|it| !directory.join(it.directory).is_dir());
+        match directory {
+            _ if directory.join(AUDIT).is_file() => Some(Kind::Audit),
+            _ if directory.join(PLAN).is_file() => Some(Kind::Run),
+            _ => Record::read(directory).ok()?.is_some_and(is_own).then_some(Kind::Hunt),
+        }
+    }
+
+    /// The file name of its page.
+    pub fn page(self) -> &'static str {
+        match self {
+            Kind::Run => "report.html",
+            Kind::Audit => "audit.html",
+            Kind::Hunt => "hunt.html",
+        }
+    }
+}
+
+/// The newest first. The runs of an audit or a hunt are not listed, and links are not followed.
+pub(super) fn find(results: &Path) -> io::Result<Vec<Entry>> {
+    let mut entries = Vec::new();
+    collect(results, DEPTH, &mut entries)?;
+    entries.sort_by(|a, b| {
+        (b.started, b.created, &b.directory).cmp(&(a.started, a.created, &a.directory))
+    });
+    Ok(entries)
+}
+
+fn collect(directory: &Path, depth: usize, entries: &mut Vec<Entry>) -> io::Result<()> {
+    if let Some(kind) = Kind::of(directory) {
+        let metadata = fs::metadata(directory)?;
+        let name = directory.file_name().unwrap_or_default().to_string_lossy();
+        let started = match NaiveDateTime::parse_and_remainder(&name, "%Y%m%dT%H%M%S") {
+            Ok((started, _)) => started,
+            Err(_) => chrono::DateTime::<chrono::Local>::from(metadata.modified()?).naive_local(),
+        };
+        entries.push(Entry {
+            kind,
+            directory: directory.into(),
+            started,
+            created: metadata.created().ok(),
+        });
+        return Ok(());
+    }
+    for child in fs::read_dir(directory)? {
+        let child = child?;
+        if depth > 0 && child.file_type()?.is_dir() {
+            // Such as `lost+found`, or the results of another user.
+            let is_denied = |error: &io::Error| error.kind() == io::ErrorKind::PermissionDenied;
+            collect(&child.path(), depth - 1, entries)
+                .or_else(|it| if is_denied(&it) { Ok(()) } else { Err(it) })?;
+        }
+    }
+    Ok(())
+}
+
+/// The directory that a user means: the given one, the newest entry below it, or for `latest` the newest
+/// below `results`.
+///
+/// # Errors
+/// A message, if there is none.
+pub(super) fn resolve(given: &Path, results: &Path, kinds: &[Kind]) -> Result<PathBuf, String> {
+    let parent = match given.parent().filter(|_| given.ends_with(LATEST) && !given.exists()) {
+        Some(parent) if parent.as_os_str().is_empty() => results,
+        Some(parent) => parent,
+        // The caller says what is wrong with it.
+        None if !given.is_dir() || Kind::of(given).is_some() => return Ok(given.into()),
+        None => given,
+    };
+    let entries = find(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
+    let newest = entries.into_iter().find(|entry| kinds.contains(&entry.kind));
+    newest.map(|entry| entry.directory).ok_or_else(|| {
+        format!(
+            "{}: not a run directory: it has no plan.yaml, and no run below it",
+            parent.display()
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_newest_entry_is_found_but_not_the_runs_inside_an_audit() {
+        let results = tempfile::tempdir().unwrap();
+        let results = results.path();
+        for (directory, file) in [
+            ("kill-etcd/20260101T100000", PLAN),
+            ("kill-etcd/20260101T120000", PLAN),
+            ("set-redis/20260101T130000", PLAN),
+            ("audit-etcd/20260101T140000", AUDIT),
+            ("audit-etcd/20260101T140000/pauses-etcd/20260101T150000", PLAN),
+            ("empty", "notes.txt"),
+        ] {
+            fs::create_dir_all(results.join(directory)).unwrap();
+            fs::write(results.join(directory).join(file), "").unwrap();
+        }
+        std::os::unix::fs::symlink("20260101T120000", results.join("kill-etcd/latest")).unwrap();
+        assert_eq!(find(results).unwrap().len(), 4);
+        let resolved = |given: &Path, kinds| resolve(given, results, kinds);
+        let at = |directory: &str| Ok(results.join(directory));
+        let (latest, all) = (Path::new(LATEST), &[Kind::Run, Kind::Audit][..]);
+        assert_eq!(resolved(latest, all), at("audit-etcd/20260101T140000"));
+        assert_eq!(resolved(latest, &all[..1]), at("set-redis/20260101T130000"));
+        assert_eq!(resolved(&results.join(LATEST), all), at("audit-etcd/20260101T140000"));
+        assert_eq!(resolved(&results.join("kill-etcd"), all), at("kill-etcd/20260101T120000"));
+        assert_eq!(resolved(&results.join("kill-etcd/latest"), all), at("kill-etcd/latest"));
+        assert!(resolved(&results.join("empty"), all).unwrap_err().contains("no run below it"));
+    }
+}

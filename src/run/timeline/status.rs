@@ -1,0 +1,287 @@
+//! The state of a run in progress: each node's success rate, the leader, the active faults, the first
+//! violation and the time remaining. A terminal gets a few lines that are redrawn, and anything else a
+//! plain line for each change.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use std::{io, thread};
+
+use indicatif::{ProgressBar, ProgressStyle};
+use splitbrain_checkers::availability::Answered;
+use splitbrain_checkers::history::Name;
+use tokio::sync::mpsc::error::TryRecvError;
+use tokio::time::Instant;
+
+use crate::run::feed::{Event, Events};
+use crate::run::live::LiveCheck;
+use crate::run::session::Session;
+use crate::spec::{Check, PhaseSpec, RunSpec, fail_fast};
+use crate::support::progress::{INTERVAL, Progress, Update};
+use crate::support::screen::{self, Screen, say, wrap_beside};
+use crate::support::text;
+
+/// A success rate covers the operations that ended in this time.
+const WINDOW: Duration = Duration::from_secs(1);
+/// Plain lines are at most this far apart.
+const HEARTBEAT: Duration = Duration::from_secs(10);
+/// Columns of the bar and of a label.
+const BAR: usize = 20;
+const LABEL: usize = 11;
+
+pub(super) struct Status {
+    /// `None` for plain lines.
+    bar: Option<ProgressBar>,
+    target: String,
+    /// The time limit of the final reads, which they seldom need.
+    settle: Duration,
+    /// `None` if nothing is checked during the run.
+    violation: Option<Arc<OnceLock<String>>>,
+    /// The operations of each node so far, at each update of the last [`WINDOW`].
+    totals: VecDeque<(Instant, Vec<Answered>)>,
+    /// The last plain line.
+    printed: Option<(Instant, Snapshot)>,
+}
+
+#[derive(Clone, Default)]
+struct Snapshot {
+    elapsed: Duration,
+    left: Duration,
+    operations: u64,
+    /// `healthy`, or the active faults.
+    phase: String,
+    has_faults: bool,
+    /// `None` if none of its operations ended.
+    rates: Vec<(Name, Option<f64>)>,
+    leaders: Vec<Name>,
+    is_checked: bool,
+    violation: Option<String>,
+}
+
+impl Status {
+    /// `None` unless `progress` is a bar. A hidden bar stands for plain lines. Call before the first
+    /// operation.
+    pub fn start(plan: &RunSpec, session: &Session, progress: &Progress) -> Option<Status> {
+        let Progress::Bar(bar) = progress else { return None };
+        let bar = Some(bar.clone()).filter(|bar| !bar.is_hidden());
+        if let (Some(bar), Ok(style)) = (&bar, ProgressStyle::with_template("{msg}")) {
+            bar.set_style(style);
+            screen::say_above(bar);
+        }
+        let workload = &plan.workload;
+        // `--fail-fast` runs the same check, and reports the violation itself.
+        let is_checked = workload.data_type.features().live_check
+            && workload.checks.contains(&Check::Linearizable)
+            && !fail_fast::is_armed(plan);
+        let violation = is_checked.then(|| first_violation(session.events(), workload.keys));
+        Some(Status {
+            bar,
+            target: plan.target.name.clone(),
+            settle: workload.phases.iter().filter(|it| it.is_settle()).map(PhaseSpec::length).sum(),
+            // Without a thread, the run only loses this line.
+            violation: violation.and_then(Result::ok),
+            totals: VecDeque::new(),
+            printed: None,
+        })
+    }
+
+    pub fn show(&mut self, update: &Update, session: &Session) {
+        let now = Instant::now();
+        let nodes: Vec<&Name> = session.clients.iter().map(|clients| &clients.node).collect();
+        let totals = nodes.iter().map(|node| session.shared.tally.seen.total(node)).collect();
+        self.totals.push_back((now, totals));
+        while self.totals.get(1).is_some_and(|(at, _)| now - *at >= WINDOW) {
+            self.totals.pop_front();
+        }
+        let (before, after) = (&self.totals[0].1, &self.totals[self.totals.len() - 1].1);
+        let rates = before.iter().zip(after).map(|(before, after)| {
+            let (answered, attempted) =
+                (after.answered - before.answered, after.attempted - before.attempted);
+            Answered { answered, attempted }.share()
+        });
+        let elapsed = Duration::from_secs_f64(update.elapsed_seconds);
+        let snapshot = Snapshot {
+            elapsed,
+            left: Duration::from_secs_f64(update.total_seconds)
+                .saturating_sub(self.settle + elapsed),
+            operations: update.ok + update.fail + update.info,
+            phase: text::plain(&update.phase),
+            has_faults: !session.labels().is_empty(),
+            rates: nodes.into_iter().cloned().zip(rates).collect(),
+            leaders: session.shared.recorder.feed().leaders().into_iter().collect(),
+            is_checked: self.violation.is_some(),
+            violation: self.violation.as_ref().and_then(|it| it.get().cloned()),
+        };
+        match &self.bar {
+            Some(bar) => bar.set_message(snapshot.lines(&self.target, Screen::stderr()).join("\n")),
+            None => self.print(now, snapshot),
+        }
+    }
+
+    /// Prints a plain line if one is due, and the first violation once.
+    fn print(&mut self, now: Instant, snapshot: Snapshot) {
+        let last = self.printed.as_ref();
+        if let Some(violation) = &snapshot.violation
+            && last.is_none_or(|(_, last)| last.violation.is_none())
+        {
+            say(format!("splitbrain: first violation: {violation}"));
+        } else if last.is_some_and(|(at, last)| !snapshot.is_due(last, now - *at)) {
+            return;
+        }
+        say(format!("splitbrain: {}", snapshot.line()));
+        self.printed = Some((now, snapshot));
+    }
+}
+
+impl Snapshot {
+    /// Whether a plain line is due, `age` after the `last`.
+    fn is_due(&self, last: &Snapshot, age: Duration) -> bool {
+        let is_down = |it: &(Name, Option<f64>)| it.1.is_some_and(|rate| rate < 0.9);
+        let has_changed = self.leaders != last.leaders
+            || !self.rates.iter().map(is_down).eq(last.rates.iter().map(is_down));
+        self.phase != last.phase || age >= HEARTBEAT || has_changed && age >= 2 * WINDOW
+    }
+
+    /// `12 s, 24 s left: isolate n1; served: n1:0%, n2:100%; leader: n2`.
+    fn line(&self) -> String {
+        let has_rates = self.rates.iter().any(|(_, rate)| rate.is_some());
+        let parts = [
+            Some(self.phase.clone()),
+            has_rates.then(|| format!("served: {}", self.rates(Screen::PLAIN).join(", "))),
+            (!self.leaders.is_empty()).then(|| format!("leader: {}", text::list(&self.leaders))),
+        ];
+        let parts: Vec<String> = parts.into_iter().flatten().collect();
+        format!("{} s{}: {}", self.elapsed.as_secs(), self.time_left(), parts.join("; "))
+    }
+
+    fn lines(&self, target: &str, screen: Screen) -> Vec<String> {
+        let share = self.elapsed.as_secs_f64() / (self.elapsed + self.left).as_secs_f64().max(1e-9);
+        let done = ((share * BAR as f64) as usize).min(BAR);
+        let progress = format!(
+            "{}{}{}  {} operations{}",
+            text::left(&text::fit(target, LABEL - 1), LABEL),
+            "█".repeat(done),
+            "░".repeat(BAR - done),
+            text::thousands(self.operations),
+            self.time_left(),
+        );
+        let row = |label: &str, value: &str| {
+            text::fit(&(text::left(label, LABEL) + value), screen.columns)
+        };
+        let mut lines = vec![text::fit(&progress, screen.columns)];
+        lines.push(row(if self.has_faults { "faults" } else { "phase" }, &self.phase));
+        if self.operations > 0 {
+            let rates = self.rates(screen).join(", ");
+            lines.extend(wrap_beside(&text::left("served", LABEL), LABEL, &rates, screen.columns));
+        }
+        lines.extend((!self.leaders.is_empty()).then(|| row("leader", &text::list(&self.leaders))));
+        lines.extend(match &self.violation {
+            Some(violation) => Some(screen.paint("31", &row("violation", violation))),
+            None => self.is_checked.then(|| row("violation", "none so far")),
+        });
+        lines
+    }
+
+    /// Without a space that could break a line.
+    fn rates(&self, screen: Screen) -> Vec<String> {
+        let rate = |(node, rate): &(Name, Option<f64>)| match rate {
+            None => format!("{node}:-"),
+            Some(rate) if *rate < 0.9 => {
+                screen.paint("33", &format!("{node}:{}%", text::whole_percent(*rate)))
+            }
+            Some(rate) => format!("{node}:{}%", text::whole_percent(*rate)),
+        };
+        self.rates.iter().map(rate).collect()
+    }
+
+    fn time_left(&self) -> String {
+        match self.left.as_secs() {
+            0 => String::new(),
+            seconds @ ..120 => format!(", {seconds} s left"),
+            seconds => format!(", {} min left", seconds / 60),
+        }
+    }
+}
+
+/// Checks the history on a thread of its own, up to the first violation. It polls, so that no client has
+/// to wake it.
+fn first_violation(mut events: Events, keys: usize) -> io::Result<Arc<OnceLock<String>>> {
+    let first = Arc::new(OnceLock::new());
+    let (result, mut check) = (Arc::downgrade(&first), LiveCheck::new(keys));
+    let work = move || {
+        while let Some(result) = result.upgrade() {
+            let event = match events.try_recv() {
+                Ok(Event::History(event)) => event,
+                Ok(_) => continue,
+                Err(TryRecvError::Empty) => {
+                    thread::sleep(INTERVAL);
+                    continue;
+                }
+                Err(TryRecvError::Disconnected) => return,
+            };
+            // The final reads are not checked.
+            if event.f.as_str() == "settle" {
+                return;
+            }
+            if let Some(checked) = check.push(&event).filter(|it| it.violation.is_some()) {
+                let (operation, key) = (checked.operation, event.key.clone().unwrap_or_default());
+                let node =
+                    operation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default();
+                let line =
+                    format!("{operation} on {key}{node} at {} is not linearizable", event.time);
+                result.get_or_init(|| text::plain(&line));
+                return;
+            }
+        }
+    };
+    thread::Builder::new().name("first-violation".into()).spawn(work)?;
+    Ok(first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn partitioned() -> Snapshot {
+        Snapshot {
+            elapsed: Duration::from_secs(12),
+            left: Duration::from_secs(24),
+            operations: 4_321,
+            phase: "isolate n1".into(),
+            has_faults: true,
+            rates: vec![("n1".into(), Some(0.0)), ("n2".into(), Some(1.0)), ("n3".into(), None)],
+            leaders: vec!["n1".into(), "n2".into()],
+            is_checked: true,
+            violation: None,
+        }
+    }
+
+    #[test]
+    fn a_terminal_gets_a_few_lines_that_fit() {
+        let expected = [
+            "etcd       ██████░░░░░░░░░░░░░░  4,321 operations, 24 s left",
+            "faults     isolate n1",
+            "served     n1:0%, n2:100%, n3:-",
+            "leader     n1 and n2",
+            "violation  none so far",
+        ];
+        assert_eq!(partitioned().lines("etcd", Screen::PLAIN), expected);
+        let long =
+            Snapshot { violation: Some("x".repeat(200)), phase: "y".repeat(200), ..partitioned() };
+        let lines = long.lines(&"z".repeat(50), Screen { columns: 40, ..Screen::PLAIN });
+        assert!(lines.iter().all(|line| text::columns(line) <= 40), "{lines:#?}");
+    }
+
+    #[test]
+    fn a_plain_line_is_due_after_a_change_or_a_pause() {
+        let (last, second) = (partitioned(), Duration::from_secs(1));
+        let line = "12 s, 24 s left: isolate n1; served: n1:0%, n2:100%, n3:-; leader: n1 and n2";
+        assert_eq!(last.line(), line);
+        assert!(!last.is_due(&last, 9 * second) && last.is_due(&last, HEARTBEAT));
+        assert!(
+            Snapshot { phase: "healthy".into(), ..partitioned() }.is_due(&last, Duration::ZERO)
+        );
+        let elected = Snapshot { leaders: vec!["n2".into()], ..partitioned() };
+        assert!(!elected.is_due(&last, second) && elected.is_due(&last, 2 * second));
+    }
+}

@@ -1,0 +1,95 @@
+//! Clicks through the history browser, on the page of `check --html`.
+
+use std::fs;
+
+use serde_json::json;
+
+use crate::plan::say;
+use crate::scene::Scene;
+use crate::web::tab::Tab;
+
+/// A key that would run a script if it were not kept as text.
+const MARKUP: &str = "</script><img src=x onerror=alert(1)>";
+
+/// n3 serves one stale read on `a` and one on the key [`MARKUP`], during a partition.
+fn history() -> String {
+    let operations = [
+        ("n1", "write", "a", 1),
+        ("n1", "write", MARKUP, 7),
+        ("n2", "read", "a", 1),
+        ("n1", "write", "a", 2),
+        ("n3", "read", "a", 1),
+        ("n2", "read", "a", 2),
+        ("n2", "write", MARKUP, 8),
+        ("n3", "read", MARKUP, 7),
+    ];
+    let mut events = Vec::new();
+    for (position, (node, f, key, value)) in operations.into_iter().enumerate() {
+        if position == 3 {
+            let start = json!({ "process": "nemesis", "type": "info", "f": "start-partition" });
+            events.extend([start.clone(), start]);
+        }
+        for (kind, value) in [("invoke", (f == "write").then_some(value)), ("ok", Some(value))] {
+            events.push(json!({
+                "process": position, "node": node, "type": kind, "f": f, "key": key, "value": value
+            }));
+        }
+    }
+    let line = |(index, mut event): (usize, serde_json::Value)| {
+        (event["index"], event["time"]) = (json!(index), json!(index * 100_000_000));
+        format!("{event}\n")
+    };
+    events.into_iter().enumerate().map(line).collect()
+}
+
+#[test]
+fn the_history_browser_leads_from_one_violation_to_the_next() {
+    let scene = Scene::new();
+    let (file, page) = (scene.file("history.jsonl", &history()), scene.file("page.html", ""));
+    let said = say(&["check", &file, "--model", "register", "--html", &page]);
+    assert_eq!(said.exit, 1, "{}", said.stderr);
+    let mut tab = Tab::open(&format!("file://{page}"));
+    tab.wait_for(".card", "2 at n3 during fault 1");
+
+    tab.click(".card a", "2 stale reads");
+    tab.wait_for("#history-position", "1 of 2");
+    tab.wait_for("#history-details", "Stale read at n3");
+    for (role, text) in [("current", "read → 1"), ("saw", "write 1"), ("missed", "write 2")] {
+        tab.wait_for(&format!("#history-diagram .op.{role}"), text);
+    }
+
+    tab.click("#history-next", "Next");
+    tab.wait_for("#history-position", "2 of 2");
+    tab.wait_for("#history-diagram .op.missed", "write 8");
+    tab.wait_for("#history-key :checked", MARKUP);
+    let link = tab.evaluate("location.href");
+
+    tab.click("#history-previous", "Previous");
+    tab.wait_for("#history-position", "1 of 2");
+    tab.click("#history-scope", "Show all operations");
+    tab.wait_for("#history-scope", "Show the evidence");
+    let count = |selector: &str| format!("document.querySelectorAll('{selector}').length");
+    assert_eq!(tab.evaluate(&count("#history-diagram .op")), 5);
+    assert_eq!(tab.evaluate(&count("#history-diagram .culprit")), 1);
+
+    // A correct read names its write, and is no violation.
+    tab.click("#history-diagram .op", "read → 2");
+    tab.wait_for("#history-details", "read → 2 at n2 saw write 2 at n1");
+    tab.evaluate("history.back()");
+    tab.wait_for("#history-details", "Stale read at n3");
+    assert_eq!(tab.evaluate(&count("img")), 0);
+    assert!(tab.errors.is_empty(), "{:?}", tab.errors);
+
+    let mut linked = Tab::open(link.as_str().unwrap());
+    linked.wait_for("#history-position", "2 of 2");
+    linked.wait_for("#history-diagram .op.current", "read → 7");
+}
+
+#[test]
+fn a_page_does_not_overwrite_a_history() {
+    let scene = Scene::new();
+    let file = scene.file("history.jsonl", &history());
+    let said = say(&["check", &file, "--model", "register", "--html", &file]);
+    assert_eq!(said.exit, 254, "{}", said.stderr);
+    assert_eq!(fs::read_to_string(file).unwrap(), history());
+}
