@@ -89,23 +89,22 @@ impl Graft {
         Ok(BaseFile::new(self.source.clone(), metadata, (uid, gid), mode))
     }
 
-    /// Whether it has more than this many bytes or files.
-    pub fn exceeds(&self, mut bytes: u64, mut files: usize) -> io::Result<bool> {
+    /// Whether it can be read in full, and has at most this many bytes and files.
+    pub fn is_within(&self, mut bytes: u64, mut files: usize) -> bool {
         let mut pending = vec![self.source.clone()];
-        while let Some(path) = pending.pop() {
-            let named = |error: io::Error| {
-                io::Error::new(error.kind(), format!("cannot read {}: {error}", path.display()))
-            };
-            let metadata = fs::symlink_metadata(&path).map_err(named)?;
-            let Some(left) = bytes.checked_sub(metadata.len()).zip(files.checked_sub(1)) else {
-                return Ok(true);
-            };
-            (bytes, files) = left;
-            if metadata.is_dir() {
-                pending.extend(fs::read_dir(&path).map_err(named)?.flatten().map(|it| it.path()));
+        let mut walk = || {
+            while let Some(path) = pending.pop() {
+                let metadata = fs::symlink_metadata(&path).ok()?;
+                (bytes, files) = (bytes.checked_sub(metadata.len())?, files.checked_sub(1)?);
+                if metadata.is_dir() {
+                    pending.extend(fs::read_dir(&path).ok()?.flatten().map(|entry| entry.path()));
+                } else if metadata.is_file() {
+                    fs::File::open(&path).ok()?;
+                }
             }
-        }
-        Ok(false)
+            Some(())
+        };
+        walk().is_some()
     }
 }
 

@@ -26,6 +26,19 @@ tmpfs: [/scratch]
 ready: { http: "http://{ip}:8000/status", contains: '"ready":true' }
 "#;
 
+const SHARED_VOLUME: &str = r#"
+driver: reference
+service: db
+primary: false
+services:
+  db: &store
+    image: tiny.tar
+    command: splitbrain reference-node --node n1 --peers n1={ip}:8000 --data /data --mode single
+    volumes: ["./bin/splitbrain:/bin/splitbrain:ro", "uploads:/uploads"]
+    ready: { http: "http://{ip}:8000/status", contains: '"ready":true' }
+  worker: *store
+"#;
+
 const ETCD: &str = r#"
 driver: etcd
 nodes: 3
@@ -57,7 +70,7 @@ password: { env: POSTGRES_PASSWORD }
 image: postgres.tar
 environment: { POSTGRES_PASSWORD: example }
 settings: { sync: ["on", "off"] }
-command: postgres -c synchronous_commit={sync}
+command: postgres -c synchronous_commit={sync} -c max_connections=1000
 ready: { command: "pg_isready -h {ip}", contains: accepting, within: 90s }
 "#;
 
@@ -188,7 +201,7 @@ fn a_wipe_restores_the_image_on_overlayfs_and_on_the_disk() {
         "[ $(cat /data/seed),$(cat /etc/motd),$(cat /etc/conf/file) = original,original,host ]; \
          [ ! -e /new ]; ls {data}/note",
     );
-    for fault in ["stop", "power-cut"] {
+    for fault in ["kill", "power-cut"] {
         let wipe = format!("{{ {fault}: {{ node: n1, wipe: true }}, for: 100ms }}");
         let run = user.run(
             &["healthy: 1s", &change, &wipe, "healthy: 1s", &restored, "healthy: 1s"],
@@ -221,6 +234,46 @@ fn process_faults_and_crash_points_work_under_an_init_process() {
     assert!(text(&run.run().join("nodes/n1/log")).contains("pid 2, user 0"));
     let exits = text(&run.run().join("nodes/n1/exit-status"));
     assert!(!exits.lines().next().unwrap().contains("SIGKILL"), "{exits}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_volume_with_two_writers_loses_power_only_with_both() {
+    let user = User::with_tiny_image();
+    fs::write(user.home.join("target.yaml"), SHARED_VOLUME).unwrap();
+    let write =
+        "{ run: { node: worker, command: 'echo x >/uploads/a', undo: 'true' }, for: 100ms }";
+    for (nodes, test, exit) in [("[n1, worker]", "! -s", 0), ("n1", "-s", 2)] {
+        let cut = format!("{{ power-cut: {nodes}, for: 100ms }}");
+        let [written, after] = ["-s", test].map(|test| expect(&format!("[ {test} /uploads/a ]")));
+        let run =
+            user.run(&["healthy: 1s", write, &written, &cut, "healthy: 1s", &after], "", exit);
+        assert!(run.stdout().contains("/uploads"), "{}", run.stdout());
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_name_is_read_from_docker_and_a_replay_needs_no_engine() {
+    let user = User::new(&REDIS.replace("redis.tar", "local/redis"));
+    let script = r#"
+        trap '"$0" stop "$1"' EXIT
+        "$0" start "$1"
+        "$0" exec "$1" bin/splitbrain run "$2" --target target.yaml
+        "$0" stop "$1"
+        trap - EXIT
+        bin/splitbrain run results/*/latest"#;
+    let mut command = Command::new("sh");
+    command.args([
+        "-ec",
+        script,
+        &format!("{SCRIPTS}/engine"),
+        &format!("images-{}", std::process::id()),
+    ]);
+    command.arg(user.scene.workload(&["healthy: 1s", "settle: 10s"])).current_dir(&user.home);
+    let output = command.env("SPLITBRAIN_IMAGES", user.home.join("images")).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(String::from_utf8_lossy(&output.stdout).matches("PASS").count(), 2, "{output:?}");
 }
 
 #[test]
@@ -282,6 +335,24 @@ fn a_plan_names_the_command_for_a_missing_image_and_a_run_is_rejected() {
             .join(" ");
         assert_eq!(output.status.code(), Some(exit), "{words}");
         assert!(words.contains(" pull local/absent:7"), "{words}");
+    }
+}
+
+#[test]
+fn unusable_archives_and_mounts_are_rejected_together() {
+    let scene = Scene::new();
+    scene.file("redis.tar", &"not an archive".repeat(100));
+    let target =
+        scene.file("redis.yaml", &format!("{REDIS}volumes: [/dev/null:/a, ./b:/proc/b]\n"));
+    let workload = scene.workload(&["healthy: 1s"]);
+    let output = crate::support::splitbrain()
+        .args(["plan", &workload, "--target", &target])
+        .output()
+        .unwrap();
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(254), "{printed}");
+    for problem in ["redis.tar cannot be used", "cannot mount /dev/null", "a mount on /proc/b"] {
+        assert!(printed.contains(problem), "{printed}");
     }
 }
 

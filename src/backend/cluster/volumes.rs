@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::fs::File;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -151,7 +152,7 @@ impl<'a> Placer<'a> {
             MountSource::Tmpfs => (Origin::Tmpfs, false),
             _ if shared.is_some() => (own, self.find_home(this, &uses, &target, &contents)),
             MountSource::Bind(_)
-                if mount.read_only && !has_children() && Layer::is_large(&contents)? =>
+                if mount.read_only && !has_children() && !Layer::can_copy(&contents) =>
             {
                 (Origin::Direct(contents.source().into()), false)
             }
@@ -216,20 +217,20 @@ impl<'a> Placer<'a> {
             let seed = uses.iter().filter_map(seed).min_by_key(|(rank, _)| *rank);
             return Ok(seed.map_or_else(|| self.blank(false), |(_, graft)| graft));
         };
+        let unreadable =
+            |error| io::Error::other(format!("cannot mount {}: {error}", path.display()));
         let source = match path.canonicalize() {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 self.blanks.directory.source().into()
             }
-            source => {
-                source.map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?
-            }
+            source => source.map_err(unreadable)?,
         };
-        let metadata = source.metadata()?;
-        if !metadata.is_dir() && !metadata.is_file() {
-            let message =
-                format!("cannot mount {}: it is no regular file or directory", path.display());
-            return Err(io::Error::other(message));
+        if !source.is_dir() && !source.is_file() {
+            return Err(unreadable(io::Error::other(
+                "it is neither a regular file nor a directory",
+            )));
         }
+        let metadata = File::open(&source).and_then(|file| file.metadata()).map_err(unreadable)?;
         // Root may drop to the user that owns the files on the host. Any other user must be able to use them.
         let (uid, gid) = match self.members[index].user {
             User { uid: 0, .. } => Ids::current().on_host((metadata.uid(), metadata.gid())),

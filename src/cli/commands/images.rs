@@ -1,30 +1,50 @@
 //! Finds the images of a target and unpacks them, before the sandbox is entered.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use super::refuse;
 use crate::image::{self, ImageError, Tree, User, signal_number};
+use crate::sandbox::container::KERNEL_DIRECTORIES;
 use crate::sandbox::ids::IdRange;
-use crate::spec::{ContainerSpec, ImageRef, ServerSpec, Site, TargetSpec};
+use crate::spec::{ContainerSpec, ImageRef, Mount, MountSource, ServerSpec, Site, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
-/// Records the digest of each image that is found, and returns a message for each of the others. A
-/// replay keeps its recorded digests.
-pub(super) fn pin(target: &mut TargetSpec) -> Vec<String> {
-    let mut digests = BTreeMap::new();
-    for ContainerSpec { image, .. } in target.containers_mut() {
-        let key = (image.source.clone(), image.digest.clone());
-        if let Ok(digest) = digests.entry(key).or_insert_with(|| digest(image)) {
-            image.digest = Some(digest.clone());
-        }
-    }
-    digests.into_values().filter_map(Result::err).collect()
+/// Why an image has no digest.
+enum Problem {
+    Missing(String),
+    Unusable(String),
 }
 
-fn digest(image: &ImageRef) -> Result<String, String> {
+/// Records the digest of each image that is found, and returns a message for each missing one. A replay
+/// keeps its recorded digests. On `Err`, the unusable images and mounts have been printed to standard error.
+pub(super) fn pin(target: &mut TargetSpec) -> Result<BTreeSet<String>, Exit> {
+    let (mut digests, mut missing, mut unusable) =
+        (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
+    for ContainerSpec { image, mounts, .. } in target.containers_mut() {
+        let key = (image.source.clone(), image.digest.clone());
+        match digests.entry(key).or_insert_with(|| digest(image)) {
+            Ok(digest) => image.digest = Some(digest.clone()),
+            Err(Problem::Missing(message)) => missing.extend([message.clone()]),
+            Err(Problem::Unusable(message)) => unusable.extend([message.clone()]),
+        }
+        unusable.extend(mounts.iter().filter_map(mount_problem));
+    }
+    if unusable.is_empty() { Ok(missing) } else { Err(reject(target, &(&unusable | &missing))) }
+}
+
+fn reject(target: &TargetSpec, problems: &BTreeSet<String>) -> Exit {
+    let lines: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
+    refuse(format!("cannot start {}:{lines}", target.name))
+}
+
+fn digest(image: &ImageRef) -> Result<String, Problem> {
     let source = &image.source;
-    let current = image::identify(image).map_err(|error| describe(image, &error));
+    let current = image::identify(image).map_err(|error| match error {
+        ImageError::Invalid(_) => Problem::Unusable(describe(image, &error)),
+        _ => Problem::Missing(describe(image, &error)),
+    });
     let Some(recorded) = &image.digest else { return current };
     match (current, image::is_cached(recorded)) {
         (Ok(current), true) if current != *recorded => say(format!(
@@ -32,15 +52,35 @@ fn digest(image: &ImageRef) -> Result<String, String> {
              the recorded image from the cache. Start a new run to test the current one"
         )),
         (Ok(current), false) if current != *recorded => {
-            return Err(format!(
+            return Err(Problem::Unusable(format!(
                 "the image {source} has changed since the recorded run: it was {recorded}, which is \
                  not in the cache, and is now {current}. Restore it, or start a new run"
-            ));
+            )));
         }
-        (Err(message), false) => return Err(message),
+        (Err(problem), false) => return Err(problem),
         _ => {}
     }
     Ok(recorded.clone())
+}
+
+fn mount_problem(Mount { source, target, .. }: &Mount) -> Option<String> {
+    let path = Path::new(target);
+    if path == Path::new("/dev/shm") {
+        return None;
+    }
+    if KERNEL_DIRECTORIES.iter().any(|name| path.starts_with(Path::new("/").join(name))) {
+        return Some(format!("a mount on {target} is not supported. Remove it"));
+    }
+    let MountSource::Bind(source) = source else { return None };
+    let found = source.canonicalize().ok()?;
+    let reason = if !found.is_file() && !found.is_dir() {
+        "it is neither a regular file nor a directory. Remove the mount"
+    } else if found.starts_with("/run") || found.starts_with("/dev/shm") {
+        "the sandbox hides the host's /run and /dev/shm. Copy it elsewhere"
+    } else {
+        return None;
+    };
+    Some(format!("cannot mount {}: {reason}", source.display()))
 }
 
 fn describe(image: &ImageRef, error: &ImageError) -> String {
@@ -49,7 +89,7 @@ fn describe(image: &ImageRef, error: &ImageError) -> String {
 
 /// Pins and unpacks every image. All problems have been printed to standard error.
 pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), Exit> {
-    let mut problems = BTreeSet::from_iter(pin(target));
+    let mut problems = pin(target)?;
     if problems.is_empty() {
         let mut unpacked = BTreeMap::new();
         for node in target.nodes.all() {
@@ -61,11 +101,7 @@ pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), Exit> {
             problems.extend(checked.and_then(|image| check(server, container, image)).err());
         }
     }
-    if problems.is_empty() {
-        return Ok(());
-    }
-    let lines: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
-    Err(refuse(format!("cannot start {}:{lines}", target.name)))
+    if problems.is_empty() { Ok(()) } else { Err(reject(target, &problems)) }
 }
 
 /// Like [`prepare`], for a command whose child runs pin the images themselves.

@@ -24,7 +24,11 @@ pub(crate) fn execute(
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_fail_fast(options)) {
         Ok(Planned { mut plan, .. }) => {
-            for told in images::pin(&mut plan.target).into_iter().chain(outlook::outlook(&plan)) {
+            let missing = match images::pin(&mut plan.target) {
+                Ok(missing) => missing,
+                Err(exit) => return exit,
+            };
+            for told in missing.into_iter().chain(outlook::outlook(&plan)) {
                 say(format!("splitbrain: {told}"));
             }
             let columns = Screen::stdout().columns;

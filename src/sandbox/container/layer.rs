@@ -63,7 +63,7 @@ impl Layer {
         let layer = Layer { name: name.into(), tree };
         fs::write(marker(name), "")?;
         let has_fuse = disk::is_allowed().is_ok();
-        if !needs_disk && (!has_fuse || has_user_attributes() && layer.is_cheap_to_copy()?) {
+        if !needs_disk && (!has_fuse || has_user_attributes() && layer.is_cheap_to_copy()) {
             match layer.mount_overlay() {
                 Ok(()) => return layer.copy_differences().map(|()| (layer, None)),
                 Err(error) if !has_fuse => {
@@ -80,9 +80,9 @@ impl Layer {
         Ok((layer, Some(disk)))
     }
 
-    /// Whether a graft is too large to be copied for each node.
-    pub fn is_large(graft: &Graft) -> io::Result<bool> {
-        graft.exceeds(COPIED_BYTES, COPIED_FILES)
+    /// Whether a graft is small enough to be copied for each node.
+    pub fn can_copy(graft: &Graft) -> bool {
+        graft.is_within(COPIED_BYTES, COPIED_FILES)
     }
 
     /// Where it is mounted.
@@ -116,15 +116,12 @@ impl Layer {
         if Ids::current().is_single() { Vec::new() } else { self.tree.exceptions() }
     }
 
-    fn is_cheap_to_copy(&self) -> io::Result<bool> {
+    fn is_cheap_to_copy(&self) -> bool {
         let exceptions = self.exceptions();
         let length = |path: &&Path| self.tree.at(path).file().map_or(0, |it| it.metadata.len());
-        if exceptions.len() > COPIED_FILES
-            || exceptions.iter().map(length).sum::<u64>() > COPIED_BYTES
-        {
-            return Ok(false);
-        }
-        self.tree.grafts().try_fold(true, |is_cheap, (_, it)| Ok(is_cheap && !Layer::is_large(it)?))
+        exceptions.len() <= COPIED_FILES
+            && exceptions.iter().map(length).sum::<u64>() <= COPIED_BYTES
+            && self.tree.grafts().all(|(_, graft)| Layer::can_copy(graft))
     }
 
     fn mount_overlay(&self) -> io::Result<()> {
