@@ -47,6 +47,7 @@ mod recipe;
 mod recovery;
 mod scenarios;
 mod scene;
+mod search_command;
 #[path = "../shared/mod.rs"]
 mod shared;
 #[cfg(feature = "postgres")]

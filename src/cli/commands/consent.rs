@@ -154,7 +154,7 @@ fn announcement(
         ("signals to", signalled),
         ("operations", target.driver.is_some().then_some(rate)),
         ("command", plan.command.as_ref().map(|command| command.to_string())),
-        ("connections", connections),
+        ("connections", target.driver.as_ref().and(connections)),
         ("keys", keys),
         ("preload", plan.workload.data.preload.map(|preload| preload.to_string())),
         ("tables", tables),

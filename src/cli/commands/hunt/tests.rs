@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::campaign::hunt::{Case, FAMILIES};
 use crate::faults::{Call, FaultSpec, TriggerEvent};
-use crate::plan::load_spec;
+use crate::plan::{load_spec, load_with_command};
 use crate::spec::{Check, PhaseSpec, RunRequest};
 use crate::store::CrashPoint;
 
@@ -95,6 +95,61 @@ fn seeds_draw_different_subsets_and_together_reach_everything() {
     assert!(distinct(|case| format!("{:?}", case.workload.rate)) > 2);
     assert_eq!(distinct(|case| format!("{:?}", case.workload.data.value_size)), 3);
     assert_eq!(distinct(|case| format!("{:?}", case.workload.data.preload)), 3);
+}
+
+#[test]
+fn every_service_gets_faults_and_their_cases_load() {
+    let services = "services:\n  web: { start: sleep 9 }\n  worker: { start: sleep 9, replicas: 2 }\n  \
+                    all: { start: sleep 9 }\n  migrate: { start: 'true', job: true }\n";
+    let (target, command) = (file(services), UserCommand::new(&["true".into()], None));
+    let request = RunRequest {
+        workload: DEFAULT.into(),
+        target: path(&target).into(),
+        ..RunRequest::default()
+    };
+    let input = with_registry(|registry| load_for_hunt(&request, registry, command.clone()));
+    let Ok(HuntInput::Open(space)) = input else { panic!("it is open") };
+    let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
+    let (clusters, mut seen) = (Clusters::of(&space.plan, true), BTreeSet::new());
+    for seed in 0..25 {
+        let text = clusters.written(&explorer.draw(seed).unwrap(), "");
+        let file = file(&text);
+        let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
+        let plan = with_registry(|registry| load_with_command(&request, registry, command.clone()));
+        let workload = plan.expect(&text).workload;
+        assert!(workload.clients == 0 && !text.contains("migrate"), "{text}");
+        seen.extend(
+            workload
+                .faults()
+                .map(|it| FaultSpec { timing: Default::default(), ..it.clone() }.to_string()),
+        );
+    }
+    for fault in ["isolate web", "isolate worker-2", "kill worker-1 worker-2", "pause all-1"] {
+        assert!(seen.contains(fault), "{fault}: {seen:?}");
+    }
+    assert!(seen.iter().any(|it| it.starts_with("drop packets from web to worker-1 worker-2")));
+}
+
+#[test]
+fn a_command_replaces_only_the_default_clients() {
+    for (workload, has_clients) in [(DEFAULT, false), ("register", true)] {
+        let request = RunRequest {
+            workload: workload.into(),
+            target: "etcd".into(),
+            ..RunRequest::default()
+        };
+        let command = UserCommand::new(&["true".into()], None);
+        let input = with_registry(|registry| load_for_hunt(&request, registry, command));
+        let Ok(HuntInput::Open(space)) = input else { panic!("it is open") };
+        let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
+        for seed in 0..10 {
+            let workload = explorer.draw(seed).unwrap().workload;
+            assert_eq!(
+                (workload.clients > 0, !workload.checks.is_empty()),
+                (has_clients, has_clients)
+            );
+        }
+    }
 }
 
 #[test]
