@@ -40,6 +40,8 @@ pub struct Timeline {
     bin: f64,
     window: f64,
     nodes: Vec<Name>,
+    /// Per node: its name with its service.
+    labels: Vec<String>,
     /// Per node: counts per bin, by the instant at which the operation was due.
     answered: Vec<Vec<u32>>,
     failed: Vec<Vec<u32>>,
@@ -190,6 +192,7 @@ pub fn chart(data: &Recording<'_>) -> Timeline {
             .map(|(node, at)| (node.clone(), at.as_secs_f64()))
             .collect(),
         violations,
+        labels: nodes.iter().map(|node| data.node_label(node)).collect(),
         nodes,
         facts,
     }
@@ -333,18 +336,18 @@ fn quantile(sorted: &[u64], share: f64) -> Option<f64> {
 
 fn fault(data: &Recording<'_>, position: usize, partition: &Partition, nodes: &[Name]) -> Fault {
     Fault {
-        name: partition.name.clone(),
+        name: data.labelled(&partition.name),
         label: format!("{} {}", data.window_noun(), position + 1),
         // A fault of nodes leaves all of them on one side.
         sides: match partition.components.len() {
             0 | 1 => String::new(),
-            _ => labels::sides(partition),
+            _ => data.labelled(&labels::sides(partition)),
         },
         began: partition.began.as_secs_f64(),
         heal_commanded: partition.heal_commanded.as_secs_f64(),
         healed: partition.healed.map(Time::as_secs_f64),
         confirmed: partition.proof == Proof::Confirmed,
-        side: nodes.iter().map(|node| labels::side(partition, node)).collect(),
+        side: nodes.iter().map(|node| data.side(partition, node)).collect(),
     }
 }
 

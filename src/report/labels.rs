@@ -3,7 +3,7 @@
 
 use splitbrain_checkers::availability::{Class, Level, Period, Row};
 use splitbrain_checkers::finding::{Finding, Validity};
-use splitbrain_checkers::history::{Operation, Outcome};
+use splitbrain_checkers::history::{Name, Operation, Outcome};
 use splitbrain_checkers::partition::Partition;
 
 use crate::analysis::checks::{CHECKS, Listing};
@@ -90,14 +90,14 @@ enum Side {
 }
 
 /// The node's side of the partition: `majority side`, `minority side`, `minority side A` or `side A`.
-/// `None` if the partition left one component or does not know the node.
-pub fn side(partition: &Partition, node: &str) -> Option<String> {
-    side_of(partition, node).map(|side| side.name(" side"))
+/// `None` if the partition left one component or does not know the node. A majority is one of `members`.
+pub fn side(partition: &Partition, members: &[Name], node: &str) -> Option<String> {
+    side_of(partition, members, node).map(|side| side.name(" side"))
 }
 
 /// As [`side`] for a narrow cell: `majority`, `minority`.
-pub fn short_side(partition: &Partition, node: &str) -> Option<String> {
-    side_of(partition, node).map(|side| side.name(""))
+pub fn short_side(partition: &Partition, members: &[Name], node: &str) -> Option<String> {
+    side_of(partition, members, node).map(|side| side.name(""))
 }
 
 impl Side {
@@ -112,13 +112,14 @@ impl Side {
     }
 }
 
-fn side_of(partition: &Partition, node: &str) -> Option<Side> {
+fn side_of(partition: &Partition, members: &[Name], node: &str) -> Option<Side> {
     let own = partition.side(node)?;
     if partition.components.len() < 2 {
         return None;
     }
-    let total: usize = partition.components.iter().map(Vec::len).sum();
-    let is_majority = |component: usize| partition.components[component].len() * 2 > total;
+    let size = |side: &Vec<Name>| side.iter().filter(|node| members.contains(node)).count();
+    let total: usize = partition.components.iter().map(size).sum();
+    let is_majority = |component: usize| size(&partition.components[component]) * 2 > total;
     let majority = (0..partition.components.len()).find(|&component| is_majority(component));
     Some(match majority {
         Some(majority) if majority == own => Side::Majority,
@@ -133,7 +134,7 @@ fn letter(position: usize) -> char {
 }
 
 /// Nodes of one component, as it is printed: `n2 n3`.
-pub fn component(nodes: &[splitbrain_checkers::history::Name]) -> String {
+pub fn component(nodes: &[Name]) -> String {
     let names: Vec<&str> = nodes.iter().map(|name| &**name).collect();
     names.join(" ")
 }
@@ -191,10 +192,14 @@ mod tests {
 
     #[test]
     fn sides_are_named_so_that_no_two_share_a_name() {
+        let members = ["n1", "n2", "n3", "n4", "n5"].map(Name::from);
+        let side = |partition: &Partition, node: &str| side(partition, &members, node);
+        let supported = cut(&[&["n1", "etcd", "proxy"], &["n2", "n3"]]);
+        assert_eq!(side(&supported, "etcd").unwrap(), "minority side");
         let two = cut(&[&["n2", "n3"], &["n1"]]);
         assert_eq!(side(&two, "n2").unwrap(), "majority side");
         assert_eq!(side(&two, "n1").unwrap(), "minority side");
-        assert_eq!(short_side(&two, "n1").unwrap(), "minority");
+        assert_eq!(short_side(&two, &members, "n1").unwrap(), "minority");
         assert_eq!(side(&two, "n9"), None);
         let three = cut(&[&["n1", "n2", "n3"], &["n4"], &["n5"]]);
         assert_eq!(side(&three, "n4").unwrap(), "minority side A");

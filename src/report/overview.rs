@@ -86,7 +86,7 @@ impl Overview {
         Overview {
             status: data.outcome.status,
             subject: data.subject(),
-            headline: data.outcome.headline.clone(),
+            headline: data.plan.target.nodes.topology().labelled(&data.outcome.headline),
             verdict: verdict(data),
             checks: checks(data),
             notes: notes(data),
@@ -207,8 +207,9 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
 pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
     let others = || faults_of(&data.faults, window);
     let is_alone = others().next().is_none();
-    let is_named_first = |fault| fault_names::opens(window, fault, &data.availability.nodes);
-    match window.components.len() {
+    let topology = data.plan.target.nodes.topology();
+    let is_named_first = |fault| fault_names::opens(window, fault, topology.selectable());
+    let name = match window.components.len() {
         _ if window.cut.is_empty() || others().any(is_named_first) => window.name.clone(),
         _ if !is_alone => format!("partition: {}", window.name),
         ..=1 => format!("partition {}", window.name),
@@ -227,7 +228,8 @@ pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
             let sides: Vec<String> = window.components.iter().rev().map(side).collect();
             format!("partition {}", sides.join(" | "))
         }
-    }
+    };
+    topology.labelled(&name)
 }
 
 /// Whether the node was the leader when the fault began, by the fault's own lookup or by the samples.

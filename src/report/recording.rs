@@ -6,6 +6,7 @@ use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_checkers::partition::Partition;
 
+use super::labels;
 use super::overview::fault_name;
 use crate::analysis::RunData;
 use crate::analysis::violations::{Proof, Timing, Violation, ViolationKind};
@@ -86,6 +87,19 @@ impl<'a> Recording<'a> {
     /// `n1`, or `n1 (db)`.
     pub fn node_label(&self, node: &str) -> String {
         self.topology.label(node)
+    }
+
+    /// The node's side of a partition: `majority side`.
+    pub fn side(&self, window: &Partition, node: &str) -> Option<String> {
+        match self.run {
+            Some(_) => labels::side(window, self.topology.selectable(), node),
+            None => labels::side(window, &window.components.concat(), node),
+        }
+    }
+
+    /// The text with each node replaced by its [label](Self::node_label).
+    pub fn labelled(&self, text: &str) -> String {
+        self.topology.labelled(text)
     }
 
     /// `during fault 2: partition n1 (leader) | n2 n3`.

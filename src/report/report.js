@@ -152,7 +152,7 @@ function build() {
   chart("marks", rows * LABEL_ROW + 22, false, { auto: false, range: () => [0, 1] },
     { ...plain, grid: { show: false } }, placeMarks);
   chart("nodes", run.nodes.length * NODE_LANE, false, lanes(run.nodes.length),
-    lanesAxis(run.nodes), drawNodes);
+    lanesAxis(run.labels), drawNodes);
   chart("command-lane", COMMAND_LANE, false, lanes(1), lanesAxis(["command"]), drawCommand);
   chart("leaders", run.leaders.length * LEADER_LANE, false, lanes(run.leaders.length),
     lanesAxis(run.leaders.map((row) => row.node)), drawLeaders);
@@ -357,7 +357,7 @@ function nodeWords(bin) {
   const isFine = ([answered, ...others]) => answered > 0 && others.every((count) => count === 0);
   const fine = run.nodes.filter((_, node) => isFine(counts[node]));
   const isFolded = run.nodes.length > 5 && fine.length > 1;
-  const words = run.nodes.flatMap((name, node) => {
+  const words = run.labels.flatMap((name, node) => {
     if (isFolded && isFine(counts[node])) return [];
     const parts = ENDING_NAMES.map((name, i) => counts[node][i] + " " + name);
     return [name + ": " + (parts.filter((_, i) => counts[node][i] > 0).join(", ") || "idle")];
@@ -394,7 +394,7 @@ function nearestDot(u, left, top) {
     }
   }
   if (best === null) return null;
-  return "operation: " + run.nodes[latencies.node[best]] + ", " + latencies.at[best].toFixed(3) +
+  return "operation: " + run.labels[latencies.node[best]] + ", " + latencies.at[best].toFixed(3) +
     " s, " + milliseconds(latencies.latency[best]) + ", " + ENDING_NAMES[latencies.ending[best]];
 }
 

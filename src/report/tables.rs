@@ -40,6 +40,7 @@ pub struct CountRow {
 }
 
 pub fn proofs(data: &RunData) -> Vec<ProofRow> {
+    let topology = data.plan.target.nodes.topology();
     let proof = |(position, partition): (usize, &Partition)| {
         let dropped: Vec<String> = partition
             .dropped_packets
@@ -52,8 +53,8 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
         };
         ProofRow {
             number: position + 1,
-            name: partition.name.clone(),
-            sides: labels::sides(partition),
+            name: topology.labelled(&partition.name),
+            sides: topology.labelled(&labels::sides(partition)),
             commanded: partition.commanded.to_string(),
             began: partition.began.to_string(),
             heal_commanded: partition.heal_commanded.to_string(),

@@ -162,7 +162,7 @@ impl<'a> Drawing<'a> {
         let Some(node) = node else { return "client".to_string() };
         // With several cuts in the drawing, a node may have been on either side.
         let [cut] = self.cuts[..] else { return node.to_string() };
-        match labels::side(&self.data.windows[cut], node) {
+        match self.data.side(&self.data.windows[cut], node) {
             Some(side) => format!("{node} · {side}"),
             None => node.to_string(),
         }

@@ -72,10 +72,13 @@ impl Topology {
         side.iter().filter(|node| self.is_selectable(node)).count()
     }
 
-    /// The [`components`] of all nodes, those with the most selectable nodes first.
+    /// The [`components`] of all nodes, those with the most selectable nodes first. A single selectable node
+    /// is no majority, so then the largest comes first.
     pub fn sides(&self, cut: &BTreeSet<Link>) -> Vec<Vec<Name>> {
         let mut sides = components(self.all(), cut);
-        sides.sort_by_key(|side| Reverse(self.weight(side)));
+        if self.selectable().len() > 1 {
+            sides.sort_by_key(|side| Reverse(self.weight(side)));
+        }
         sides
     }
 
@@ -127,6 +130,7 @@ mod tests {
     fn of_equal_sides_they_join_one_without_the_leader() {
         assert_eq!(sides("pg* pg* etcd", &groups("n1 | n2"), ""), "n1 etcd | n2");
         assert_eq!(sides("pg* pg* etcd", &Partition::IsolateNode("n1".into()), ""), "n2 etcd | n1");
+        assert_eq!(sides("db* web worker", &Partition::IsolateOne, "n1"), "web worker | n1");
     }
 
     #[test]

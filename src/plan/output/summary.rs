@@ -8,7 +8,7 @@ use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
 use crate::spec::{
     Awaited, Clients, ContainerSpec, Deployment, Mount, MountSource, NodeRole, NodeSpec, PhaseSpec,
-    ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec, WorkloadSpec, quoted,
+    ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology, WorkloadSpec, quoted,
 };
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
@@ -51,14 +51,16 @@ impl Page {
 pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> String) -> String {
     let mut page = Page { text: String::new(), columns };
     let (workload, target) = (&plan.workload, &plan.target);
+    let topology = target.nodes.topology();
+    let driver = target.driver.as_ref().map_or("no driver".into(), |name| format!("driver {name}"));
     line(&mut page, "workload", &workload.name);
-    line(&mut page, "target", &format!("{} (driver {})", target.name, target.driver_name()));
+    line(&mut page, "target", &format!("{} ({driver})", target.name));
     for (name, value) in &target.settings {
         line(&mut page, "", &format!("--set {name}={value}"));
     }
     line(&mut page, "seed", &plan.seed.to_string());
     page.gap();
-    phases(&mut page, workload, rules);
+    phases(&mut page, workload, &topology, rules);
     page.gap();
     if let Some(command) = &plan.command {
         line(&mut page, "command", &text::plain(&command.to_string()));
@@ -80,7 +82,12 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
 }
 
 /// Start, length and content of every phase.
-fn phases(page: &mut Page, workload: &WorkloadSpec, rules: &dyn Fn(&PhaseSpec) -> String) {
+fn phases(
+    page: &mut Page,
+    workload: &WorkloadSpec,
+    topology: &Topology,
+    rules: &dyn Fn(&PhaseSpec) -> String,
+) {
     let mut start = Duration::ZERO;
     page.put(&format!("{:>8}  {:>9}  phase", "start", "length"));
     for phase in &workload.phases {
@@ -91,6 +98,7 @@ fn phases(page: &mut Page, workload: &WorkloadSpec, rules: &dyn Fn(&PhaseSpec) -
         };
         let mut what = match phase {
             PhaseSpec::Healthy { .. } => "healthy".to_string(),
+            PhaseSpec::Settle { .. } if workload.clients == 0 => "settle: no final reads".into(),
             PhaseSpec::Settle { .. } => format!("settle: {}", workload.data_type.describe_settle()),
             PhaseSpec::Faults { .. } if phase.shapes().len() < phase.faults().len() => {
                 phase.faults_in_words()
@@ -110,7 +118,7 @@ fn phases(page: &mut Page, workload: &WorkloadSpec, rules: &dyn Fn(&PhaseSpec) -
             what += ", with the roles fixed at the start of the phase";
         }
         let head = format!("{:>8}  {length:>9}  ", time(start));
-        page.wrapped(&head, PHASE_INDENT, &what);
+        page.wrapped(&head, PHASE_INDENT, &topology.labelled(&what));
         if phase.has_partition() {
             for rule in rules(phase).lines() {
                 page.put(&format!("{:RULES_INDENT$}{rule}", ""));
@@ -140,7 +148,7 @@ fn may_end_early(phase: &PhaseSpec) -> bool {
 
 /// Clients, rates, operations, keys and checks.
 fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
-    let nodes = target.nodes.all().len();
+    let nodes = target.nodes.database().len();
     let all = workload.clients * nodes;
     let number = workload.clients;
     let where_they_are = match target.clients {
@@ -205,13 +213,18 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
 /// What belongs to the cluster as a whole.
 fn cluster(page: &mut Page, target: &TargetSpec) {
     let able: Vec<&str> = target.operations.iter().map(|function| function.as_str()).collect();
-    line(
-        page,
-        "cluster",
-        &format!("{} nodes, supported operations: {}", target.nodes.all().len(), able.join(", ")),
-    );
-    line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
-    line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
+    let (all, database) = (target.nodes.all().len(), target.nodes.database().len());
+    let nodes = match all - database {
+        0 => format!("{all} nodes"),
+        others => format!("{all} nodes ({others} without clients)"),
+    };
+    if target.driver.is_some() {
+        line(page, "cluster", &format!("{nodes}, supported operations: {}", able.join(", ")));
+        line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
+        line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
+    } else {
+        line(page, "cluster", &text::count(all, "node", "nodes"));
+    }
     for file in &target.stack.compose_files {
         line(page, "compose", &file.to_string_lossy());
     }
@@ -233,6 +246,9 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
 
 fn node_lines(page: &mut Page, node: &NodeSpec, deployment: Option<&Deployment>) {
     line(page, &node.name, &node.address());
+    if let Some(service) = node.service.as_ref().filter(|service| service.name != node.name) {
+        line(page, "  service", &format!("{}, replica {}", service.name, service.replica));
+    }
     let runs = match &node.site {
         Site::Sandbox(server) => return server_lines(page, node, server, deployment),
         Site::Local { process: None } => {

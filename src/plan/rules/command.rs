@@ -4,7 +4,7 @@ use super::{Cluster, Problem, Subject, Unclear};
 use crate::faults::TriggerEvent;
 use crate::spec::WorkloadSpec;
 
-const ADD_COMMAND: &str = "end the command line with `-- COMMAND`";
+const ADD_COMMAND: &str = "add `-- COMMAND` to the command line";
 const ADD_DRIVER: &str = "use a `--target` with a driver";
 
 /// Rewords the lack of a command for a workload that has no clients because it has no `type`.
@@ -30,7 +30,7 @@ pub(crate) fn problems(
     let target = &cluster.description;
     if cluster.lacks_driver() && workload.clients > 0 {
         let message = format!("{target} has no driver, so it cannot run clients");
-        let accepted = format!("keep only `phases` and {ADD_COMMAND}, or {ADD_DRIVER}");
+        let accepted = format!("{ADD_DRIVER}, or keep only `phases` and {ADD_COMMAND}");
         add(Subject::Type, &message, &accepted);
         return problems;
     }
@@ -46,8 +46,8 @@ pub(crate) fn problems(
         return problems;
     }
     if !has_command {
-        let accepted = format!("use at least `1`, or {ADD_COMMAND}");
-        add(Subject::Clients, "`clients` must not be zero without a command", &accepted);
+        let accepted = "use at least `1`, or end the command line with `-- COMMAND`";
+        add(Subject::Clients, "`clients` must not be zero without a command", accepted);
         return problems;
     }
     for &check in &workload.checks {

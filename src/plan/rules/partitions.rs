@@ -39,7 +39,7 @@ pub(super) fn check(
             format!("`{keyword}` is not possible with {}: {why}", count(nodes)),
             match nodes.len() {
                 _ if nodes.len() < topology.all().len() => format!(
-                    "it divides only the nodes of the driver. Name other services, as in \
+                    "use a partition that names the other services, as in \
                      `{{ between: [[{}], [{}]] }}`",
                     topology.all()[0],
                     topology.all()[nodes.len()]

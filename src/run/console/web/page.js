@@ -188,7 +188,7 @@ function buildNode(name, index) {
   const role = svg("text", { class: "role", y: 15 });
   const { title, service } = nodeOf(name);
   const shown = title ? service : name;
-  const fit = shown.length > 6 ? { textLength: 2 * VIEW.radius - 12, lengthAdjust: "spacingAndGlyphs" } : {};
+  const fit = shown.length > 5 ? { textLength: 2 * VIEW.radius - 12, lengthAdjust: "spacingAndGlyphs" } : {};
   const address = state.status.nodes[index].address;
   const node = svg("g", { class: "node", role: "button", tabindex: 0, "data-node": name, transform: `translate(${x} ${y})` },
     svg("title", {}, address ? `${titleOf(name)} at ${address}` : titleOf(name)),
