@@ -56,6 +56,11 @@ impl Lane {
         Some(line.tally)
     }
 
+    /// Forgets the packets that wait, because their queue is gone.
+    pub fn clear(&mut self) {
+        (self.delayed, self.held, self.held_probes) = Default::default();
+    }
+
     pub fn layers(&self) -> Vec<u64> {
         self.layers.iter().map(|(number, _)| *number).collect()
     }

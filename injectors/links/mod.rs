@@ -125,20 +125,7 @@ impl Links {
         seed: u64,
     ) -> Result<Links, LinksError> {
         assert!(links.iter().all(|link| link.to < receivers.len()), "a link without a receiver");
-        let open = |(to, receiver): (usize, &Receiver)| {
-            let incoming: Vec<usize> =
-                (0..links.len()).filter(|link| links[*link].to == to).collect();
-            inside(receiver, || Gate::open(&incoming)).and_then(|gate| gate).map_err(|error| {
-                let hint = match error.raw_os_error() {
-                    Some(nix::libc::EBUSY) => ". Another program uses a queue from 77 up",
-                    Some(nix::libc::EINVAL | nix::libc::EPROTONOSUPPORT) => {
-                        ". This kernel lacks nfnetlink_queue"
-                    }
-                    _ => "",
-                };
-                LinksError::Queue { node: receiver.name.clone(), error, hint }
-            })
-        };
+        let open = |(to, receiver): (usize, &Receiver)| open_gate(to, receiver, &links);
         let gates = receivers.iter().enumerate().map(open).collect::<Result<Vec<Gate>, _>>()?;
         let engine = Engine::new(gates, links.iter().map(|link| link.to));
         let shared = Arc::new(Shared::new(engine).map_err(ended)?);
@@ -148,6 +135,15 @@ impl Links {
         let links = Links { receivers, links, seed, shared, thread };
         links.change_rules(rules::install)?;
         Ok(links)
+    }
+
+    /// Moves the queues of the receiver with this index to another network namespace, where the caller
+    /// installs the [rules](queue_rules). Its links keep their layers, and lose the packets in flight.
+    ///
+    /// # Errors
+    /// If a queue cannot be opened, as in [`Links::open`].
+    pub fn move_receiver(&self, index: usize, to: &Receiver) -> Result<(), LinksError> {
+        self.shared.replace_gate(index, open_gate(index, to, &self.links)?).map_err(ended)
     }
 
     /// Declares UDP packets to this port to be the caller's probes. A holding layer keeps only the first
@@ -277,6 +273,21 @@ impl Drop for Links {
     fn drop(&mut self) {
         self.shared.stopping.store(true, Ordering::Relaxed);
     }
+}
+
+/// Opens the queues of the links to the receiver with this index.
+fn open_gate(to: usize, receiver: &Receiver, links: &[Link]) -> Result<Gate, LinksError> {
+    let incoming: Vec<usize> = (0..links.len()).filter(|link| links[*link].to == to).collect();
+    inside(receiver, || Gate::open(&incoming)).and_then(|gate| gate).map_err(|error| {
+        let hint = match error.raw_os_error() {
+            Some(nix::libc::EBUSY) => ". Another program uses a queue from 77 up",
+            Some(nix::libc::EINVAL | nix::libc::EPROTONOSUPPORT) => {
+                ". This kernel lacks nfnetlink_queue"
+            }
+            _ => "",
+        };
+        LinksError::Queue { node: receiver.name.clone(), error, hint }
+    })
 }
 
 fn ended(error: io::Error) -> LinksError {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
@@ -169,6 +169,24 @@ impl Shared {
     pub fn lock(&self) -> (MutexGuard<'_, Engine>, Duration) {
         let engine = unpoisoned(&self.engine);
         (engine, self.origin.elapsed())
+    }
+
+    /// Replaces a gate. Its links keep their layers, and lose the packets that wait.
+    pub fn replace_gate(&self, index: usize, mut gate: Gate) -> io::Result<()> {
+        let (mut engine, _) = self.lock();
+        let Engine { gates, lanes, diverted, .. } = &mut *engine;
+        for (link, (_, lane)) in lanes.iter_mut().enumerate().filter(|(_, it)| it.0 == index) {
+            lane.clear();
+            if diverted.contains(&link) {
+                gate.queues.divert(link)?;
+            }
+        }
+        let (new, polled) = (gate.queues.as_fd().as_raw_fd(), self.sockets[index].as_raw_fd());
+        // SAFETY: both descriptors are open, and `polled` stays open. The worker's next poll uses the new socket.
+        Errno::result(unsafe { nix::libc::dup3(new, polled, nix::libc::O_CLOEXEC) })?;
+        gate.queues.missed = gates[index].queues.missed;
+        gates[index] = gate;
+        Ok(())
     }
 
     /// The worker thread.

@@ -4,6 +4,7 @@ pub mod access;
 pub mod attach;
 pub(crate) mod cluster;
 pub mod doctor;
+mod readiness;
 mod sandboxed;
 pub(crate) mod sweeper;
 
@@ -19,7 +20,9 @@ use crate::sandbox::NodeEntry;
 use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use attach::Containers;
 use cluster::RunningNode;
+pub(crate) use readiness::Readiness;
 pub(crate) use sandboxed::Sandboxed;
 
 /// A cluster that is up, for the duration of a run.
@@ -56,9 +59,18 @@ pub(crate) struct Handles {
     pub links: Option<Arc<dyn Impairer>>,
     /// Empty for an attached cluster.
     pub nodes: Vec<Arc<RunningNode>>,
+    /// `None` unless the nodes are containers of an engine.
+    pub containers: Option<Arc<Containers>>,
 }
 
 impl Handles {
+    /// Of each node that has a `ready` probe or is a container, in cluster order.
+    pub fn readiness(&self) -> Vec<(Name, Arc<dyn Readiness>)> {
+        let probed = self.nodes.iter().filter(|node| node.ready_within().is_some());
+        let probed = probed.map(|node| (node.name().clone(), Arc::clone(node) as _));
+        probed.chain(self.containers.iter().flat_map(Containers::readiness)).collect()
+    }
+
     pub fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {
         self.nodes.iter().find(|node| node.name() == name)
     }

@@ -88,6 +88,7 @@ impl Backend for Sandboxed<'_> {
             links.injector().map_err(no_links)?;
         }
         Ok(Handles {
+            containers: None,
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),
             servers: self.cluster.servers(),

@@ -16,14 +16,15 @@ use nix::unistd::setsid;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Runtime};
 use tokio::time::timeout;
 
 use crate::backend::access::namespace;
-use crate::backend::attach::CUT_AT_MOST;
+use crate::backend::attach::{CUT_AT_MOST, Locator};
 use crate::drivers::{self, NewTables};
-use crate::spec::{Clients, RunSpec, Site};
+use crate::spec::{Clients, RunSpec, Site, TargetSpec};
 use crate::store::RunFolder;
+use crate::support::moves::AddressBook;
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
 
@@ -50,6 +51,7 @@ impl Sweeper {
     pub fn start(folder: &RunFolder, plan: &RunSpec) -> io::Result<Sweeper> {
         // Without the variables by which whoever started the run may find what it has left.
         let mut kept = vec!["PATH", "HOME", "SSL_CERT_FILE", "SSL_CERT_DIR"];
+        kept.extend(["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "XDG_RUNTIME_DIR"]);
         kept.extend(variables(&plan.target.driver_config));
         let kept = kept.into_iter().filter_map(|name| Some((name, env::var_os(name)?)));
         let mut process = Command::new("/proc/self/exe")
@@ -129,7 +131,9 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     let _ = setsid();
     let plan = RunFolder::open(folder).and_then(|folder| folder.spec());
     let plan = plan.map_err(|error| error.to_string())?;
-    let driver = &drivers::driver(&plan.target)?;
+    let addresses = AddressBook::default();
+    let driver = &drivers::following(&plan.target, &addresses)?;
+    let locator = Locating::new(&plan.target);
     let mut cluster = drivers::cluster(&plan.target);
     cluster.surroundings.timeout = ONE_KEY;
     let cluster = &cluster;
@@ -153,6 +157,9 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     if !healed {
         thread::sleep(CUT_AT_MOST);
     }
+    if let Some(locator) = locator {
+        locator.publish_in(addresses);
+    }
     let has_begun = !keys.is_empty();
     // Only the clients of the run's data type know where its keys are stored.
     let typed = deleter
@@ -174,6 +181,30 @@ pub fn serve(folder: &Path) -> Result<String, String> {
         dropped.map_err(|why| format!("all were deleted, but {why}"))
     });
     Ok(dropped.err().unwrap_or_else(|| "0".to_string()))
+}
+
+/// Finds containers that the run or its watchdog has restarted.
+struct Locating(Runtime, Locator);
+
+impl Locating {
+    /// Call before any container is restarted. `None` unless the nodes are containers.
+    fn new(target: &TargetSpec) -> Option<Locating> {
+        let runtime = Builder::new_current_thread().enable_all().build().ok()?;
+        let locator = runtime.block_on(Locator::new(target))?;
+        Some(Locating(runtime, locator))
+    }
+
+    /// Publishes their addresses now, and then every second until the process exits.
+    fn publish_in(self, addresses: AddressBook) {
+        let publish = move || addresses.publish(self.0.block_on(self.1.moves()));
+        publish();
+        thread::spawn(move || {
+            loop {
+                thread::sleep(Duration::from_secs(1));
+                publish();
+            }
+        });
+    }
 }
 
 /// A node, and the site whose network namespace a client has to enter to reach it, if any.

@@ -68,6 +68,9 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Clock => commands::clock::clock(),
         CommandArgs::TakeMemory { bytes } => commands::memory::take(bytes),
         CommandArgs::Unmark { ports } => commands::heal::unmark(&ports),
+        CommandArgs::StartContainer { socket, id, started } => {
+            commands::heal::start_container(&socket, &id, &started)
+        }
         CommandArgs::Sweep { run } => commands::heal::sweep(&run),
         CommandArgs::LinkAgent { check } => commands::link_agent::link_agent(check),
         CommandArgs::Supervise(arguments) => commands::command::supervise(&arguments),

@@ -143,6 +143,9 @@ pub(crate) enum CommandArgs {
     /// Remove splitbrain's marks from connections to these ports
     #[command(hide = true)]
     Unmark { ports: Vec<u16> },
+    /// Start a container that a run has stopped
+    #[command(hide = true)]
+    StartContainer { socket: PathBuf, id: String, started: String },
     /// At the end of standard input, delete the keys it listed from the run's cluster
     #[command(hide = true)]
     Sweep { run: PathBuf },

@@ -61,6 +61,7 @@ impl NodeClients {
         enter: impl FnOnce() -> Result<(), String> + Send + 'static,
     ) -> std::io::Result<NodeClients> {
         let context = ClientContext {
+            addresses: Default::default(),
             driver: shared.driver.clone(),
             registers: shared.registers.clone(),
             cluster: shared.cluster.clone(),

@@ -1,5 +1,6 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
+mod following;
 mod null;
 pub mod password;
 mod tables;
@@ -13,6 +14,8 @@ use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub use self::tables::NewTables;
 use crate::spec::{NodeSpec, TargetSpec};
+use crate::support::moves::{AddressBook, Moves};
+use following::Following;
 
 /// The target's driver, made for its settings. A target without one gets a null driver.
 ///
@@ -24,6 +27,33 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
     splitbrain_targets::make_driver(name, &section, &settings).map_err(|error| error.to_string())
+}
+
+/// As [`driver`], but it connects to containers at their current addresses in `book`.
+pub fn following(target: &TargetSpec, book: &AddressBook) -> Result<Arc<dyn Driver>, String> {
+    if !target.has_containers() {
+        return driver(target);
+    }
+    let target = target.clone();
+    Ok(Arc::new(Following::new(book.clone(), Box::new(move || driver(&target)))?))
+}
+
+/// The cluster at its current addresses.
+fn moved(cluster: &Cluster, moves: &Moves) -> Cluster {
+    let (mut cluster, mut containers) = (cluster.clone(), cluster.containers());
+    cluster.nodes.iter_mut().for_each(|node| node.ip = moves.current_v4(node.ip));
+    for container in &mut containers {
+        container.ip = moves.current_v4(container.ip);
+        for host in &mut container.hosts {
+            if let Ok(ip) = host.parse() {
+                *host = moves.current(ip).to_string();
+            }
+        }
+    }
+    if !containers.is_empty() {
+        cluster.set_containers(&containers);
+    }
+    cluster
 }
 
 /// How long nodes have to say which version they are of.

@@ -4,11 +4,13 @@
 use std::path::PathBuf;
 
 use serde_json::{Value as Json, json};
+use splitbrain_targets::login::Login;
 
 use crate::document;
 use crate::document::encoding::decode;
 use crate::document::source::Source;
 use crate::document::{Kind, Node};
+use crate::spec::TargetSpec;
 
 /// The field of a plan's password that names the file with it.
 const WRITTEN_IN: &str = "written-in";
@@ -26,6 +28,14 @@ pub fn without_password(mut section: Json, file: Option<&PathBuf>) -> Json {
 /// The file in which a plan's password is written for everybody who can read that.
 pub fn written_in(section: &Json) -> Option<&str> {
     section.get(PASSWORD)?.get(WRITTEN_IN)?.as_str()
+}
+
+/// The password of the target's login, if it has one that can be read.
+pub(crate) fn of(target: &TargetSpec) -> Option<String> {
+    let driver = target.driver.as_ref()?;
+    let section = recall(driver, &target.driver_config).ok()?;
+    // Errors about the section's other fields do not matter here.
+    Some(Login::alone(driver, &section, &mut Vec::new()).password?.reveal().into())
 }
 
 /// The section with its password, read again where it is written.

@@ -217,7 +217,7 @@ impl Fault {
 pub enum RecoveredBy {
     Nobody,
     Kernel,
-    /// The servers' supervisor, if there is one that restarts a process after this signal.
+    /// The watchdog, through a container engine, or a supervisor that restarts a process after this signal.
     Supervisor(Signal),
 }
 

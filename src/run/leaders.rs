@@ -20,6 +20,7 @@ use crate::faults::TriggerEvent;
 use crate::spec::RunSpec;
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
+use crate::support::moves::AddressBook;
 
 /// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
 const ASK_SINGLY: [&str; 9] = [
@@ -59,12 +60,13 @@ impl LeaderSampler {
         folder: &RunFolder,
         feed: Arc<Feed>,
         clock: Clock,
+        addresses: &AddressBook,
     ) -> io::Result<LeaderSampler> {
         let target = &plan.target;
         let nodes = target.nodes.database_names();
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         // An external driver need not implement `primary` unless the workload uses it.
-        let driver = drivers::driver(target).ok().filter(|driver| {
+        let driver = drivers::following(target, addresses).ok().filter(|driver| {
             driver.knows_primary() && (has_primary || !target.has_driver("external"))
         });
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };

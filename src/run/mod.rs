@@ -50,6 +50,7 @@ use crate::store::node_logs::LogFile;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
 use command::RunningCommand;
@@ -71,7 +72,8 @@ pub(crate) async fn run_with(
     stop: watch::Receiver<bool>,
     console: Option<&Console>,
 ) -> Result<Ending, HarnessFault> {
-    let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
+    let addresses = AddressBook::default();
+    let driver = drivers::following(&plan.target, &addresses).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };
     progress.show(&Update {
         phase: format!("{verb} {} nodes", plan.target.nodes.all().len()),
@@ -88,6 +90,7 @@ pub(crate) async fn run_with(
         plan,
         folder,
         driver,
+        addresses,
         sweeper: sweeper.map(Arc::new),
         progress,
         stop,
@@ -119,6 +122,7 @@ struct Run<'a> {
     plan: &'a RunSpec,
     folder: &'a RunFolder,
     driver: Arc<dyn Driver>,
+    addresses: AddressBook,
     /// Deletes the keys; there if the cluster runs already and can forget them.
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
@@ -157,7 +161,10 @@ impl Run<'_> {
                 }
             }
             // Not interruptible: a machine that was claimed has to be released.
-            None => Box::new(Attached::start(plan, folder, &reporting).await?),
+            None => Box::new(
+                Attached::start(plan, folder, &reporting, &self.addresses, self.console.is_some())
+                    .await?,
+            ),
         };
         let clock = Clock::start();
         self.monitor.set_clock(clock);
@@ -212,8 +219,14 @@ impl Run<'_> {
                 recovery::observe_baseline(self.plan, &session).await;
             }
             let feed = session.shared.recorder.feed();
-            let _sampler = LeaderSampler::start(self.plan, self.folder, Arc::clone(feed), clock)
-                .map_err(no_thread)?;
+            let _sampler = LeaderSampler::start(
+                self.plan,
+                self.folder,
+                Arc::clone(feed),
+                clock,
+                &self.addresses,
+            )
+            .map_err(no_thread)?;
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
             let mut timeline = Timeline::new(self.plan, &session);

@@ -65,6 +65,7 @@ impl Run<'_> {
             driver: with_value_size(driver, plan.workload.data.value_size),
             registers: database,
             cluster,
+            addresses: self.addresses.clone(),
             workload: plan.workload.clone(),
             seed: plan.seed,
             clock,

@@ -102,6 +102,7 @@ impl Stage {
         let cluster = Cluster::new(vec![node.clone()], [].into());
         let driver: Arc<dyn Driver> = Arc::new(behaviour(&history));
         let shared = ClientContext {
+            addresses: Default::default(),
             registers: driver.clone(),
             driver,
             cluster,

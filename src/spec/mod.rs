@@ -41,5 +41,5 @@ pub(crate) use run::RunSpec;
 pub(crate) use site::Site;
 pub use site::{Clients, SshHost};
 pub(crate) use stack::{Awaited, Deployment, MAY_EXIT_LABEL, Stack};
-pub(crate) use target::{NO_DRIVER, TargetSpec};
+pub(crate) use target::{LogErrors, NO_DRIVER, TargetSpec};
 pub(crate) use workload::WorkloadSpec;

@@ -4,10 +4,13 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
-use super::{Clients, ContainerSpec, NativeTypes, Need, Nodes, Site, Stack, admin};
+use super::{
+    Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site, Stack, admin,
+};
 
 /// Stands for a missing driver in `plan.yaml` and in output.
 pub(crate) const NO_DRIVER: &str = "none";
@@ -30,6 +33,7 @@ pub(crate) struct TargetSpec {
     pub no_primary: bool,
     pub nodes: Nodes,
     pub stack: Stack,
+    pub errors: LogErrors,
     /// Whether each node of the sandbox has a second address.
     pub second_ip: bool,
     /// Where the clients of each node run.
@@ -61,7 +65,27 @@ pub(crate) struct TargetSpec {
     pub needs: Vec<Need>,
 }
 
+/// The `errors:` patterns for the logs of an existing cluster's containers.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LogErrors {
+    pub patterns: Vec<String>,
+    /// They come from a database's recipe, and apply only to the database nodes.
+    pub is_inherited: bool,
+}
+
+impl LogErrors {
+    pub fn of(&self, node: &NodeSpec) -> &[String] {
+        if self.is_inherited && node.role != NodeRole::Database { &[] } else { &self.patterns }
+    }
+}
+
 impl TargetSpec {
+    /// Whether the nodes are containers of an engine.
+    pub fn has_containers(&self) -> bool {
+        self.nodes.all().iter().any(|node| matches!(node.site, Site::Docker { .. }))
+    }
+
     /// The driver's name, or [`NO_DRIVER`].
     pub fn driver_name(&self) -> &str {
         self.driver.as_deref().unwrap_or(NO_DRIVER)

@@ -1,8 +1,9 @@
 //! A client for the Docker Engine API on a Unix socket. Podman serves the same API.
 
-#[expect(dead_code)]
+mod control;
 mod inspected;
 mod socket;
+mod streams;
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -10,7 +11,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use reqwest::{Client, Response, StatusCode};
+use reqwest::{Client, Method, Response, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -19,8 +20,9 @@ use tokio::net::UnixStream;
 use tokio::sync::OnceCell;
 
 use super::text::root_cause;
-pub use inspected::{Inspected, RestartPolicy};
+pub use inspected::{Endpoint, Health, Inspected, RestartPolicy, Timestamp};
 pub use socket::{DOCKER_SOCKET, socket};
+pub use streams::Event;
 
 /// How long an engine may take to respond.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -65,17 +67,30 @@ impl Listed {
 pub struct Engine {
     socket: PathBuf,
     client: Client,
+    api: OnceCell<Api>,
+}
+
+struct Api {
     /// `v1.41/`, for the API version of the engine.
-    prefix: OnceCell<String>,
+    prefix: String,
+    is_podman: bool,
 }
 
 impl Engine {
     pub fn new(socket: &Path) -> Result<Engine, String> {
         // A pool may open a connection that it never uses, for which Podman logs a warning.
         let builder = client_builder(None).pool_max_idle_per_host(0);
-        let client = builder.unix_socket(socket).timeout(PATIENCE).build();
+        let client = builder.unix_socket(socket).build();
         let client = client.map_err(|error| format!("cannot create an HTTP client: {error}"))?;
-        Ok(Engine { socket: socket.into(), client, prefix: OnceCell::new() })
+        Ok(Engine { socket: socket.into(), client, api: OnceCell::new() })
+    }
+
+    pub fn socket(&self) -> &Path {
+        &self.socket
+    }
+
+    pub async fn is_podman(&self) -> bool {
+        self.api().await.is_ok_and(|api| api.is_podman)
     }
 
     /// Repeats a failed connection for its error code, which the HTTP client hides. It is not tried
@@ -102,29 +117,55 @@ impl Engine {
 
     /// Docker deprecates paths without a version, and each release accepts a different range. So the
     /// engine is asked for its own.
-    pub async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), String> {
+    async fn api(&self) -> Result<&Api, String> {
         let negotiate = || async {
-            let ping = self.send("_ping").await?;
+            let ping = self.send(Method::GET, "_ping", Some(PATIENCE)).await?;
             let version = ping.headers().get("api-version").and_then(|it| it.to_str().ok());
-            Ok::<String, String>(version.map(|version| format!("v{version}/")).unwrap_or_default())
+            let prefix = version.map(|version| format!("v{version}/")).unwrap_or_default();
+            Ok(Api { prefix, is_podman: ping.headers().contains_key("libpod-api-version") })
         };
-        let prefix = self.prefix.get_or_try_init(negotiate).await?;
-        let response = self.send(&format!("{prefix}{path}")).await?;
-        let status = response.status();
-        Ok((status, response.bytes().await.map_err(|error| self.failed(&error))?.to_vec()))
+        self.api.get_or_try_init(negotiate).await
     }
 
-    async fn send(&self, path: &str) -> Result<Response, String> {
-        let response = self.client.get(format!("http://localhost/{path}")).send().await;
+    pub async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), String> {
+        let response = self.request(Method::GET, path, Some(PATIENCE)).await?;
+        Ok((response.status(), self.body(response).await?))
+    }
+
+    /// `limit` includes the body.
+    async fn request(
+        &self,
+        method: Method,
+        path: &str,
+        limit: Option<Duration>,
+    ) -> Result<Response, String> {
+        self.send(method, &format!("{}{path}", self.api().await?.prefix), limit).await
+    }
+
+    async fn body(&self, response: Response) -> Result<Vec<u8>, String> {
+        Ok(response.bytes().await.map_err(|error| self.failed(&error, None))?.to_vec())
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        limit: Option<Duration>,
+    ) -> Result<Response, String> {
+        let mut request = self.client.request(method, format!("http://localhost/{path}"));
+        if let Some(limit) = limit {
+            request = request.timeout(limit);
+        }
+        let response = request.send().await;
         if response.as_ref().is_err_and(reqwest::Error::is_connect) {
             self.diagnose().await?;
         }
-        response.map_err(|error| self.failed(&error))
+        response.map_err(|error| self.failed(&error, limit))
     }
 
-    fn failed(&self, error: &reqwest::Error) -> String {
+    fn failed(&self, error: &reqwest::Error, limit: Option<Duration>) -> String {
         let why = if error.is_timeout() {
-            format!("no response within {} s", PATIENCE.as_secs())
+            format!("no response within {} s", limit.unwrap_or(PATIENCE).as_secs())
         } else {
             root_cause(error)
         };

@@ -11,11 +11,13 @@ pub mod exit;
 mod layering;
 pub(crate) mod logging;
 pub mod memory;
+pub(crate) mod moves;
 pub(crate) mod names;
 pub(crate) mod netns;
 pub(crate) mod progress;
 pub(crate) mod pulse;
 pub mod screen;
+pub(crate) mod secrets;
 #[cfg(test)]
 mod structure;
 pub(crate) mod text;

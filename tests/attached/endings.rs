@@ -1,4 +1,4 @@
-//! Nodes of a cluster that runs already are ended where somebody else starts them again, and nowhere else.
+//! `kill`, `stop` and `restart` on an existing cluster, with a fake systemd and a fake container engine.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::access::{address_file, fake_engine, in_containers, process_file, stop_signal_file};
+use crate::access::{fake_engine, in_containers, process_file, stop_signal_file, stopped_file};
 use crate::foreign::{Access, Foreign};
 use crate::groups::{self, Groups};
 use crate::namespace::{Namespace, Network};
@@ -202,6 +202,11 @@ fn pauses_kills_and_stops_of_a_service_may_overlap() {
     });
 }
 
+/// Waits until the fake engine is asked to start a container that it has stopped.
+fn await_start(folder: &Path, container: &str) {
+    assert!(holds_within(Duration::from_secs(60), || !stopped_file(folder, container).exists()));
+}
+
 /// Runs `work` on a scene with these phases, in which n2 is a container that gets a new network
 /// namespace with each restart.
 fn with_container(phases: &[&str], work: impl FnOnce(&Scene<'_>, &Receiver<Duration>)) {
@@ -214,6 +219,7 @@ fn with_container(phases: &[&str], work: impl FnOnce(&Scene<'_>, &Receiver<Durat
     let file = process_file(network.controller().folder(), "etcd-2");
     let later = std::sync::Mutex::new(Vec::<Namespace>::new());
     let again = || {
+        await_start(network.controller().folder(), "etcd-2");
         let namespace = network.another(1);
         let server = start(&namespace);
         later.lock().unwrap().push(namespace);
@@ -239,7 +245,7 @@ fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
 
 #[test]
 #[ignore = "long: make test-all"]
-fn link_faults_follow_a_restarted_container_unless_they_overlap_the_restart() {
+fn link_faults_follow_a_restarted_container() {
     let phases = [
         "healthy: 1s",
         "{ faults: [{ link: { delay: 20ms } }, { kill: n2, from: 1s, for: 1s }], for: 6s }",
@@ -249,37 +255,12 @@ fn link_faults_follow_a_restarted_container_unless_they_overlap_the_restart() {
     ];
     with_container(&phases, |scene, _| {
         let run = scene.run(&[]);
-        assert_eq!(run.exit, 2, "{}", run.story());
+        assert_eq!(run.exit, 0, "{}", run.story());
         run.assert_cuts(1);
         let links = run.faults().into_iter().filter(|fault| fault["fault"] == "link");
         let doubts: Vec<String> = links.map(|it| it["effect"]["unverified"].to_string()).collect();
-        assert!(doubts[0].contains("n2 restarted") && doubts[1] == "null", "{doubts:?}");
+        assert_eq!(doubts, ["null", "null"]);
     });
-}
-
-#[test]
-fn a_container_that_restarts_with_another_address_ends_the_run_without_a_verdict() {
-    let _groups = Groups::new();
-    let network = Network::of(3);
-    let mut cluster = etcd_in_namespaces(&network);
-    let target = in_containers("etcd", &network, &cluster);
-    let server = cluster.servers.remove(1);
-    let start = server.how_to_start();
-    let folder = network.controller().folder();
-    let again = || {
-        fs::write(address_file(folder, "etcd-2"), network.ip(2)).unwrap();
-        start(&network.nodes()[1])
-    };
-    let tell = |id: u32| fs::write(process_file(folder, "etcd-2"), id.to_string()).unwrap();
-    let scene = Scene::new(network.controller(), &target, &light(&PHASES[..3]));
-    let server = watched(server, Some(&cluster.addresses[1]), again, tell, |_| {
-        let run = scene.run(&[]);
-        assert_eq!(run.exit, 255, "{}", run.story());
-        assert!(run.stderr.contains("n2 restarted with a different address"), "{}", run.stderr);
-    });
-    let is_free = || network.nodes().iter().all(|node| !Footprint::of(node, &[]).is_held());
-    assert!(holds_within(Duration::from_secs(2), is_free), "something is left");
-    drop(server);
 }
 
 /// Runs `check` on a run with these phases, and on whether it paused n1: a container beside etcd that
@@ -324,7 +305,11 @@ fn with_worker(phases: &str, restarted: &str, check: impl FnOnce(Run, bool)) {
             check(run.join().unwrap(), was_paused);
         });
     };
-    watched(worker, None, || start(restarted), tell, work);
+    let again = || {
+        await_start(folder, "worker");
+        start(restarted)
+    };
+    watched(worker, None, again, tell, work);
 }
 
 const WORKER: &str = "trap exit USR1; trap '' TERM; for _ in $(seq 1500); do sleep 0.2; done";

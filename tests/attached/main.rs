@@ -11,6 +11,7 @@ mod databases;
 mod docker;
 mod docker_search;
 mod endings;
+mod engine;
 mod flags;
 mod foreign;
 mod groups;

@@ -2,6 +2,8 @@
 //!
 //! Lines that a node wrote while a fault excused it, such as an injected disk error, do not count.
 
+use std::io::ErrorKind;
+
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
@@ -63,8 +65,16 @@ fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
                 search.first = Some((log.clone(), Quote::of(&line)));
             }
         };
-        if let Err(error) = logs.each_line(log, visit) {
-            search.unread = Some(format!("cannot read nodes/{}: {error}", log.path().display()));
+        match logs.each_line(log, visit) {
+            Ok(()) => {}
+            // Some logging drivers cannot be read, and the user has not asked for this check.
+            Err(error) if error.kind() == ErrorKind::NotFound && target.errors.is_inherited => {
+                search.logs -= 1
+            }
+            Err(error) => {
+                search.unread =
+                    Some(format!("cannot read nodes/{}: {error}", log.path().display()));
+            }
         }
     }
     search

@@ -172,6 +172,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             driver_config: serde_json::Value::Null,
             nodes: nodes.iter().enumerate().map(node).collect(),
             stack: Default::default(),
+            errors: Default::default(),
             clients: Clients::Beside,
             settings: BTreeMap::new(),
             operations: vec![Function::Read, Function::Write, Function::Cas],

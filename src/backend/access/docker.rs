@@ -1,8 +1,6 @@
 //! From a container's name to its process and its address, by the engine's API over its unix
 //! socket. Docker and podman speak the same.
 
-mod signal;
-
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
@@ -35,20 +33,8 @@ pub struct Container {
 /// # Errors
 /// Why there is none that could be used, and what to do about it.
 pub async fn find(socket: &Path, name: &str) -> Result<Container, String> {
-    let container = inspect(socket, name).await?;
+    let container = container(inspected(socket, name).await?, name)?;
     container.ok_or_else(|| format!("container `{name}` is not running: start it"))
-}
-
-/// As [`find`], but a container that is not running is `None`.
-pub(crate) async fn inspect(socket: &Path, name: &str) -> Result<Option<Container>, String> {
-    container(inspected(socket, name).await?, name)
-}
-
-/// The number of the signal that `docker stop` sends to a container.
-pub(crate) async fn stop_signal(socket: &Path, name: &str) -> Result<i32, String> {
-    let text = inspected(socket, name).await?.config.stop_signal.unwrap_or_default();
-    signal::number(&text)
-        .ok_or_else(|| format!("container `{name}` has an unknown stop signal, `{text}`"))
 }
 
 async fn inspected(socket: &Path, name: &str) -> Result<Inspected, String> {

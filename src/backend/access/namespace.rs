@@ -31,6 +31,10 @@ impl NamespaceMachine {
         NamespaceMachine { name, process, handle: open_process(process) }
     }
 
+    pub(crate) fn is_alive(&self) -> bool {
+        self.handle.as_ref().is_ok_and(runs)
+    }
+
     /// Fails if the process has ended.
     fn still_there(&self) -> Result<(), AccessError> {
         let process = self.process;

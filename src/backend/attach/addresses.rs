@@ -12,7 +12,7 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
-use super::filter::{Filter, Restart, chain, queues, way_to_chain, way_to_queues};
+use super::filter::{Filter, Quarantine, Restart, chain, queues, way_to_chain, way_to_queues};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::routes::{self, Interface, Routes};
 use super::sockets::{End, NOT_IN_FILE};
@@ -21,6 +21,7 @@ use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::hosts::CLIENTS;
 use crate::sandbox::{Family, PROBE_PORT};
 use crate::spec::{NodeRole, NodeSpec, Site};
+use crate::support::moves::Moves;
 use crate::support::netns;
 
 const COMMAND: [&str; 6] = ["ip", "-o", "addr", "show", "scope", "global"];
@@ -35,6 +36,9 @@ pub struct AddressFilter {
     host: Vec<IpAddr>,
     /// Whether faults may name `clients`.
     has_clients: bool,
+    /// The other fields have the addresses from the start of the run.
+    moves: Moves,
+    quarantine: Option<Quarantine>,
 }
 
 /// A node with every address that is its alone.
@@ -102,7 +106,8 @@ impl AddressFilter {
     }
 
     fn of(nodes: Vec<Addressed>, has_clients: bool) -> AddressFilter {
-        AddressFilter { nodes, strangers: Vec::new(), routes: None, host: Vec::new(), has_clients }
+        let (strangers, routes, host, moves, quarantine) = Default::default();
+        AddressFilter { nodes, strangers, routes, host, has_clients, moves, quarantine }
     }
 
     /// Between database nodes only: their link faults would not apply to such a connection.
@@ -110,7 +115,8 @@ impl AddressFilter {
         let nodes = self.nodes.iter().zip(keepers);
         let database = nodes.filter(|(node, _)| node.plan.role == NodeRole::Database);
         let machines: Vec<_> = database.map(|(_, keeper)| keeper.machine()).collect();
-        let known = self.nodes.iter().flat_map(|node| node.addresses.iter().copied());
+        let known =
+            self.nodes.iter().flat_map(|node| &node.addresses).filter_map(|ip| self.moves.get(*ip));
         detours::refuse(&machines, &known.collect()).await
     }
 
@@ -226,6 +232,7 @@ impl Filter for AddressFilter {
                 Some(routes) => *routes.get(&link)?,
                 None => to.ip,
             };
+            let ip = self.moves.current_v4(ip);
             // A closed port shows the link as well, and does not disturb an application.
             let port = to.port.filter(|_| to.role == NodeRole::Database).unwrap_or(PROBE_PORT);
             (*from != to.name).then_some(Attempt { link, ip, port, group: None })
@@ -240,6 +247,14 @@ impl Filter for AddressFilter {
         self.routes.as_ref()
     }
 
+    fn relocate(&mut self, moves: &Moves) {
+        self.moves.clone_from(moves);
+    }
+
+    fn quarantine(&mut self, quarantine: Option<Quarantine>) {
+        self.quarantine = quarantine;
+    }
+
     fn strangers(&self) -> &[String] {
         &self.strangers
     }
@@ -249,7 +264,7 @@ impl Filter for AddressFilter {
         self.reject_detours(keepers).await.map(std::mem::drop)
     }
 
-    /// A server that is started again has the same address.
+    /// A server that restarts in its network namespace keeps its address.
     async fn follow(&mut self, _: &[Keeper]) -> Result<Vec<Restart>, KeeperError> {
         Ok(Vec::new())
     }
@@ -266,6 +281,12 @@ impl AddressFilter {
         if !blocked.is_empty() && to.plan.site.namespace_process().is_some() {
             rules.push(peers::rule(family));
         }
+        if let Some(Quarantine { subnets, used }) = &self.quarantine {
+            let used = used.iter().filter(|ip| is_of(ip, family));
+            rules.extend(used.map(|ip| format!("-s {ip} -j RETURN")));
+            let subnets = subnets.iter().filter(|(ip, _)| is_of(ip, family));
+            rules.extend(subnets.map(|(ip, prefix)| format!("-s {ip}/{prefix} -j DROP")));
+        }
         rules
     }
 
@@ -275,7 +296,8 @@ impl AddressFilter {
         for from in &self.nodes {
             let link = link(&from.plan.name, &to.plan.name);
             let sources = from.addresses.iter().filter(|ip| is_of(ip, family));
-            selectors.extend(sources.map(|ip| (link.clone(), Selector::source(ip))));
+            let sources = sources.map(|ip| Selector::source(&self.moves.current(*ip)));
+            selectors.extend(sources.map(|selector| (link.clone(), selector)));
         }
         selectors.extend(self.through_published_ports(to, family, Direction::Received));
         let (node, clients) = (&to.plan.name, &Name::from(CLIENTS));
@@ -374,6 +396,23 @@ mod tests {
         assert_eq!(rules[1].ipv4, chain(&expected));
         let expected = [format!("-s fd00::1 {drop}"), peers::rule(Family::Ipv6)];
         assert_eq!(rules[1].ipv6, chain(&expected));
+    }
+
+    #[test]
+    fn rules_follow_addresses_and_quarantine_the_free_ones() {
+        let ip = |host: u8| IpAddr::from([10, 0, 0, host]);
+        let mut filter = AddressFilter::of(vec![node(1, &[]), node(2, &[]), node(3, &[])], false);
+        filter.relocate(&[(ip(1), Some(ip(3))), (ip(3), Some(ip(1)))].into_iter().collect());
+        filter.quarantine(Some(Quarantine { subnets: vec![(ip(1), 24)], used: [ip(2)].into() }));
+        let rules = filter.rules(&Ruleset::dropping(&[link(&"n1".into(), &"n2".into())].into()));
+        let expected = [
+            "-s 10.0.0.3 -m comment --comment \"n1 -> n2\" -j DROP".into(),
+            peers::rule(Family::Ipv4),
+            "-s 10.0.0.2 -j RETURN".into(),
+            "-s 10.0.0.1/24 -j DROP".into(),
+        ];
+        assert_eq!(rules[1].ipv4, chain(&expected));
+        assert_eq!(IpAddr::from(filter.attempts()[1][0].ip), ip(3));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 
 use super::AttachedCluster;
 use super::bypasses::Recorder;
+use super::containers::Recording;
 use super::keeper::KeeperError;
 use super::liveness::Sighting;
 use crate::backend::access::namespace;
@@ -17,6 +18,7 @@ use crate::spec::{Clients, NodeSpec, RunSpec};
 use crate::store::RunFolder;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
 
 pub(crate) struct Attached<'a> {
     plan: &'a RunSpec,
@@ -25,18 +27,30 @@ pub(crate) struct Attached<'a> {
     cluster: AttachedCluster,
     /// The servers at the start, to find those that exit during the run.
     before: Vec<Option<Sighting>>,
+    is_interactive: bool,
 }
 
 impl<'a> Attached<'a> {
-    /// Claims the machines. Must be [closed](Backend::close), whatever happens.
+    /// Claims the machines. Must be [closed](Backend::close), whatever happens. New addresses of containers are
+    /// published in `addresses`. `is_interactive` is true under `up`.
     pub async fn start(
         plan: &'a RunSpec,
         folder: &'a RunFolder,
         reporting: &Reporting,
+        addresses: &AddressBook,
+        is_interactive: bool,
     ) -> Result<Attached<'a>, HarnessFault> {
-        let cluster = AttachedCluster::acquire(plan, &reporting.faults).await.map_err(failed)?;
+        let cluster =
+            AttachedCluster::acquire(plan, addresses, &reporting.faults).await.map_err(failed)?;
         let before = cluster.sightings().await;
-        Ok(Attached { plan, folder, monitor: Arc::clone(&reporting.monitor), cluster, before })
+        Ok(Attached {
+            plan,
+            folder,
+            monitor: Arc::clone(&reporting.monitor),
+            cluster,
+            before,
+            is_interactive,
+        })
     }
 }
 
@@ -45,7 +59,7 @@ impl Backend for Attached<'_> {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
         self.folder.become_latest().map_err(HarnessFault::unwritten)?;
         let recorder = Recorder::new(&self.plan.target.nodes, self.folder);
-        Ok(Handles {
+        let handles = Handles {
             capabilities: match self.plan.target.nodes.all().iter().any(|it| it.service.is_some()) {
                 true => Capabilities::PROJECT,
                 false => Capabilities::attached(self.plan.target.is_remote()),
@@ -56,7 +70,15 @@ impl Backend for Attached<'_> {
             ),
             links: self.cluster.links.get().map(|links| Arc::clone(links) as _),
             nodes: Vec::new(),
-        })
+            containers: self.cluster.containers.clone(),
+        };
+        if let Some(containers) = &handles.containers {
+            let (monitor, folder) = (Arc::clone(&self.monitor), self.folder.clone());
+            let recording =
+                Recording { monitor, folder, clock, is_interactive: self.is_interactive };
+            containers.record(&self.plan.target, recording).await?;
+        }
+        Ok(handles)
     }
 
     fn client_entry(&self, node: &NodeSpec) -> Enter {
@@ -66,6 +88,9 @@ impl Backend for Attached<'_> {
 
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault> {
         if is_judged {
+            if let Some(containers) = &self.cluster.containers {
+                containers.settle().await;
+            }
             self.cluster.record_exits(&self.before, &self.monitor, clock).await;
         }
         self.cluster.release().await

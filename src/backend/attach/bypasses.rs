@@ -16,6 +16,7 @@ use crate::faults::Network;
 use crate::spec::{NodeSpec, Nodes};
 use crate::store::RunFolder;
 use crate::support::engine::{self, Engine, Listed};
+use crate::support::moves::Moves;
 use crate::support::netns::{self, is_own};
 
 pub struct Recorder {
@@ -48,33 +49,33 @@ impl Recorder {
     }
 
     /// `peers` are those of each database node at `time`.
-    pub async fn record(&self, time: Time, mut peers: Vec<Peers>) -> io::Result<()> {
+    pub async fn record(&self, time: Time, mut peers: Vec<Peers>, moves: &Moves) -> io::Result<()> {
         for peers in &mut peers {
             // The clients run on this host.
-            peers.addresses.retain(|ip| !is_own(*ip) && !self.is_node(ip));
+            peers.addresses.retain(|ip| !is_own(*ip) && !self.is_node(ip, moves));
             peers.dialed.retain(|address| is_own(address.ip()));
         }
         if peers.iter().filter(|peers| **peers != Peers::default()).count() < 2 {
             return Ok(());
         }
         let nodes: Vec<_> = self.nodes.database_names().into_iter().zip(peers).collect();
-        let found = bypasses(time, &nodes, &self.containers().await);
+        let found = bypasses(time, &nodes, &self.containers(moves).await);
         found.iter().try_for_each(|bypass| self.folder.append_bypass(bypass))
     }
 
-    fn is_node(&self, ip: &IpAddr) -> bool {
-        self.nodes.all().iter().any(|node| *ip == node.ip)
+    fn is_node(&self, ip: &IpAddr, moves: &Moves) -> bool {
+        self.nodes.all().iter().any(|node| *ip == moves.current_v4(node.ip))
     }
 
-    async fn containers(&self) -> Vec<Container> {
+    async fn containers(&self, moves: &Moves) -> Vec<Container> {
         let mut listed = self.listed().await.unwrap_or_default();
         // Another engine may use the same addresses.
-        if !listed.iter().flat_map(Listed::addresses).any(|ip| self.is_node(&ip)) {
+        if !listed.iter().flat_map(Listed::addresses).any(|ip| self.is_node(&ip, moves)) {
             listed.clear();
         }
         let container = |process: u32| {
             let addresses = netns::addresses(process);
-            if addresses.iter().any(|ip| self.is_node(ip)) {
+            if addresses.iter().any(|ip| self.is_node(ip, moves)) {
                 return None;
             }
             let first = addresses.first()?;

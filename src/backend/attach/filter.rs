@@ -3,7 +3,8 @@
 //! - `local`: processes that share addresses, by their control groups
 //! - `addresses`: nodes with a network namespace or a host of their own, by their addresses
 
-use std::net::Ipv4Addr;
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -17,6 +18,7 @@ use crate::faults::partition::rules::{CHAIN, table};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::{Family, all_links};
 use crate::spec::{NodeSpec, Site};
+use crate::support::moves::Moves;
 
 /// The chain in `mangle` that sends the packets between nodes to the queues of link faults.
 const QUEUES: &str = "SPLITBRAIN_QUEUES";
@@ -53,6 +55,12 @@ pub trait Filter: Send + Sync {
         None
     }
 
+    /// Sets the current addresses of restarted containers. Changes the [rules](Filter::rules).
+    fn relocate(&mut self, _moves: &Moves) {}
+
+    /// Begins or ends a quarantine. Changes the [rules](Filter::rules).
+    fn quarantine(&mut self, _quarantine: Option<Quarantine>) {}
+
     /// Makes sure that the nodes can be cut off.
     ///
     /// # Errors
@@ -65,6 +73,18 @@ pub trait Filter: Send + Sync {
     /// # Errors
     /// If it cannot be seen.
     async fn follow(&mut self, keepers: &[Keeper]) -> Result<Vec<Restart>, KeeperError>;
+}
+
+/// Blocks the free addresses of some subnets, one of which a container is about to get.
+pub struct Quarantine {
+    /// An address of each, and the length of its prefix.
+    pub subnets: Vec<(IpAddr, u8)>,
+    pub used: BTreeSet<IpAddr>,
+}
+
+/// Matches the packets that the processes of a cgroup send.
+pub fn of_cgroup(path: &str) -> String {
+    format!("-m cgroup --path \"{}\"", path.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 /// A node whose processes are not those that it had.
@@ -121,7 +141,7 @@ fn mangle(lines: impl IntoIterator<Item = String>) -> String {
 
 /// Matches for some seconds after each call of the [keeper](Keeper). The table of the match `recent` has
 /// one entry, for any address.
-fn while_heard(family: Family) -> String {
+pub fn while_heard(family: Family) -> String {
     let (name, any) = match family {
         Family::Ipv4 => ("splitbrain4", "0.0.0.0"),
         Family::Ipv6 => ("splitbrain6", "::"),

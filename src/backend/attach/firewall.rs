@@ -6,16 +6,18 @@ use std::sync::Arc;
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, MutexGuard};
 
 use super::filter::{Filter, Restart};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::peers::{self, Peers};
 use super::routes::Routes;
-use crate::backend::access::Machine;
+use crate::backend::access::namespace::NamespaceMachine;
 use crate::faults::partition::partitioner::Findings;
 use crate::faults::partition::ruleset::Ruleset;
+use crate::sandbox::hosts::CLIENTS;
 use crate::support::clock::Clock;
+use crate::support::moves::Moves;
 
 /// Our chains on all machines.
 pub struct Firewall {
@@ -31,14 +33,83 @@ struct State {
     /// Whether the rules of link faults are installed.
     has_queues: bool,
     applied: Vec<Rules>,
-    /// The node of each restart that escaped the rules for a while.
-    restarts: Vec<Name>,
+    restarts: Vec<Escape>,
+    moves: Moves,
+}
+
+/// A restart after which the rules did not apply to a node for a while.
+#[derive(Debug, Clone)]
+pub struct Escape {
+    pub node: Name,
+    /// Whether a quarantine kept it from the other nodes meanwhile.
+    pub only_clients: bool,
+}
+
+impl Escape {
+    pub fn affects(&self, link: &Link) -> bool {
+        let has = |end: &str| *link.from == *end || *link.to == *end;
+        has(&self.node) && (!self.only_clients || has(CLIENTS))
+    }
+}
+
+/// Exclusive access to the rules, to follow restarted nodes.
+pub struct Update<'a> {
+    firewall: &'a Firewall,
+    state: MutexGuard<'a, State>,
+}
+
+impl Update<'_> {
+    pub fn has_partition(&self) -> bool {
+        !self.state.blocked.is_empty()
+    }
+
+    pub fn filter(&mut self) -> &mut dyn Filter {
+        &mut *self.state.filter
+    }
+
+    pub fn relocate(&mut self, moves: &Moves) {
+        self.state.moves.clone_from(moves);
+        self.state.filter.relocate(moves);
+    }
+
+    /// Saves the counters of a partition. Call once before each [`Update::apply`], which resets them.
+    pub async fn count(&mut self) -> Result<(), KeeperError> {
+        if self.has_partition() { self.state.count(&self.firewall.keepers).await } else { Ok(()) }
+    }
+
+    pub async fn apply(&mut self) -> Result<(), KeeperError> {
+        self.firewall.apply(&mut self.state).await
+    }
+
+    /// Moves the keeper with this index to a restarted node. See [`Keeper::move_to`].
+    pub async fn enter(
+        &self,
+        index: usize,
+        machine: &Arc<NamespaceMachine>,
+    ) -> Result<Option<u32>, KeeperError> {
+        let state = &self.state;
+        let mut steps = vec![state.filter.way_in()];
+        steps.extend(state.has_queues.then(|| state.filter.way_to_queues()));
+        steps.push(state.rules());
+        let steps: Vec<&Rules> = steps.iter().map(|rules| &rules[index]).collect();
+        self.firewall.keepers[index].move_to(&**machine, &steps).await
+    }
+
+    pub fn note(&mut self, escape: Escape) {
+        if self.state.blocked.links().iter().any(|link| escape.affects(link)) {
+            let node = &escape.node;
+            let doubt = format!("{node} restarted, and the partition did not apply to it at once");
+            self.state.findings.doubts.push(doubt);
+        }
+        self.state.restarts.push(escape);
+    }
 }
 
 impl Firewall {
     pub fn new(keepers: Arc<Vec<Keeper>>, filter: Box<dyn Filter>) -> Firewall {
-        let (blocked, findings, applied, restarts) = Default::default();
-        let state = State { filter, blocked, findings, has_queues: false, applied, restarts };
+        let (blocked, findings, applied, restarts, moves) = Default::default();
+        let state =
+            State { filter, blocked, findings, has_queues: false, applied, restarts, moves };
         Firewall { keepers, state: Mutex::new(state) }
     }
 
@@ -64,33 +135,17 @@ impl Firewall {
         self.apply(&mut state).await
     }
 
-    /// The node of each restart that escaped the rules for a while, in order.
-    pub async fn restarts(&self) -> Vec<Name> {
+    /// In order.
+    pub async fn restarts(&self) -> Vec<Escape> {
         self.state.lock().await.restarts.clone()
     }
 
-    /// Goes on at the machine of that number, whose node has been started again, maybe with another network.
-    ///
-    /// # Errors
-    /// As [`Keeper::follow_node`].
-    pub async fn follow_node(
-        &self,
-        number: usize,
-        node: &Name,
-        machine: Arc<dyn Machine>,
-    ) -> Result<(), KeeperError> {
-        let mut state = self.state.lock().await;
-        let mut steps = vec![state.filter.way_in()];
-        steps.extend(state.has_queues.then(|| state.filter.way_to_queues()));
-        steps.push(state.rules());
-        let steps: Vec<&Rules> = steps.iter().map(|rules| &rules[number]).collect();
-        let keeper = &self.keepers[number];
-        let before = keeper.machine();
-        let followed = keeper.follow_node(machine, &steps).await;
-        if !Arc::ptr_eq(&before, &keeper.machine()) {
-            state.restarts.push(node.clone());
-        }
-        followed
+    pub async fn update(&self) -> Update<'_> {
+        Update { firewall: self, state: self.state.lock().await }
+    }
+
+    pub async fn moves(&self) -> Moves {
+        self.state.lock().await.moves.clone()
     }
 
     /// Servers that are in no target file but that nodes talk to.
@@ -140,7 +195,8 @@ impl Firewall {
         if restarts.is_empty() && (!state.has_queues || state.applied == state.rules()) {
             return Ok(Vec::new());
         }
-        state.restarts.extend(restarts.iter().map(|restart| restart.node.clone()));
+        let escape = |it: &Restart| Escape { node: it.node.clone(), only_clients: false };
+        state.restarts.extend(restarts.iter().map(escape));
         if !state.blocked.is_empty() {
             state.count(&self.keepers).await?;
         }

@@ -7,6 +7,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
+use tokio::sync::Mutex;
 
 use super::sockets::{self, Socket};
 use crate::backend::access::namespace::NamespaceMachine;
@@ -97,6 +98,8 @@ pub struct Keeper {
     families: Vec<Family>,
     /// See [`Keeper::guest`].
     is_guest: bool,
+    /// See [`Keeper::note_stopped`]. Locked while the keeper moves.
+    stopped: Arc<Mutex<BTreeMap<String, Vec<String>>>>,
 }
 
 impl Keeper {
@@ -108,14 +111,26 @@ impl Keeper {
         let said = take(&*machine, owner).await?;
         let families = said.lines().filter_map(family).collect();
         let machine = Arc::new(RwLock::new(machine));
-        Ok(Keeper { machine, owner: owner.to_string(), families, is_guest: false })
+        Ok(Keeper {
+            machine,
+            owner: owner.into(),
+            families,
+            is_guest: false,
+            stopped: Arc::default(),
+        })
     }
 
     /// The keeper of a node without a network namespace of its own. It shares this one's machine and journal,
     /// and leaves the rules, the move to another namespace and the release to it.
     pub(super) fn guest(&self) -> Keeper {
         let (machine, owner) = (Arc::clone(&self.machine), self.owner.clone());
-        Keeper { machine, owner, families: Vec::new(), is_guest: true }
+        Keeper {
+            machine,
+            owner,
+            families: Vec::new(),
+            is_guest: true,
+            stopped: Arc::clone(&self.stopped),
+        }
     }
 
     pub fn machine(&self) -> Arc<dyn Machine> {
@@ -149,23 +164,59 @@ impl Keeper {
         machine: Arc<dyn Machine>,
         rules: &[&Rules],
     ) -> Result<(), KeeperError> {
+        self.move_to(&*machine, rules).await.map(drop)
+    }
+
+    /// As [`Keeper::follow_node`]. Returns the PID of the new watchdog, if the network namespace is new.
+    pub(super) async fn move_to(
+        &self,
+        machine: &dyn Machine,
+        rules: &[&Rules],
+    ) -> Result<Option<u32>, KeeperError> {
         const NETWORK: [&str; 2] = ["readlink", "/proc/self/ns/net"];
         if self.is_guest {
-            return Ok(());
+            return Ok(None);
         }
+        let (stopped, owner) = (self.stopped.lock().await, &self.owner);
         let (old, was) = (self.machine(), self.ask(&NETWORK).await?);
         if machine.run(&NETWORK, b"").await?.text().is_ok_and(|network| network == was) {
-            return Ok(());
+            return Ok(None);
         }
-        take(&*machine, &self.owner).await?;
+        // The node may exit again at once, so all further steps go through the watchdog.
+        let output = take(machine, owner).await?;
+        let watchdog = output.lines().find_map(|line| line.strip_prefix("watchdog ")?.parse().ok());
+        let watchdog = watchdog.ok_or_else(|| self.unreadable("claim", &output))?;
+        let new = Arc::new(NamespaceMachine::new(old.name().into(), watchdog));
         for rules in rules {
-            apply(&*machine, &self.owner, rules).await?;
+            apply(&*new, owner, rules).await?;
         }
-        call(&*machine, "beat", &self.owner, &[], b"").await?;
-        self.stay(machine);
-        // It may end again at once.
-        self.outlive_node().await?;
-        call(&*old, "release", &self.owner, &[], b"").await.map(drop)
+        call(&*new, "beat", owner, &[], b"").await?;
+        for (key, words) in stopped.iter() {
+            call(&*new, "stopped", owner, &[key], lines(words).as_bytes()).await?;
+            call(&*old, "started", owner, &[key], b"").await?;
+        }
+        self.stay(new);
+        call(&*old, "release", owner, &[], b"").await?;
+        Ok(Some(watchdog))
+    }
+
+    /// Records a container that is about to be stopped, so that the cleanup starts it. `words` are those of
+    /// the verb `stopped`. Containers start in the order of their keys.
+    pub(super) async fn note_stopped(
+        &self,
+        key: String,
+        words: Vec<String>,
+    ) -> Result<(), KeeperError> {
+        let mut stopped = self.stopped.lock().await;
+        self.call("stopped", &[&key], lines(&words).as_bytes()).await?;
+        stopped.insert(key, words);
+        Ok(())
+    }
+
+    pub(super) async fn note_started(&self, key: &str) -> Result<(), KeeperError> {
+        let mut stopped = self.stopped.lock().await;
+        stopped.remove(key);
+        self.call("started", &[key], b"").await.map(drop)
     }
 
     fn stay(&self, machine: Arc<dyn Machine>) {
@@ -346,7 +397,14 @@ impl Keeper {
         if self.is_guest && ["beat", "counters", "release"].contains(&verb) {
             return Ok(String::new());
         }
-        call(&*self.machine(), verb, &self.owner, arguments, input).await
+        loop {
+            let machine = self.machine();
+            let result = call(&*machine, verb, &self.owner, arguments, input).await;
+            // The old network namespace is released when the keeper moves.
+            if result.is_ok() || Arc::ptr_eq(&machine, &self.machine()) {
+                return result;
+            }
+        }
     }
 
     fn unreadable(&self, verb: &str, said: &str) -> KeeperError {
@@ -364,6 +422,25 @@ pub(super) async fn sockets(machine: &dyn Machine) -> Result<Vec<Socket>, Keeper
         verb: sockets::COMMAND.join(" "),
         complaint,
     })
+}
+
+fn lines(words: &[String]) -> String {
+    words.join("\n") + "\n"
+}
+
+/// The path at which the node agent can run this program.
+pub(super) fn own_program() -> String {
+    std::env::current_exe().map_or_else(|_| "splitbrain".into(), |it| it.to_string_lossy().into())
+}
+
+/// The containers of this host that runs have stopped: the network namespace with the record, the
+/// container's name, and its engine's socket.
+pub(super) async fn stopped(host: &dyn Machine) -> Result<Vec<(u64, String, String)>, KeeperError> {
+    let read = |line: &str| {
+        let mut words = line.splitn(3, ' ');
+        Some((words.next()?.parse().ok()?, words.next()?.into(), words.next()?.into()))
+    };
+    Ok(call(host, "containers", "", &[], b"").await?.lines().filter_map(read).collect())
 }
 
 async fn apply(machine: &dyn Machine, owner: &str, rules: &Rules) -> Result<(), KeeperError> {
@@ -384,7 +461,7 @@ async fn take(machine: &dyn Machine, owner: &str) -> Result<String, KeeperError>
 /// # Errors
 /// If the machine cannot be reached, or something is still there.
 pub async fn heal(machine: &dyn Machine) -> Result<Vec<String>, KeeperError> {
-    let said = call(machine, "heal", "", &[], b"").await?;
+    let said = call(machine, "heal", "", &[&own_program()], b"").await?;
     Ok(said.lines().map(str::to_string).collect())
 }
 
@@ -408,7 +485,7 @@ pub async fn places(host: &dyn Machine) -> Result<Vec<(u64, Option<u32>)>, Keepe
 /// # Errors
 /// If we may not.
 pub async fn forget(host: &dyn Machine, place: u64) -> Result<Vec<String>, KeeperError> {
-    let said = call(host, "forget", "", &[&place.to_string()], b"").await?;
+    let said = call(host, "forget", "", &[&place.to_string(), &own_program()], b"").await?;
     Ok(said.lines().map(str::to_string).collect())
 }
 

@@ -74,7 +74,7 @@ rules_of() { "$1-save" -t filter 2>/dev/null | sed -e '/^#/d' -e 's/\[[0-9]*:[0-
 # Whether one of our chains exists. Names no table, because that could create it.
 ours_left() {
     for family in iptables ip6tables; do
-        "$family-save" 2>/dev/null | grep -qE '^:SPLITBRAIN(_QUEUES)? ' && return 0
+        "$family-save" 2>/dev/null | grep -qE '^:SPLITBRAIN(_QUEUES|_NAT)? ' && return 0
     done
     return 1
 }
@@ -83,10 +83,11 @@ is_guarded() {
     guard=$(first_line "$here/guard") || [ "$(silent_for)" -le 5 ] || return 1
     [ -z "$guard" ] || grep -qF "$here/keeper" "/proc/$guard/cmdline" 2>/dev/null
 }
-# Runs the journal. Fails and keeps it if our chain remains.
+has_stopped() { ls "$here"/stopped-* >/dev/null 2>&1; }
+# [PROGRAM]: runs the journal. Fails and keeps it if our chain remains or a container did not start.
 undo() {
-    [ ! -e "$here/journal" ] || sh "$here/journal"
-    if ours_left; then return 1; fi
+    [ ! -e "$here/journal" ] || sh "$here/journal" "${1:-}"
+    if ours_left || has_stopped; then return 1; fi
     for family in $(families); do
         rules_of "$family" | cmp -s - "$here/before.$family" ||
             echo "$family: other firewall rules changed during the run"
@@ -120,7 +121,16 @@ for family in iptables ip6tables; do
     remove $family filter SPLITBRAIN
     remove $family mangle SPLITBRAIN_QUEUES
 done
-# FAMILY TABLE: deletes a table that we created, if it is still empty. Only link faults use mangle.
+remove iptables nat SPLITBRAIN_NAT
+# Starts the stopped containers. The argument replaces a splitbrain that is no longer at its path.
+for record in "${0%/*}"/stopped-*; do
+    [ -e "$record" ] || continue
+    { read -r name; read -r socket; read -r id; read -r started; read -r program; } <"$record"
+    [ -x "$program" ] || program=${1:-splitbrain}
+    "$program" start-container "$socket" "$id" "$started" && rm "$record" &&
+        echo "started container $name"
+done
+# FAMILY TABLE: deletes a table that we created, if it is still empty. Few runs use mangle or nat.
 without_table() {
     case "$2$used" in filter* | *" $1/$2"*) ;; *) return 0 ;; esac
     "$1-save" -t "$2" 2>&1 | grep -v '^#' | grep -qv "^\\*$2\$\\|^:[A-Z]* ACCEPT \\|^COMMIT\$" ||
@@ -150,7 +160,7 @@ JOURNAL
     for family in iptables ip6tables; do
         # A missing table would also be printed if it were named.
         tables=$("$family-save" 2>&1 | grep '^\*\|incompatible')
-        for table in filter mangle; do
+        for table in filter mangle nat; do
             case $tables in
             *"*$table"* | *incompatible*) ;;
             *) echo "without_table $family $table" >>"$here/journal" ;;
@@ -195,6 +205,7 @@ claim)
     # Clear the environment, which a CI runner may use to find and kill leftover processes.
     env -i PATH="$PATH" setsid sh "$here/keeper" guard "$owner" </dev/null >/dev/null 2>&1 9>&- &
     echo $! >"$here/guard"
+    echo "watchdog $!"
     families
     ;;
 # Heartbeat. Fails if the kernel would not expire a partition.
@@ -278,6 +289,28 @@ go-on)
     while is_held; do sleep 0.01; done
     rm "$here/holder-$1"
     ;;
+# KEY: records a container that the cleanup must start. Reads five lines: its name, the engine's
+# socket, its ID, its start time, and the path of splitbrain.
+stopped)
+    as_owner
+    timeout 20 cat >"$here/record" || fail 5 "cannot write to $here"
+    [ "$(wc -l <"$here/record")" -eq 5 ] || fail 5 "the record arrived truncated"
+    mv "$here/record" "$here/stopped-$1" || fail 5 "cannot write to $here"
+    ;;
+# KEY: removes that record.
+started)
+    as_owner
+    rm -f "$here/stopped-$1"
+    ;;
+# Prints `NAMESPACE NAME SOCKET` for each such record on this host.
+containers)
+    for record in "$root"/*/stopped-*; do
+        [ -e "$record" ] || continue
+        place=${record%/*}
+        { read -r name && read -r socket; } <"$record" && echo "${place##*/} $name $socket"
+    done
+    true
+    ;;
 # [ipv6]: reads rules for iptables-restore, a line `#ipv6`, and rules for ip6tables-restore. With many
 # connections they would exceed the size limit of an argument.
 apply)
@@ -319,9 +352,9 @@ connect)
 # Reverts all changes and releases the machine.
 release)
     as_owner
-    undo || fail 5 "some rules could not be removed. See $here/journal"
+    undo || fail 5 "a rule remains, or a container did not start. See $here/journal"
     ;;
-# The same for any owner, or for a chain whose directory is gone.
+# PROGRAM: the same for any owner, or for a chain whose directory is gone.
 heal)
     if [ ! -d "$here" ]; then
         ours_left || exit 0
@@ -332,7 +365,7 @@ heal)
     fi
     lock
     echo "held by $(first_line "$here/owner" || echo "an unknown run")"
-    undo || fail 5 "some rules could not be removed. See $here/journal"
+    undo "${1:-}" || fail 5 "a rule remains, or a container did not start. See $here/journal"
     ;;
 # Prints each network namespace that a run holds or held, and one of its processes if it has any.
 places)
@@ -340,16 +373,23 @@ places)
         [ -d "$folder" ] || continue
         place=${folder%/}
         place=${place##*/}
+        # The watchdog comes first, because its children are short-lived.
+        guard=$(first_line "$folder/guard")
+        if [ "$(readlink "/proc/$guard/ns/net")" = "net:[$place]" ]; then
+            echo "$place $guard"
+            continue
+        fi
         ls -l /proc/[0-9]*/ns/net 2>/dev/null |
             sed -n "s|.* /proc/\([0-9]*\)/ns/net -> net:\[$place\]\$|$place \1|p" |
             head -n 1 | grep . || echo "$place"
     done
     ;;
-# NAMESPACE: removes the state of a deleted network namespace.
+# NAMESPACE PROGRAM: removes the state of a deleted network namespace.
 forget)
     here=$root/$1
     echo "held by $(first_line "$here/owner")"
-    unshare --net sh "$here/journal"
+    unshare --net sh "$here/journal" "${2:-}"
+    ! has_stopped || fail 5 "a container did not start. See $here/journal"
     rm -rf "$here" || fail 5 "cannot remove $here"
     # Other runs may still use it.
     rmdir "$root" 2>/dev/null || true
@@ -369,12 +409,16 @@ look)
     grep -q ' cgroup2 ' /proc/mounts || echo "missing cgroup2"
     ;;
 guard)
+    failures=0
     while sleep 1; do
         [ "$(first_line "$here/owner")" = "$owner" ] || exit 0
         [ "$(silent_for)" -gt "$silence" ] || continue
         lock
         [ "$(silent_for)" -gt "$silence" ] || { exec 9>&-; continue; }
         undo && exit 0
+        # A container that cannot start is left to `heal`.
+        failures=$((failures + 1))
+        [ $failures -lt 60 ] || ours_left || exit 5
         exec 9>&-
     done
     ;;

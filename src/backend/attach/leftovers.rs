@@ -54,6 +54,29 @@ pub async fn mend_host() -> Vec<Result<(String, Vec<String>), KeeperError>> {
     mended
 }
 
+/// Heals the network namespaces in which a run has recorded a stopped container that is selected by its name
+/// and its engine's socket. A target with a stopped node cannot be loaded, so this comes first.
+pub(crate) async fn start_containers(
+    is_selected: impl Fn(&str, &Path) -> bool,
+) -> Result<Vec<(String, Vec<String>)>, KeeperError> {
+    let (host, mut healed) = (LocalMachine::new(), Vec::new());
+    if !Path::new(keeper::ROOT).exists() {
+        return Ok(healed);
+    }
+    let mut stopped = keeper::stopped(&host).await?;
+    stopped.retain(|(_, name, socket)| is_selected(name, Path::new(socket)));
+    for (place, process) in keeper::places(&host).await? {
+        let Some((_, name, _)) = stopped.iter().find(|it| it.0 == place) else { continue };
+        let name = format!("container {name}");
+        let lines = match process {
+            Some(process) => keeper::heal(&NamespaceMachine::new(name.clone(), process)).await?,
+            None => keeper::forget(&host, place).await?,
+        };
+        healed.push((name, lines));
+    }
+    Ok(healed)
+}
+
 async fn mend(place: &Place) -> Result<(String, Vec<String>), KeeperError> {
     let machine = match place {
         Place::There(machine) => machine,

@@ -1,5 +1,5 @@
 //! Crashes on an attached cluster. splitbrain sees no exit status there, only whether the server's
-//! processes are the same at the end of the run as at its start.
+//! processes are the same at the end of the run as at its start. `containers` records the exits of whole containers.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use super::keeper::Keeper;
 use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
-use crate::spec::{NodeSpec, Site};
+use crate::spec::{NodeRole, NodeSpec, Site};
 use crate::store::exits::{Cause, Exit};
 use crate::support::clock::Clock;
 
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// A server at one instant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sighting {
-    /// The processes that listen at its address, or the first one of a container without a port.
+    /// The processes that listen at its address.
     listeners: Vec<u32>,
     /// The OOM kills of its machine since boot.
     oom_kills: Option<u64>,
@@ -51,11 +51,8 @@ impl AttachedCluster {
                     sleep(PAUSE).await;
                     now = self.sighting(number).await?;
                 }
-                let gone = match self.portless[number] {
-                    Some(_) => "its container is not running",
-                    None => "no process listens at its address",
-                };
-                let (status, cause) = compare(before, &now, monitor.was_restarted(name), gone)?;
+                let is_explained = monitor.was_restarted(name) || self.containers.is_some();
+                let (status, cause) = compare(before, &now, is_explained)?;
                 let last_sign = monitor.last_response(name).filter(|_| now.listeners.is_empty());
                 let exit =
                     Exit::crash(name.clone(), last_sign.unwrap_or_else(|| clock.now()), &status);
@@ -68,14 +65,15 @@ impl AttachedCluster {
     async fn sighting(&self, number: usize) -> Option<Sighting> {
         let keeper: &Keeper = &self.keepers[number.min(self.keepers.len() - 1)];
         let mut node: NodeSpec = self.nodes[number].clone();
+        if node.role != NodeRole::Database {
+            return None;
+        }
+        node.ip = self.firewall.moves().await.current_v4(node.ip);
         if let Site::Local { process } = &mut node.site {
             // A process named in the target would be returned even if it is gone.
             *process = None;
         }
-        let listeners = match &self.portless[number] {
-            Some(container) => Vec::from_iter(container.process().await.ok()?),
-            None => processes::roots(&node, &keeper.sockets().await.ok()?).unwrap_or_default(),
-        };
+        let listeners = processes::roots(&node, &keeper.sockets().await.ok()?).unwrap_or_default();
         let vmstat = keeper.machine().read("/proc/vmstat").await.unwrap_or_default();
         let count = |line: &str| line.strip_prefix("oom_kill ")?.parse().ok();
         Some(Sighting {
@@ -85,21 +83,15 @@ impl AttachedCluster {
     }
 }
 
-/// The status and cause to record, if the server exited between two sightings. `gone` is the status of one
-/// that was not replaced.
-fn compare(
-    before: &Sighting,
-    now: &Sighting,
-    was_restarted: bool,
-    gone: &str,
-) -> Option<(String, Cause)> {
+/// The status and cause to record, if the server exited between two sightings.
+fn compare(before: &Sighting, now: &Sighting, was_restarted: bool) -> Option<(String, Cause)> {
     let was = before.listeners.first()?;
     let Some(is) = now.listeners.first() else {
         let cause = match now.oom_kills > before.oom_kills {
             true => Cause::Unclear("The OOM killer was active on its machine".into()),
             false => Cause::Crash,
         };
-        return Some((gone.into(), cause));
+        return Some(("no process listens at its address".into(), cause));
     };
     let is_same = before.listeners.iter().any(|process| now.listeners.contains(process));
     let why = "It crashed or was restarted from outside. See its log";
@@ -116,7 +108,7 @@ mod tests {
         let cause = |listeners: &[u32], oom_kills, was_restarted| {
             let before = Sighting { listeners: vec![7, 8], oom_kills: Some(1) };
             let now = Sighting { listeners: listeners.to_vec(), oom_kills: Some(oom_kills) };
-            compare(&before, &now, was_restarted, "gone").map(|(_, cause)| cause)
+            compare(&before, &now, was_restarted).map(|(_, cause)| cause)
         };
         assert_eq!(cause(&[7, 9], 2, false), None);
         assert_eq!(cause(&[9], 1, true), None);

@@ -9,7 +9,8 @@
 //! - `firewall`: the current partition, reapplied to restarted servers
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
 //! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
-//!   `portless`: containers that do not listen on their port
+//! - `containers`: faults, exits, health checks and logs through a container engine. `relocation`: moves
+//!   rules and probes to restarted nodes.
 //! - `peers`, `bypasses`: the other containers that nodes reach during a partition
 //! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
@@ -18,6 +19,7 @@
 mod addresses;
 mod backend;
 mod bypasses;
+mod containers;
 mod detours;
 mod examine;
 mod filter;
@@ -30,10 +32,10 @@ mod local;
 mod marks;
 mod nemesis;
 mod peers;
-mod portless;
 mod preflight;
 mod probers;
 mod processes;
+mod relocation;
 mod rounds;
 mod routes;
 mod server;
@@ -63,25 +65,29 @@ use crate::sandbox::link_log::LinkLog;
 use crate::spec::{NodeSpec, Nodes, RunSpec, Site, TargetSpec};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
 use crate::support::netns;
 use crate::support::screen::say;
 use addresses::AddressFilter;
 pub(crate) use backend::Attached;
 use bypasses::Recorder;
+use containers::Project;
+pub(crate) use containers::{Containers, Locator, restore};
 pub(crate) use examine::examine_cluster;
 pub use examine::leads;
 pub use filter::CUT_AT_MOST;
 use filter::Filter;
 use firewall::Firewall;
 use keeper::{Keeper, KeeperError};
+pub(crate) use leftovers::start_containers;
 pub use leftovers::{held_here, mend_host};
 use links::AttachedLinks;
 use local::LocalFilter;
 pub use marks::clear as clear_marks;
 use nemesis::AttachedNemesis;
-use portless::Portless;
 pub(crate) use preflight::preflight;
 use probers::Probes;
+use relocation::{Observers, Relocation};
 use rounds::Rounds;
 use server::AttachedServer;
 pub(crate) use show::{link_commands, planned_rules, root_commands};
@@ -95,10 +101,11 @@ pub struct AttachedCluster {
     nodes: Vec<NodeSpec>,
     /// One entry per node; `None` if no fault kills or stops it.
     supervisors: Vec<Option<Supervisor>>,
-    /// One entry per node; `None` unless it is a container that does not listen on its port.
-    portless: Vec<Option<Portless>>,
+    /// `None` unless the nodes are containers.
+    containers: Option<Arc<Containers>>,
     keepers: Arc<Vec<Keeper>>,
     firewall: Arc<Firewall>,
+    relocation: Arc<Relocation>,
     faults: mpsc::UnboundedSender<HarnessFault>,
     beats: JoinHandle<()>,
     /// Looks for servers that are started again.
@@ -143,6 +150,7 @@ impl AttachedCluster {
     /// held any more.
     pub(crate) async fn acquire(
         plan: &RunSpec,
+        addresses: &AddressBook,
         faults: &mpsc::UnboundedSender<HarnessFault>,
     ) -> Result<AttachedCluster, KeeperError> {
         let machines = open_machines(&plan.target).await;
@@ -152,29 +160,30 @@ impl AttachedCluster {
             .map_err(|reasons| KeeperError::Unattended(reasons.join("\n")))?;
         let owner = owner::line(&plan.workload.name);
         let keepers = Arc::new(claim(&plan.target.nodes, machines, &owner).await?);
-        let made = make_firewall(plan, &keepers).await;
-        let nodes = plan.target.nodes.all().iter().zip(keepers.iter()).filter(|_| made.is_ok());
-        let mut portless = join_all(nodes.map(|(node, keeper)| Portless::of(node, keeper))).await;
-        // Local processes share one keeper.
-        portless.resize(plan.target.nodes.all().len(), None);
-        match made {
-            Ok(firewall) => Ok(AttachedCluster {
-                nodes: plan.target.nodes.all().to_vec(),
-                supervisors,
-                portless,
-                beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
-                keepers,
-                firewall: Arc::new(firewall),
-                faults: faults.clone(),
-                looks: OnceLock::new(),
-                links: OnceLock::new(),
-            }),
+        let (firewall, project) = match set_up(plan, &keepers).await {
+            Ok(made) => made,
             Err(error) => {
-                // What cannot be released now is released by the guards.
+                // The watchdogs release what cannot be released now.
                 join_all(keepers.iter().map(Keeper::release)).await;
-                Err(error)
+                return Err(error);
             }
-        }
+        };
+        let relocation = Arc::new(Relocation::new(&firewall));
+        let containers = project.map(|it| {
+            Containers::new(it, &owner, &keepers, &relocation, addresses.clone(), faults)
+        });
+        Ok(AttachedCluster {
+            nodes: plan.target.nodes.all().to_vec(),
+            supervisors,
+            containers,
+            beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
+            keepers,
+            firewall,
+            relocation,
+            faults: faults.clone(),
+            looks: OnceLock::new(),
+            links: OnceLock::new(),
+        })
     }
 
     pub(crate) async fn partitioner(
@@ -187,27 +196,15 @@ impl AttachedCluster {
         let failed = |error: io::Error| HarnessFault::History(error.to_string());
         let log = LinkLog::create(links).map_err(failed)?;
         let has_link_faults = plan.workload.needs().links;
-        // Probers would stay in a restarted node's old network namespace.
-        let stays = |node: &NodeSpec| {
-            node.site.namespace_process().is_none() || signals(plan, node).is_empty()
-        };
-        let can_probe = self.nodes.iter().all(stays);
-        let mut probes = match can_probe && !has_link_faults {
-            true => {
-                probers::start(
-                    &self.nodes,
-                    self.firewall.routes().await,
-                    clock,
-                    log.share().map_err(failed)?,
-                )
-                .await
-            }
-            false => None,
+        let mut probes = None;
+        if !has_link_faults {
+            let (routes, log) = (self.firewall.routes().await, log.share().map_err(failed)?);
+            let prober = probers::start(&self.nodes, routes, clock, log).await;
+            probes = prober.map(|prober| Probes::Own(Arc::new(prober)));
         }
-        .map(Probes::Own);
         let (agent_log, rounds_log) = match probes {
             Some(_) => (None, None),
-            None if can_probe && has_link_faults => (Some(log), None),
+            None if has_link_faults => (Some(log), None),
             None => (None, Some(log)),
         };
         let attempts = self.firewall.attempts().await;
@@ -219,7 +216,7 @@ impl AttachedCluster {
             rounds_log,
         ));
         rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        if has_link_faults {
+        if let Some(agent_log) = agent_log {
             let (keepers, firewall) = (Arc::clone(&self.keepers), Arc::clone(&self.firewall));
             let links = AttachedLinks::start(
                 plan,
@@ -232,9 +229,14 @@ impl AttachedCluster {
             let links = Arc::new(links.await.map_err(|error| {
                 HarnessFault::Sandbox(format!("cannot inject link faults: {error}"))
             })?);
-            probes = can_probe.then(|| Probes::Agent(Arc::clone(&links)));
+            probes = Some(Probes::Agent(Arc::clone(&links)));
             self.links.get_or_init(|| links);
         }
+        self.relocation.observers.get_or_init(|| Observers {
+            rounds: Arc::clone(&rounds),
+            probes: probes.clone(),
+            links: self.links.get().cloned(),
+        });
         let firewall = Arc::clone(&self.firewall);
         let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
         self.looks.get_or_init(|| tokio::spawn(looks));
@@ -253,17 +255,13 @@ impl AttachedCluster {
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
         let server = |(number, node): (usize, &NodeSpec)| {
+            if let Some(containers) = &self.containers {
+                return (node.name.clone(), containers.server(number));
+            }
             let supervisor = self.supervisors[number].clone();
             let keeper = number.min(self.keepers.len() - 1);
-            let portless = self.portless[number].clone();
-            let server = AttachedServer::new(
-                node,
-                supervisor,
-                portless,
-                &self.keepers,
-                keeper,
-                &self.firewall,
-            );
+            let server =
+                AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.relocation);
             (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
         };
         Ok(self.nodes.iter().enumerate().map(server).collect())
@@ -274,12 +272,15 @@ impl AttachedCluster {
     /// # Errors
     /// What could not be taken out; the guards go on with that.
     pub async fn release(self) -> Result<(), HarnessFault> {
+        let mut result = match &self.containers {
+            Some(containers) => containers.close().await.map_err(HarnessFault::Sandbox),
+            None => Ok(()),
+        };
         self.beats.abort();
         self.looks.get().into_iter().for_each(JoinHandle::abort);
         if let Some(links) = self.links.get() {
             links.stop().await;
         }
-        let mut result = Ok(());
         for (keeper, released) in
             self.keepers.iter().zip(join_all(self.keepers.iter().map(Keeper::release)).await)
         {
@@ -297,8 +298,6 @@ impl AttachedCluster {
     }
 }
 
-/// The supervisor of each node that the plan may signal, or one reason for each such node that would not be
-/// restarted. Changes nothing.
 /// One keeper for each machine. On an error, none is claimed.
 async fn claim(
     nodes: &Nodes,
@@ -322,11 +321,20 @@ async fn claim(
     Ok(own.into_iter().zip(guests).filter_map(|(own, guest)| own.or(guest)).collect())
 }
 
+/// The supervisor of each node that the plan may signal, or one reason for each such node that would not be
+/// restarted. Changes nothing.
 async fn supervisors(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
     let nodes = plan.target.nodes.all();
     let none = Ok(vec![None; nodes.len()]);
-    if nodes.iter().all(|node| signals(plan, node).is_empty()) {
+    let is_hit = |node: &NodeSpec| !signals(plan, node).is_empty();
+    if !nodes.iter().any(is_hit) {
         return none;
+    }
+    if plan.target.has_containers() {
+        // The run reports an engine that cannot be reached.
+        let project = Project::inspect(&plan.target).await.ok().flatten();
+        let reasons = project.map(|it| it.unstoppable(plan.target.clients, is_hit));
+        return reasons.filter(|reasons| !reasons.is_empty()).map_or(none, Err);
     }
     let machines: Result<Vec<_>, _> = open_machines(&plan.target).await.into_iter().collect();
     // The run reports a machine that cannot be reached.
@@ -339,9 +347,25 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
     supervisors(plan).await.err().unwrap_or_default()
 }
 
+/// Checks before a run that its containers can be stopped as planned, and waits until they are healthy.
+///
+/// # Errors
+/// Why the run is rejected.
+pub(crate) async fn check_containers(plan: &RunSpec) -> Result<(), String> {
+    let Ok(Some(project)) = Project::inspect(&plan.target).await else { return Ok(()) };
+    let reasons = project.unstoppable(plan.target.clients, |it| !signals(plan, it).is_empty());
+    if !reasons.is_empty() {
+        return Err(format!("cannot kill, stop or restart {}", reasons.join("\n")));
+    }
+    containers::await_healthy(&project, &plan.target).await
+}
+
 /// The units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Empty if the run
 /// will be rejected.
 pub(crate) async fn signalled(plan: &RunSpec) -> Vec<String> {
+    if let Ok(Some(project)) = Project::inspect(&plan.target).await {
+        return project.stopped_with(|node| !signals(plan, node).is_empty());
+    }
     let found = supervisors(plan).await.unwrap_or_default().into_iter();
     let name = |(found, node): (Option<Supervisor>, &NodeSpec)| {
         Some(format!("{} ({})", found?, node.name))
@@ -355,8 +379,7 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
     let target = &plan.target;
     // Other hosts are asked only if a fault may hit their processes.
     let is_wanted = !target.is_remote() || plan.workload.faults().any(|it| it.shape().is_none());
-    if !is_wanted || target.nodes.all().iter().any(|node| matches!(node.site, Site::Docker { .. }))
-    {
+    if !is_wanted || target.has_containers() {
         return BTreeMap::new();
     }
     let machines = open_machines(target).await;
@@ -382,7 +405,7 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
         .collect()
 }
 
-/// The signals that the plan's faults may send to a node through its supervisor.
+/// The signals that the plan's faults may send to end a node.
 fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
     let cluster = plan.target.nodes.all_names();
     plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &cluster)).collect()
@@ -399,12 +422,18 @@ fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
     may_hit.then_some(signal)
 }
 
-/// Finds out how links are told apart, and makes our chain on every machine.
-async fn make_firewall(
+/// Creates our chain on every machine, and inspects the nodes if they are containers.
+async fn set_up(
     plan: &RunSpec,
     keepers: &Arc<Vec<Keeper>>,
-) -> Result<Firewall, KeeperError> {
+) -> Result<(Arc<Firewall>, Option<Project>), KeeperError> {
     let target = &plan.target;
+    let project = Project::inspect(target).await;
+    let project = project.map_err(|why| keepers[0].refused("inspecting the containers", why))?;
+    if project.is_some() {
+        // A container may exit at any time.
+        try_join_all(keepers.iter().map(Keeper::outlive_node)).await?;
+    }
     let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
         (true, [keeper]) => Box::new(LocalFilter::new(target.nodes.all(), keeper).await?),
         _ => Box::new(AddressFilter::new(target.nodes.all(), keepers, plan.names_clients()).await?),
@@ -412,7 +441,7 @@ async fn make_firewall(
     let firewall = Firewall::new(Arc::clone(keepers), filter);
     firewall.set_up().await?;
     tell(&firewall.strangers().await);
-    Ok(firewall)
+    Ok((Arc::new(firewall), project))
 }
 
 /// Says what whoever started the run should know at once.

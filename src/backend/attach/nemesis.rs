@@ -116,7 +116,8 @@ impl AttachedNemesis {
             }
         }
         if let Some((recorder, time, peers)) = peers {
-            recorder.record(time, peers).await.context("cannot write bypasses.jsonl")?;
+            let moves = self.firewall.moves().await;
+            recorder.record(time, peers, &moves).await.context("cannot write bypasses.jsonl")?;
         }
         Ok(switch)
     }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Name, Time};
 
 use super::links::AttachedLinks;
+use super::links::protocol::Host;
 use super::routes::Routes;
 use crate::backend::access;
 use crate::faults::partition::verify;
@@ -18,13 +19,15 @@ use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Family, ProbeError, ProbeLog, Prober, Station};
 use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
+use crate::support::moves::Moves;
 
 /// How long it may take until probes get through on every link, as connections do.
 const LINKS_UP: Duration = Duration::from_secs(2);
 
 /// Where the probes that verify partitions come from.
+#[derive(Clone)]
 pub enum Probes {
-    Own(Prober),
+    Own(Arc<Prober>),
     /// A run with link faults uses those of its link agent.
     Agent(Arc<AttachedLinks>),
 }
@@ -54,12 +57,28 @@ impl Probes {
         }
     }
 
+    /// Follows restarted nodes to their new network namespaces, and all nodes to their current addresses.
+    pub async fn relocate(&self, hosts: Vec<Host>, moves: &Moves) -> io::Result<()> {
+        match self {
+            Probes::Own(prober) => {
+                relocate(prober, &hosts, moves.clone()).map_err(io::Error::other)
+            }
+            Probes::Agent(links) => links.move_probes(hosts, moves).await,
+        }
+    }
+
     /// Probes faster for a moment, if the prober is in this process.
     pub fn hurry(&self) {
         if let Probes::Own(prober) = self {
             prober.hurry();
         }
     }
+}
+
+/// See [`Probes::relocate`].
+pub fn relocate(prober: &Prober, hosts: &[Host], moves: Moves) -> Result<(), String> {
+    let stations = hosts.iter().map(Host::station).collect::<Result<Vec<_>, _>>()?;
+    prober.relocate(&stations, moves).map_err(|error| error.to_string())
 }
 
 /// Starts a prober on every node. `None` where they cannot run: outside namespaces of this host,

@@ -165,7 +165,7 @@ pub fn holders<'a>(node: &NodeSpec, sockets: &'a [Socket]) -> BTreeSet<&'a (Stri
 }
 
 /// These processes and all that descend from them.
-fn descendants(roots: &[u32], parents: &BTreeMap<u32, u32>) -> Vec<u32> {
+pub fn descendants(roots: &[u32], parents: &BTreeMap<u32, u32>) -> Vec<u32> {
     let mut found: BTreeSet<u32> = roots.iter().copied().collect();
     loop {
         let children = parents.iter().filter(|(_, parent)| found.contains(parent));

@@ -68,6 +68,8 @@ struct Kept {
     links: Option<LinkLog>,
     /// The links of each link fault, and its end.
     impairments: Vec<(BTreeSet<Link>, Option<Time>)>,
+    /// The end of each node's last outage.
+    outages: BTreeMap<Name, Option<Time>>,
 }
 
 impl Rounds {
@@ -79,8 +81,9 @@ impl Rounds {
         attempts: Vec<Vec<Attempt>>,
         links: Option<LinkLog>,
     ) -> Rounds {
-        let (blocked, focus, rounds, impairments) = Default::default();
-        let kept = Mutex::new(Kept { attempts, blocked, focus, rounds, links, impairments });
+        let (blocked, focus, rounds, impairments, outages) = Default::default();
+        let kept =
+            Mutex::new(Kept { attempts, blocked, focus, rounds, links, impairments, outages });
         Rounds { clock, keepers, database, kept }
     }
 
@@ -115,14 +118,38 @@ impl Rounds {
         self.kept().impairments[ticket].1 = Some(self.clock.now());
     }
 
-    /// The links that a link fault has affected at some time since then.
-    pub fn impaired_since(&self, since: Time) -> BTreeSet<Link> {
-        let kept = self.kept();
-        let recent = kept.impairments.iter().filter(|(_, end)| end.is_none_or(|end| end >= since));
-        recent.flat_map(|(links, _)| links.iter().cloned()).collect()
+    pub fn has_link_fault(&self) -> bool {
+        self.kept().impairments.iter().any(|(_, end)| end.is_none())
     }
 
-    /// The attempts that may time out only because of a link fault.
+    /// Notes that a node's network may be down from now on.
+    pub fn begin_outage(&self, node: &Name) {
+        self.kept().outages.insert(node.clone(), None);
+    }
+
+    pub fn end_outage(&self, node: &Name) {
+        self.kept().outages.insert(node.clone(), Some(self.clock.now()));
+    }
+
+    /// The nodes that have had an outage at some time since then.
+    pub fn down_since(&self, since: Time) -> Vec<Name> {
+        let kept = self.kept();
+        let recent = kept.outages.iter().filter(|(_, end)| end.is_none_or(|end| end >= since));
+        recent.map(|(node, _)| node.clone()).collect()
+    }
+
+    /// The links that a link fault or an outage has affected at some time since then.
+    pub fn impaired_since(&self, since: Time) -> BTreeSet<Link> {
+        let down = self.down_since(since);
+        let is_down = |link: &Link| down.contains(&link.from) || down.contains(&link.to);
+        let of_outages = self.ports().into_keys().filter(is_down);
+        let of_outages = of_outages.flat_map(|link| [reversed(&link), link]);
+        let kept = self.kept();
+        let recent = kept.impairments.iter().filter(|(_, end)| end.is_none_or(|end| end >= since));
+        recent.flat_map(|(links, _)| links.iter().cloned()).chain(of_outages).collect()
+    }
+
+    /// The attempts that may time out only because of a link fault or an outage.
     fn excused(&self, blocked: &Ruleset, since: Time) -> BTreeSet<Link> {
         let impaired = self.impaired_since(since);
         let is_excused = |(link, port): &(Link, u16)| {

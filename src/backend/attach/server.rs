@@ -1,4 +1,4 @@
-//! Faults on an attached node's server: pause, and kill or stop if a [`Supervisor`] restarts it.
+//! Faults on an attached node's server outside a container: pause, and kill or stop if a [`Supervisor`] restarts it.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,23 +9,22 @@ use nix::sys::signal::Signal;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
-use super::firewall::Firewall;
 use super::keeper::{Keeper, KeeperError};
-use super::portless::Portless;
+use super::relocation::{Arrival, Relocation};
 use super::sockets::Socket;
 use super::supervisor::Supervisor;
 use super::{addresses, processes};
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::faults::Server;
 use crate::spec::{NodeSpec, Site};
+use crate::support::moves::Moves;
+use crate::support::netns;
 
 /// How long processes may take to end when they are killed, and when they are asked to.
 const KILLED_WITHIN: Duration = Duration::from_secs(5);
 const STOPS_WITHIN: Duration = Duration::from_secs(20);
 /// How long their supervisor may take until somebody listens at the node again.
 const BACK_WITHIN: Duration = Duration::from_secs(60);
-/// How long a container without a port must keep running to count as restarted.
-const STABLE_FOR: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// A node and the keeper of its machine.
@@ -38,31 +37,19 @@ pub struct AttachedServer {
 
 /// A server after a kill or stop.
 enum State {
-    /// Since then.
-    Up(Instant),
+    Up,
     Down(String),
     /// Restarted with a different address.
-    Moved(String),
-}
-
-/// A server just before a kill or stop.
-#[derive(Clone, Copy)]
-struct Before {
-    /// Whether its network namespace had the node's address.
-    had_address: bool,
-    /// False for a container that has not listened on the node's port.
-    must_listen: bool,
+    Moved,
 }
 
 /// Where a node is.
 struct Place {
     node: NodeSpec,
-    /// As of the start of the run.
-    portless: Option<Portless>,
     keepers: Arc<Vec<Keeper>>,
     /// The number of its keeper.
     keeper: usize,
-    firewall: Arc<Firewall>,
+    relocation: Arc<Relocation>,
 }
 
 impl Place {
@@ -86,34 +73,22 @@ impl Place {
         processes::roots(&node, sockets)
     }
 
-    /// The processes to pause.
-    async fn roots(&self, sockets: &[Socket]) -> Result<Vec<u32>, String> {
-        match (self.listeners(sockets), &self.portless) {
-            (Err(_), Some(container)) => {
-                let process = container.process().await?;
-                Ok(vec![process.ok_or("its container is not running")?])
-            }
-            (listeners, _) => listeners,
-        }
-    }
-
-    async fn before_exit(&self) -> Result<Before, KeeperError> {
-        let must_listen =
-            self.portless.is_none() || self.listeners(&self.keeper().sockets().await?).is_ok();
-        Ok(Before { had_address: self.has_address().await?, must_listen })
-    }
-
-    /// Waits until the server is as it was `before`, and its rules are in place.
+    /// Waits until the server listens again, and its rules are in place.
     ///
     /// The error is [`TimedOut`](io::ErrorKind::TimedOut) only if the server stayed down.
-    async fn back(self: Arc<Place>, supervisor: Supervisor, before: Before) -> io::Result<Instant> {
-        let (ended, name) = (Instant::now(), &self.node.name);
+    async fn back(
+        self: Arc<Place>,
+        supervisor: Supervisor,
+        had_address: bool,
+    ) -> io::Result<Instant> {
+        let (ended, name, mut followed) = (Instant::now(), &self.node.name, None);
         loop {
-            let (kind, why) = match self.state(&supervisor, before).await {
-                Ok(State::Up(since)) => return Ok(since),
-                Ok(State::Moved(how)) => {
+            let (kind, why) = match self.state(&supervisor, had_address, &mut followed).await {
+                Ok(State::Up) => return Ok(Instant::now()),
+                Ok(State::Moved) => {
+                    let ip = self.node.ip;
                     return Err(io::Error::other(format!(
-                        "{name} restarted with a different address ({how}), so clients and rules \
+                        "{name} restarted with a different address (no longer {ip}), so clients and rules \
                          may refer to the wrong node. Give each node a fixed address"
                     )));
                 }
@@ -135,35 +110,33 @@ impl Place {
         }
     }
 
-    /// Also moves the rules to the node's new network namespace, if it has one.
-    async fn state(&self, supervisor: &Supervisor, before: Before) -> Result<State, String> {
+    /// Also moves the rules to the network namespace of the server, unless that process was `followed` before.
+    async fn state(
+        &self,
+        supervisor: &Supervisor,
+        had_address: bool,
+        followed: &mut Option<u32>,
+    ) -> Result<State, String> {
         let Some(process) = supervisor.process().await? else {
             return Ok(State::Down(format!("{supervisor} is not running")));
         };
-        if let Some((old, new)) = supervisor.moved().await? {
-            return Ok(State::Moved(format!("{new} instead of {old}")));
-        }
-        if self.has_network() {
+        // A new process may not have left this network namespace yet.
+        if self.has_network() && *followed != Some(process) && !netns::is_ours(process) {
             let name = self.keeper().machine().name().to_string();
             let machine = Arc::new(NamespaceMachine::new(name, process));
-            let followed = self.firewall.follow_node(self.keeper, &self.node.name, machine).await;
-            followed.map_err(|error| error.to_string())?;
+            let (keeper, node) = (self.keeper, self.node.clone());
+            let arrival = Arrival { keeper, node, machine, is_protected: false };
+            self.relocation.begin().await.follow(&Moves::default(), &[arrival]).await?;
+            *followed = Some(process);
         }
         let sockets = self.keeper().sockets().await.map_err(|error| error.to_string())?;
-        if before.must_listen
-            && let Err(why) = self.listeners(&sockets)
-        {
+        if let Err(why) = self.listeners(&sockets) {
             return Ok(State::Down(why));
         }
         // A server that listens on all addresses is found whichever address it has now.
-        if before.had_address && !self.has_address().await.map_err(|error| error.to_string())? {
-            return Ok(State::Moved(format!("no longer {}", self.node.ip)));
-        }
-        let since = Instant::now();
-        if !before.must_listen && has_ended(supervisor, process, STABLE_FOR).await {
-            return Ok(State::Down(format!("{supervisor} exits right after its start")));
-        }
-        Ok(State::Up(since))
+        let has_moved =
+            had_address && !self.has_address().await.map_err(|error| error.to_string())?;
+        Ok(if has_moved { State::Moved } else { State::Up })
     }
 
     /// Whether the node has its own network namespace and its address is assigned there.
@@ -178,13 +151,13 @@ impl AttachedServer {
     pub fn new(
         node: &NodeSpec,
         supervisor: Option<Supervisor>,
-        portless: Option<Portless>,
         keepers: &Arc<Vec<Keeper>>,
         keeper: usize,
-        firewall: &Arc<Firewall>,
+        relocation: &Arc<Relocation>,
     ) -> AttachedServer {
-        let (node, keepers, firewall) = (node.clone(), Arc::clone(keepers), Arc::clone(firewall));
-        let place = Arc::new(Place { node, portless, keepers, keeper, firewall });
+        let (node, keepers, relocation) =
+            (node.clone(), Arc::clone(keepers), Arc::clone(relocation));
+        let place = Arc::new(Place { node, keepers, keeper, relocation });
         AttachedServer { place, supervisor, returning: Mutex::default() }
     }
 
@@ -198,7 +171,7 @@ impl AttachedServer {
     async fn pause(&self) -> Result<(), KeeperError> {
         self.restarted().await;
         let keeper = self.place.keeper();
-        let processes = self.place.roots(&keeper.sockets().await?).await;
+        let processes = self.place.listeners(&keeper.sockets().await?);
         let processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
         keeper.pause(&self.place.node.name, &processes).await
     }
@@ -212,9 +185,10 @@ impl AttachedServer {
         let process = supervisor.process().await.map_err(io::Error::other)?;
         let down = || io::Error::other(format!("{supervisor} is not running"));
         let process = process.ok_or_else(down)?;
-        let before = self.place.before_exit().await.map_err(io::Error::other)?;
+        let had_address = self.place.has_address().await.map_err(io::Error::other)?;
         if self.place.has_network() {
             self.place.keeper().outlive_node().await.map_err(io::Error::other)?;
+            self.place.relocation.depart(&self.place.node.name);
         }
         let mut tidy = true;
         let mut ways = vec![(Signal::SIGKILL, KILLED_WITHIN)];
@@ -224,7 +198,7 @@ impl AttachedServer {
         for (signal, within) in ways {
             supervisor.signal(signal).await.map_err(io::Error::other)?;
             if has_ended(supervisor, process, within).await {
-                let back = Arc::clone(&self.place).back(supervisor.clone(), before);
+                let back = Arc::clone(&self.place).back(supervisor.clone(), had_address);
                 *self.returning() = Some(tokio::spawn(back));
                 return Ok(tidy);
             }

@@ -78,9 +78,8 @@ pub(crate) fn root_commands(target: &TargetSpec) -> String {
     text += "\n\
          Each step runs this command as root on every machine. VERB is claim, group, \
          unmark,\n\
-         apply, beat, connect, counters, pause, go-on, guarded or release. `splitbrain \
-         heal`\n\
-         uses heal, places and forget, and `splitbrain doctor` uses look.\n";
+         apply, beat, connect, counters, pause, go-on, stopped, started, guarded or release.\n\
+         `splitbrain heal` uses heal, places, containers and forget, and `splitbrain doctor` uses look.\n";
     let lines: BTreeSet<String> =
         target.nodes.all().iter().map(|node| access::site_command(&node.site, &WORDS)).collect();
     lines.iter().for_each(|line| text += &format!("  {line}\n"));

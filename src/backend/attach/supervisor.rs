@@ -1,42 +1,26 @@
-//! The supervisor that restarts an attached node's server: systemd or a container engine.
+//! The systemd unit that restarts an attached node's server.
 //!
-//! `kill`, `stop` and `restart` require one, because the server must come back even if splitbrain dies.
-//! They signal a whole unit or container, so it must belong to that node alone.
+//! Outside containers, `kill`, `stop` and `restart` require one, because the server must come back even if
+//! splitbrain dies. They signal the whole unit, so it must belong to that node alone.
 
 use std::fmt;
-use std::net::Ipv4Addr;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use nix::sys::signal::Signal;
 
 use super::{keeper, processes};
-use crate::backend::access::docker::{self, RestartPolicy};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::{AccessError, Machine};
-use crate::spec::{Clients, NodeSpec, Site, TargetSpec};
-use crate::support::engine;
+use crate::spec::{Clients, NodeSpec, TargetSpec};
+
+/// Why a node with `clients: beside` cannot be restarted.
+pub const CLIENTS_WOULD_STAY: &str =
+    "its clients would stay in the old network namespace. Set `clients: outside`";
 
 #[derive(Clone)]
-pub enum Supervisor {
-    Systemd {
-        unit: String,
-        machine: Arc<dyn Machine>,
-    },
-    Engine {
-        container: String,
-        socket: PathBuf,
-        /// The container's address before the run.
-        ip: Option<Ipv4Addr>,
-        /// The number of the signal that stops it gracefully.
-        stop_signal: i32,
-    },
-}
-
-/// Where a node's server runs.
-enum Placement {
-    Container { name: String, socket: PathBuf },
-    Process(Listener),
+pub struct Supervisor {
+    unit: String,
+    machine: Arc<dyn Machine>,
 }
 
 /// The processes that listen at a node's address.
@@ -62,10 +46,10 @@ pub async fn find_all(
         return Ok(vec![None; nodes.len()]);
     }
     // All nodes are located: one that no fault hits may share a unit with one that is hit.
-    let (mut placements, mut errors) = (Vec::new(), Vec::new());
+    let (mut listeners, mut errors) = (Vec::new(), Vec::new());
     for (node, machine) in nodes.iter().zip(machines.iter().cycle()) {
-        match Placement::of(node, machine).await {
-            Ok(placement) => placements.push(placement),
+        match Listener::of(node, machine).await {
+            Ok(listener) => listeners.push(listener),
             Err(error) => errors.push(error),
         }
     }
@@ -74,20 +58,19 @@ pub async fn find_all(
         return Err(errors);
     }
     let mut supervisors = Vec::new();
-    for (node, placement) in nodes.iter().zip(&placements) {
+    for (node, listener) in nodes.iter().zip(&listeners) {
         let signals = signals(node);
         if signals.is_empty() {
             supervisors.push(None);
             continue;
         }
-        let others = nodes.iter().zip(&placements).filter(|(other, _)| other.name != node.name);
-        let sharing = others.filter(|(_, other)| placement.is_shared_with(other));
+        let others = nodes.iter().zip(&listeners).filter(|(other, _)| other.name != node.name);
+        let sharing = others.filter(|(_, other)| listener.is_shared_with(other));
         let sharing: Vec<&str> = sharing.map(|(other, _)| &*other.name).collect();
         let found = if target.clients == Clients::Beside {
-            Err("its clients would stay in the old network namespace. Set `clients: outside`"
-                .into())
+            Err(CLIENTS_WOULD_STAY.into())
         } else {
-            placement.supervisor(&signals, &sharing).await
+            listener.supervisor(&signals, &sharing).await
         };
         match found {
             Ok(supervisor) => supervisors.push(Some(supervisor)),
@@ -97,12 +80,8 @@ pub async fn find_all(
     if errors.is_empty() { Ok(supervisors) } else { Err(errors) }
 }
 
-impl Placement {
-    async fn of(node: &NodeSpec, machine: &Arc<dyn Machine>) -> Result<Placement, String> {
-        if let Site::Docker { container, socket, .. } = &node.site {
-            let socket = engine::socket(socket.as_deref())?;
-            return Ok(Placement::Container { name: container.clone(), socket });
-        }
+impl Listener {
+    async fn of(node: &NodeSpec, machine: &Arc<dyn Machine>) -> Result<Listener, String> {
         let sockets = keeper::sockets(&**machine).await.map_err(|error| error.to_string())?;
         let processes = processes::roots(node, &sockets)?;
         // systemd runs outside the node's network namespace.
@@ -111,44 +90,15 @@ impl Placement {
             None => Arc::clone(machine),
         };
         let unit = unit_of(&*machine, &processes[0].to_string()).await?;
-        Ok(Placement::Process(Listener { processes, unit, machine }))
+        Ok(Listener { processes, unit, machine })
     }
 
-    fn is_shared_with(&self, other: &Placement) -> bool {
-        match (self, other) {
-            (Placement::Container { name, .. }, Placement::Container { name: other, .. }) => {
-                name == other
-            }
-            // Units of the same name on different hosts are different units.
-            (Placement::Process(own), Placement::Process(other)) => {
-                own.unit == other.unit && own.machine.name() == other.machine.name()
-            }
-            _ => false,
-        }
+    /// Units of the same name on different hosts are different units.
+    fn is_shared_with(&self, other: &Listener) -> bool {
+        self.unit == other.unit && self.machine.name() == other.machine.name()
     }
 
-    /// `sharing` names the other nodes in the same unit or container.
-    async fn supervisor(&self, signals: &[Signal], sharing: &[&str]) -> Result<Supervisor, String> {
-        let (name, socket) = match self {
-            Placement::Process(listener) => return listener.supervisor(signals, sharing).await,
-            Placement::Container { name, socket } => (name, socket),
-        };
-        if !sharing.is_empty() {
-            let others = sharing.join(", ");
-            return Err(format!("container {name} also runs {others}. Use one container per node"));
-        }
-        let found = docker::find(socket, name).await?;
-        for signal in signals {
-            engine_restarts(&found.restart, *signal)
-                .map_err(|why| format!("{why}. Run `docker update --restart always {name}`"))?;
-        }
-        let stop_signal = docker::stop_signal(socket, name).await?;
-        let (container, socket) = (name.clone(), socket.clone());
-        Ok(Supervisor::Engine { container, socket, ip: found.ip, stop_signal })
-    }
-}
-
-impl Listener {
+    /// `sharing` names the other nodes in the same unit.
     async fn supervisor(&self, signals: &[Signal], sharing: &[&str]) -> Result<Supervisor, String> {
         const OWN_UNIT: &str = "Give the server its own unit with `Restart=always`";
         let (process, machine) = (self.processes[0], &*self.machine);
@@ -177,7 +127,7 @@ impl Listener {
                 "{unit} has `Restart={policy}`. Set `Restart=always` with `systemctl edit {unit}`"
             ));
         }
-        Ok(Supervisor::Systemd { unit: unit.clone(), machine: Arc::clone(&self.machine) })
+        Ok(Supervisor { unit: unit.clone(), machine: Arc::clone(&self.machine) })
     }
 }
 
@@ -187,54 +137,23 @@ impl Supervisor {
     /// # Errors
     /// If the supervisor cannot be queried.
     pub async fn process(&self) -> Result<Option<u32>, String> {
-        match self {
-            Supervisor::Systemd { unit, machine } => {
-                let main = property(&**machine, unit, "MainPID").await?;
-                Ok(main.parse().ok().filter(|process| *process > 0))
-            }
-            Supervisor::Engine { container, socket, .. } => {
-                Ok(docker::inspect(socket, container).await?.map(|found| found.process))
-            }
-        }
+        let main = property(&*self.machine, &self.unit, "MainPID").await?;
+        Ok(main.parse().ok().filter(|process| *process > 0))
     }
 
-    /// The old and the new address of a container whose address has changed.
-    ///
-    /// # Errors
-    /// If the engine cannot be queried.
-    pub async fn moved(&self) -> Result<Option<(Ipv4Addr, Ipv4Addr)>, String> {
-        let Supervisor::Engine { container, socket, ip, .. } = self else { return Ok(None) };
-        let now = docker::inspect(socket, container).await?.and_then(|found| found.ip);
-        Ok(ip.zip(now).filter(|(old, new)| old != new))
-    }
-
-    /// Signals all processes of a unit, or the first process of a container. The supervisor treats the
-    /// exit as a crash and restarts the server. A container gets its stop signal instead of SIGTERM.
+    /// Signals all processes of the unit. systemd treats the exit as a crash and restarts the server.
     ///
     /// # Errors
     /// If the signal cannot be sent.
     pub async fn signal(&self, signal: Signal) -> Result<(), String> {
-        match self {
-            Supervisor::Systemd { unit, machine } => {
-                let option = format!("--signal={signal}");
-                run(&**machine, &["systemctl", "kill", &option, unit]).await.map(drop)
-            }
-            Supervisor::Engine { stop_signal, .. } => {
-                let process = self.process().await?.ok_or(format!("{self} is not running"))?;
-                let number = if signal == Signal::SIGTERM { *stop_signal } else { signal as i32 };
-                let command = ["kill", "-s", &number.to_string(), &process.to_string()];
-                run(&LocalMachine::new(), &command).await.map(drop)
-            }
-        }
+        let option = format!("--signal={signal}");
+        run(&*self.machine, &["systemctl", "kill", &option, &self.unit]).await.map(drop)
     }
 }
 
 impl fmt::Display for Supervisor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Supervisor::Systemd { unit, .. } => write!(f, "systemd unit {unit}"),
-            Supervisor::Engine { container, .. } => write!(f, "container {container}"),
-        }
+        write!(f, "systemd unit {}", self.unit)
     }
 }
 
@@ -269,17 +188,6 @@ fn systemd_restarts(policy: &str, signal: Signal) -> bool {
     // After SIGTERM the server may exit with status 0.
     let killed = signal == Signal::SIGKILL;
     policy == "always" || killed && ["on-failure", "on-abnormal", "on-abort"].contains(&policy)
-}
-
-/// Checks that the engine restarts a container after this signal.
-fn engine_restarts(policy: &RestartPolicy, signal: Signal) -> Result<(), String> {
-    match (&*policy.name, policy.maximum_retry_count) {
-        ("always" | "unless-stopped", _) => Ok(()),
-        ("on-failure", 0) if signal == Signal::SIGKILL => Ok(()),
-        ("on-failure", 0) => Err("the container is restarted only after a failure".into()),
-        ("on-failure", times) => Err(format!("the container is restarted at most {times} times")),
-        _ => Err("the container has no restart policy".into()),
-    }
 }
 
 #[cfg(test)]

@@ -22,6 +22,9 @@ const GRACE: Duration = Duration::from_secs(3);
 /// A response this soon after a restart may have come from the old process.
 const IN_FLIGHT: Duration = Duration::from_millis(100);
 
+/// For how long after its restart a node without clients counts as starting.
+const UNPROBED_START: Duration = Duration::from_secs(10);
+
 /// When a client last had a successful response at a node.
 pub type LastResponse = Box<dyn Fn(&Name) -> Option<Time> + Send>;
 
@@ -225,6 +228,19 @@ impl Monitor {
         }
     }
 
+    /// Call when a node runs again that the user has stopped, which was recorded as an unclear exit.
+    pub fn restarted_by_user(&self, node: &Name) {
+        let mut state = self.state();
+        let time = state.now();
+        let is_unclear = |it: &&mut Exit| it.node == *node && matches!(it.cause, Cause::Unclear(_));
+        if let Some(exit) = state.record.exits.iter_mut().rfind(is_unclear) {
+            exit.cause = Cause::Restart;
+        }
+        state.node(node).restart = Some(Restart { fault: "restart".into(), process: None, time });
+        state.last_heal = time;
+        self.save(&state);
+    }
+
     pub fn set_joining(&self, node: &Name, is_joining: bool) {
         self.state().node(node).is_joining = is_joining;
     }
@@ -278,7 +294,10 @@ impl Monitor {
         let name = observed.process.as_deref().unwrap_or(SERVER);
         let was_restarted =
             |restart: &Restart| restart.process.as_ref().is_none_or(|it| it == name);
-        let restart = state.unconfirmed_restart(&observed.node).filter(was_restarted);
+        let has_clients = state.last_response(&observed.node).is_some();
+        let is_starting = |restart: &Restart| has_clients || time < restart.time + UNPROBED_START;
+        let restart =
+            state.unconfirmed_restart(&observed.node).filter(was_restarted).filter(is_starting);
         let after = restart.map(|restart| restart.fault);
         let (cause, reaction) = state.classify(&observed, time);
         let Observed { node, process, status, log, .. } = observed;

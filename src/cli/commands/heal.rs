@@ -1,26 +1,41 @@
 //! `splitbrain heal`: removes the firewall rules and other state that a run left on an existing cluster or
-//! on this host.
+//! on this host, and starts the containers that it has stopped.
 
+use std::cell::RefCell;
 use std::io::{self, Write};
 use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant};
 
-use super::loading::existing_cluster;
+use tokio::runtime::Runtime;
+
+use super::loading::{existing_cluster, with_registry};
 use super::{fault, runtime};
-use crate::backend::attach::{clear_marks, keeper, mend_host, open_machines};
+use crate::backend::attach::{
+    clear_marks, keeper, mend_host, open_machines, restore, start_containers,
+};
 use crate::backend::sweeper;
-use crate::cli::{TargetArgs, TargetUse};
+use crate::cli::{Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::heal;
+use crate::plan::{Registry, load_target_spec, project_containers};
 use crate::sandbox::heal_memory_groups;
 use crate::spec::TargetSpec;
+use crate::support::engine;
 use crate::support::exit::Exit;
 
+/// How long the servers of restarted containers may take to listen.
+const LISTEN_WITHIN: Duration = Duration::from_secs(30);
+
 pub(crate) fn execute(target: &TargetArgs) -> Exit {
-    let target = match existing_cluster(target, TargetUse::Heal) {
-        Ok(target) => target,
-        Err(exit) => return exit,
-    };
     let runtime = match runtime() {
         Ok(runtime) => runtime,
+        Err(exit) => return exit,
+    };
+    if let Err(error) = start_stopped(target, &runtime) {
+        return fault(error);
+    }
+    let target = match existing_cluster(target, TargetUse::Heal) {
+        Ok(target) => target,
         Err(exit) => return exit,
     };
     for group in heal_memory_groups() {
@@ -35,15 +50,61 @@ pub(crate) fn execute(target: &TargetArgs) -> Exit {
     let mut exit = Exit::Valid;
     for machine in healed {
         match machine {
-            Ok((machine, lines)) if lines.is_empty() => println!("{machine}: nothing to heal"),
-            Ok((machine, lines)) => {
-                println!("{machine}:");
-                lines.iter().for_each(|line| println!("  {line}"));
-            }
+            Ok(healed) => print(&healed),
             Err(error) => exit = fault(error),
         }
     }
     exit
+}
+
+fn print((machine, lines): &(String, Vec<String>)) {
+    println!("{machine}:{}", if lines.is_empty() { " nothing to heal" } else { "" });
+    lines.iter().for_each(|line| println!("  {line}"));
+}
+
+/// Starts the target's containers that a run has stopped, and waits until the target can be loaded.
+fn start_stopped(flags: &TargetArgs, runtime: &Runtime) -> Result<(), keeper::KeeperError> {
+    let Ok(Selection { target: Some(target), set }) = flags.select(TargetUse::Heal) else {
+        return Ok(());
+    };
+    // The socket and name of each container that loading has asked for.
+    let containers = RefCell::new(Vec::new());
+    let loads = || {
+        let loaded = with_registry(|registry| {
+            let find_container = &|socket: Option<&Path>, name: &str| {
+                containers.borrow_mut().push((engine::socket(socket)?, name.to_string()));
+                (registry.find_container)(socket, name)
+            };
+            Ok(load_target_spec(&target, &set, &Registry { find_container, ..*registry }).is_ok())
+        });
+        loaded.is_ok_and(|loads| loads)
+    };
+    loads();
+    let mut own = containers.take();
+    let socket = own.first().map(|(socket, _)| socket.clone()).or(engine::socket(None).ok());
+    if let Some(socket) = socket {
+        let names = project_containers(&target.source, Some(&socket));
+        own.extend(names.into_iter().map(|name| (socket.clone(), name)));
+    }
+    let is_own = |name: &str, socket: &Path| {
+        own.iter().any(|it| it.1 == name && it.0.canonicalize().ok() == socket.canonicalize().ok())
+    };
+    let healed = runtime.block_on(start_containers(is_own))?;
+    healed.iter().for_each(print);
+    let deadline = Instant::now() + LISTEN_WITHIN;
+    while !healed.is_empty() && !loads() && Instant::now() < deadline {
+        thread::sleep(Duration::from_millis(250));
+    }
+    Ok(())
+}
+
+/// Starts a container for the node agent. See [`restore`].
+pub(crate) fn start_container(socket: &Path, id: &str, started: &str) -> Exit {
+    match runtime().map(|runtime| runtime.block_on(restore(socket, id, started))) {
+        Ok(Ok(())) => Exit::Valid,
+        Ok(Err(error)) => fault(error),
+        Err(exit) => exit,
+    }
 }
 
 /// The name of every machine and what was done there.

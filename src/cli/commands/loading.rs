@@ -12,6 +12,7 @@ use splitbrain_targets::{DriverError, Mistake};
 
 use super::{again, command, images, refuse};
 use crate::backend::access::docker;
+use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::compat::plan::encode_types;
 use crate::install::{for_this_host, is_present};
@@ -189,10 +190,13 @@ pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), 
 }
 
 /// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
-/// outside of the sandbox is returned.
+/// outside of the sandbox is returned. Also waits until the containers of an existing cluster are healthy.
 pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, Exit> {
     if let Some(reason) = host_rejection(plan) {
         return Err(refuse(reason));
+    }
+    if plan.target.has_containers() {
+        super::runtime()?.block_on(attach::check_containers(plan)).map_err(refuse)?;
     }
     memory_groups(plan).map_err(refuse)
 }
@@ -231,7 +235,7 @@ pub fn host_rejection(plan: &RunSpec) -> Option<String> {
 
 /// Why this host cannot inject link faults into an attached cluster, if it cannot.
 pub fn no_attached_links() -> Option<String> {
-    super::runtime().ok()?.block_on(crate::backend::attach::links::support::rejection())
+    super::runtime().ok()?.block_on(attach::links::support::rejection())
 }
 
 /// What the target needs and this machine does not have.

@@ -10,7 +10,7 @@ use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
 pub use crate::compat::cli::commands::up;
-use crate::plan::{Mistakes, load_admin_operations, load_for_session};
+use crate::plan::{Mistakes, Registry, load_admin_operations, load_for_session, with_nodes};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use crate::spec::{RunRequest, RunSpec, quoted};
@@ -39,9 +39,12 @@ fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<
     let plan = prepared(&request, arguments)?;
     let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
     let settings = RunSettings { yes: arguments.yes, ..settings };
+    let nodes = plan.target.nodes.all().to_vec();
     let planner: Planner = Arc::new(move |faults, seed| {
         let request = RunRequest { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
-        try_load(&request).map_err(Rejection::from)
+        let load = |registry: &Registry| load_for_session(&request, registry);
+        let loaded = with_registry(|registry| Ok(with_nodes(&nodes, registry, load)));
+        loaded.expect("the closure does not fail").map_err(Rejection::from)
     });
     let is_json = arguments.json;
     let announce = Box::new(move |status: &Status| announce(status, is_json));

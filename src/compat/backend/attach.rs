@@ -17,6 +17,7 @@ use crate::faults::partition::ruleset::Ruleset;
 use crate::plan::{Plan, Target};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
 
 /// The machines of a target, or why each cannot be reached: one for all nodes that share this host,
 /// otherwise one per node.
@@ -53,7 +54,7 @@ impl AttachedCluster {
         plan: &Plan,
         faults: &mpsc::UnboundedSender<HarnessFault>,
     ) -> Result<AttachedCluster, KeeperError> {
-        AttachedCluster::acquire(&plan.into(), faults).await
+        AttachedCluster::acquire(&plan.into(), &AddressBook::default(), faults).await
     }
 
     /// The nemesis of this cluster. Changes of links are written to `links`, a new file.

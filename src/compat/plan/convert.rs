@@ -23,6 +23,7 @@ impl From<&Plan> for RunSpec {
             services: _,
             containers: _,
             stack: _,
+            errors: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
             request: request.into(),
@@ -135,7 +136,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
 
 impl From<&Target> for TargetSpec {
     fn from(target: &Target) -> TargetSpec {
-        let Extras { admin, no_primary, services, containers, stack, .. } =
+        let Extras { admin, no_primary, services, containers, stack, errors, .. } =
             Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
@@ -185,6 +186,7 @@ impl From<&Target> for TargetSpec {
             driver_config: driver_section(target),
             nodes: nodes.iter().map(node).collect(),
             stack,
+            errors,
             types: decode_types(&types),
             needs: needs.iter().map(Into::into).collect(),
             admin,
@@ -222,6 +224,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         admin,
         no_primary,
         stack,
+        errors,
     } = spec.clone();
     let services = nodes.all().iter().filter_map(node_extras).collect();
     let container = |node: &NodeSpec| Some((node.name.clone(), node.site.container()?.clone()));
@@ -241,7 +244,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         failover_allowance,
         warm_up,
         sysctl,
-        driver_config: Extras { admin, no_primary, services, containers, stack, ..extras }
+        driver_config: Extras { admin, no_primary, services, containers, stack, errors, ..extras }
             .stored_with(driver_config),
         nodes: nodes.all().iter().map(Into::into).collect(),
         types: encode_types(&types),

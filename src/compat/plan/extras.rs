@@ -12,7 +12,7 @@ use super::model::is_default;
 use crate::spec::admin::Commands;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
-use crate::spec::{ContainerSpec, NodeRole, Service, Stack};
+use crate::spec::{ContainerSpec, LogErrors, NodeRole, Service, Stack};
 use crate::workload::sql::Script;
 
 const KEY: &str = "$splitbrain";
@@ -43,6 +43,8 @@ pub(super) struct Extras {
     pub containers: BTreeMap<Name, ContainerSpec>,
     #[serde(skip_serializing_if = "is_default")]
     pub stack: Stack,
+    #[serde(skip_serializing_if = "is_default")]
+    pub errors: LogErrors,
 }
 
 /// The role and service of a node.

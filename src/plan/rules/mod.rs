@@ -112,6 +112,8 @@ pub struct Cluster {
     pub names: bool,
     /// It runs already: its processes are somebody else's.
     pub attached: bool,
+    /// Whether it is attached and its nodes are containers.
+    pub has_containers: bool,
     /// Its nodes are reached by ssh.
     pub remote: bool,
     /// The user's command runs against it, or the user of `up` does.

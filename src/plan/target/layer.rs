@@ -22,6 +22,7 @@ use crate::support::names::instead_of;
 const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
 
 pub const MAX_VALUE_SIZE: Field = ("max-value-size", "512KiB", Shape::Text);
+pub const ERRORS: Field = ("errors", "[\"panic:\"]", Shape::List(&Shape::Text));
 
 /// Fields that a setting may change, with an example of each.
 pub const LAYER: [Field; 31] = [
@@ -45,7 +46,7 @@ pub const LAYER: [Field; 31] = [
     ("beside", "{ agent: exec agent --of {ip} }", Shape::Named(&Shape::Text)),
     ("restart", "true", Shape::Boolean),
     ("in-turn", "true", Shape::Boolean),
-    ("errors", "[\"panic:\"]", Shape::List(&Shape::Text)),
+    ERRORS,
     ("prepare", "command to run once after all nodes have started", Shape::Text),
     ("listens", "9925", Shape::Count),
     ("ready", "{ http: \"http://{ip}:2379/health\", within: 30s }", Shape::Fields(&READY)),
@@ -116,6 +117,8 @@ pub struct Layer {
     pub in_turn: Option<bool>,
     /// Texts that no line of a log should have.
     pub errors: Option<Vec<String>>,
+    /// The `errors` of an attached target's own file.
+    pub container_errors: Option<Vec<String>>,
     pub prepare: Option<Template>,
     /// The port at which every node has to listen before `prepare` is run.
     pub listens: Option<u16>,
@@ -174,6 +177,7 @@ impl Layer {
             restart: self.restart.or(below.restart),
             in_turn: self.in_turn.or(below.in_turn),
             errors: self.errors.or(below.errors),
+            container_errors: self.container_errors.or(below.container_errors),
             prepare: self.prepare.or(below.prepare),
             listens: self.listens.or(below.listens),
             ready: self.ready.or(below.ready),
@@ -223,10 +227,8 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
         beside: fields.get("beside").and_then(|entry| beside(reader, entry, names)),
         restart: boolean(reader, fields, "restart"),
         in_turn: boolean(reader, fields, "in-turn"),
-        errors: fields.get("errors").map(|entry| {
-            let texts = texts(reader, &entry.value, "errors", "[\"panic:\"]");
-            texts.into_iter().map(|(text, _)| text).collect()
-        }),
+        errors: errors(reader, fields),
+        container_errors: None,
         prepare: template("prepare", Scope::Cluster),
         listens: fields.get("listens").and_then(|entry| {
             let port = reader.count(&entry.value, "listens", u16::MAX.into(), "9925")?;
@@ -247,8 +249,16 @@ pub fn of_an_attached_cluster(reader: &Reader, fields: &Fields) -> Layer {
         warm_up: duration(reader, fields, "warm-up", "1s"),
         primary: boolean(reader, fields, "primary"),
         max_value_size: max_value_size(reader, fields),
+        container_errors: errors(reader, fields),
         ..Layer::default()
     }
+}
+
+fn errors(reader: &Reader, fields: &Fields) -> Option<Vec<String>> {
+    fields.get("errors").map(|entry| {
+        let texts = texts(reader, &entry.value, "errors", "[\"panic:\"]");
+        texts.into_iter().map(|(text, _)| text).collect()
+    })
 }
 
 fn max_value_size(reader: &Reader, fields: &Fields) -> Option<usize> {

@@ -166,6 +166,7 @@ impl Inputs {
             no_primary,
             nodes,
             stack,
+            errors,
             second_ip,
             clients,
             operations,
@@ -224,6 +225,11 @@ impl Inputs {
             }
         }
         self.add(Source::Recipe, "services", Some(services).filter(|it| !it.is_empty()));
+        self.add(
+            Source::Recipe,
+            "errors in containers",
+            (!errors.is_inherited).then_some(&errors.patterns).filter(|it| !it.is_empty()),
+        );
         for (node, deployment) in &stack.deployments {
             self.add(Source::Recipe, &format!("deployment of {node}"), deployment);
         }

@@ -108,7 +108,7 @@ impl BackgroundClient for Connection<'_> {
         let ClientContext { objects, driver, workload, clock, .. } = &*self.beside.shared;
         let mut random = ChaCha8Rng::seed_from_u64(clock.now().0);
         let write = objects.request(&workload.plainest(Class::Write)?, slot, &mut random);
-        let mut writer = LogicalProcess { number: 0, client: None };
+        let mut writer = LogicalProcess::default();
         let reply = self.beside.ask(driver, &mut writer, &write).await;
         Some((write, reply))
     }

@@ -224,8 +224,14 @@ impl Beside {
             self.ended.notified().await;
         }
         self.in_flight.set(self.in_flight.get() + 1);
-        let idle = self.idle.borrow_mut().pop();
-        idle.unwrap_or_else(|| self.fresh())
+        self.idle_or_fresh()
+    }
+
+    /// A client from before containers moved could reconnect to the wrong node, so it is not reused.
+    pub fn idle_or_fresh(&self) -> LogicalProcess {
+        let (mut idle, addresses) = (self.idle.borrow_mut(), self.shared.addresses.version());
+        let current = std::iter::from_fn(|| idle.pop()).find(|it| it.addresses == addresses);
+        current.unwrap_or_else(|| self.fresh())
     }
 
     /// The end of an operation that [`Beside::take`] began.

@@ -12,6 +12,7 @@ use crate::run::record::Recorder;
 use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
 use crate::workload::Objects;
 
 pub(crate) struct ClientContext {
@@ -19,7 +20,9 @@ pub(crate) struct ClientContext {
     pub driver: Arc<dyn Driver>,
     /// The driver for registers, which the probes use.
     pub registers: Arc<dyn Driver>,
+    /// With the addresses from the start of the run. The drivers translate them.
     pub cluster: Cluster,
+    pub addresses: AddressBook,
     pub workload: WorkloadSpec,
     pub seed: u64,
     pub clock: Clock,

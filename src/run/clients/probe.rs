@@ -24,7 +24,7 @@ struct Probe<'d> {
 
 impl<'d> Probe<'d> {
     fn new(driver: &'d Arc<dyn Driver>, request: Request) -> Probe<'d> {
-        Probe { driver, request, process: LogicalProcess { number: 0, client: None } }
+        Probe { driver, request, process: LogicalProcess::default() }
     }
 }
 
@@ -100,7 +100,7 @@ impl Beside {
         let value = self.empty_object().unwrap_or(Value::Int(0));
         let write = Request { f: Function::Write, key: key.clone(), value };
         let read = Request { f: Function::Read, key, value: Value::Nil };
-        let mut process = LogicalProcess { number: 0, client: None };
+        let mut process = LogicalProcess::default();
         loop {
             let written = self.ask(registers, &mut process, &write).await;
             let held = self.ask(registers, &mut process, &read).await;

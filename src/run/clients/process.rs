@@ -34,14 +34,18 @@ pub(super) struct Task {
 }
 
 /// A logical process: one operation in flight at most.
+#[derive(Default)]
 pub(super) struct LogicalProcess {
     pub number: u64,
     pub client: Option<Box<dyn Client>>,
+    /// The version of the address book at its creation.
+    pub addresses: u64,
 }
 
 impl LogicalProcess {
     pub fn new(shared: &ClientContext) -> LogicalProcess {
-        LogicalProcess { number: shared.next_process.fetch_add(1, Ordering::Relaxed), client: None }
+        let number = shared.next_process.fetch_add(1, Ordering::Relaxed);
+        LogicalProcess { number, client: None, addresses: shared.addresses.version() }
     }
 }
 
@@ -149,7 +153,10 @@ impl Beside {
             Ok(Some(Reply::Info(why))) if client.changed_nothing() => Reply::Fail(why),
             Ok(Some(reply @ Reply::Info(_))) => reply,
             Ok(Some(reply)) => {
-                process.client = Some(client);
+                // After a move, a client that has failed may be connecting to an old address.
+                let is_stale = matches!(reply, Reply::Fail(_))
+                    && process.addresses != self.shared.addresses.version();
+                process.client = (!is_stale).then_some(client);
                 reply
             }
         }
@@ -220,7 +227,7 @@ impl Beside {
     }
 
     async fn ask_one(&self, request: Request) -> Operation {
-        let mut process = self.idle.borrow_mut().pop().unwrap_or_else(|| self.fresh());
+        let mut process = self.idle_or_fresh();
         let operation = self.ask_recorded(&mut process, request).await;
         let is_lost = operation.outcome == Outcome::Info;
         self.idle.borrow_mut().push(if is_lost { self.fresh() } else { process });

@@ -137,7 +137,7 @@ impl Beside {
     }
 
     fn connection(&self, driver: Arc<dyn Driver>) -> Connection<'_> {
-        Connection { beside: self, driver, process: LogicalProcess { number: 0, client: None } }
+        Connection { beside: self, driver, process: LogicalProcess::default() }
     }
 }
 

@@ -31,7 +31,7 @@ impl Beside {
             false => (&shared.driver, data_type.read(&key).or_else(drain)),
         };
         let Some(request) = request else { return Ok(()) };
-        let mut process = LogicalProcess { number: 0, client: None };
+        let mut process = LogicalProcess::default();
         let Reply::Ok(value) = self.ask(driver, &mut process, &request).await else {
             return Ok(());
         };

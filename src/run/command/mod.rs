@@ -67,6 +67,9 @@ impl RunningCommand {
         let variables = environment::variables(plan, driver.client_port(), leader, folder);
         let stopper = plan.fail_fast.then(|| fail_fast.stopper(session));
         let observer = Observer::spawn(command, variables, entry, stopper, session);
+        if let (Ok(observer), Some(containers)) = (&observer, &session.handles.containers) {
+            containers.follow_for_command(observer.supervisor.id());
+        }
         let (notices, receiver) = mpsc::channel();
         let thread = observer.and_then(|observer| {
             thread::Builder::new().name("command".into()).spawn(move || observer.run(&receiver))

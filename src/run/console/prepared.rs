@@ -28,6 +28,7 @@ pub fn rejection(
     let is_supervised =
         spec.kind().is_some_and(|kind| matches!(kind.recovered_by(), RecoveredBy::Supervisor(_)));
     let is_unannounced = running.target.is_attached()
+        && !running.target.has_containers()
         && is_supervised
         && !running.workload.faults().any(|allowed| allowed.fault == spec.fault);
     (lacks || is_unannounced || lacks_admin).then(|| {

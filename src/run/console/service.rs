@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use tokio::time::sleep_until;
 use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response, Status};
 use super::replay::{self, Injected};
 use super::{Console, RECOVERY, Web, ports, prepared};
+use crate::backend::attach;
 use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
 use crate::plan::{self, Mistakes, plan_file};
 use crate::run::session::Session;
@@ -116,12 +118,15 @@ impl<'a> Service<'a> {
     pub fn status_with(&self, leader: Option<Name>) -> Status {
         let (target, faults) = (&self.plan.target, self.active());
         let topology = &self.session.topology;
-        let node = |(name, address): (&Name, &Option<_>)| NodeStatus {
+        let moves = self.session.shared.addresses.moves();
+        let current =
+            |it: SocketAddr| SocketAddr::new(moves.get(it.ip()).unwrap_or(it.ip()), it.port());
+        let node = |(name, address): (&Name, &Option<SocketAddr>)| NodeStatus {
             name: name.clone(),
             service: topology.service(name).map(|service| service.name.clone()),
             title: topology.alias(name).map(|_| topology.label(name)),
             supporting: topology.is_supporting(name),
-            address: *address,
+            address: address.map(current),
             state: self.condition(name),
         };
         let addresses = &self.console.addresses;
@@ -252,6 +257,11 @@ impl<'a> Service<'a> {
         let first = wanted.workload.phases.iter().flat_map(PhaseSpec::faults).next().cloned();
         let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
         if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
+            return Err(reason.into());
+        }
+        if self.plan.target.has_containers()
+            && let Some(reason) = attach::unsupervised(&wanted).await.pop()
+        {
             return Err(reason.into());
         }
         let in_effect = |entry: &Entry| entry.to.is_none().then(|| entry.text.clone());

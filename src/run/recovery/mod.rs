@@ -29,7 +29,7 @@ pub use self::failing_writes::Completion;
 pub use self::services::{Response, Services, is_conflict, service_of};
 use super::clients::{ClientContext, NodeClients, Probe, ServiceProbe};
 use super::session::Session;
-use crate::backend::cluster::RunningNode;
+use crate::backend::Readiness;
 use crate::backend::cluster::monitor::Monitor;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::RunFolder;
@@ -62,15 +62,13 @@ fn tcp_backoff(phases: &[PhaseSpec]) -> Duration {
 /// follower that never rejoins. Call before the first fault.
 pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
     let (workload, prober) = (&plan.workload, Prober::of(&plan.target, session));
-    if plan.target.is_attached() {
-        return;
-    }
     let now = session.shared.clock.now();
-    for node in
-        session.topology.database().iter().filter(|node| prober.ready_within(node).is_some())
-    {
+    for (node, _) in &prober.readiness {
         // The run has started, so the probe has passed.
         prober.services().observe(node, Service::Ready, now..now, Response::Served);
+    }
+    if plan.target.is_attached() {
+        return;
     }
     // An external driver needs to know replica reads only for `settle`.
     let is_supported =
@@ -103,8 +101,7 @@ pub(super) struct Prober<'a> {
     pub target: &'a TargetSpec,
     pub shared: &'a ClientContext,
     pub clients: &'a [NodeClients],
-    /// Empty for an attached cluster.
-    pub servers: &'a [Arc<RunningNode>],
+    pub readiness: Vec<(Name, Arc<dyn Readiness>)>,
     pub monitor: &'a Monitor,
     pub heart: &'a Heart,
     pub folder: &'a RunFolder,
@@ -128,8 +125,8 @@ impl<'a> Prober<'a> {
         let backoff = target.is_attached().then(|| tcp_backoff(&shared.workload.phases));
         let allowance = allowance(target) + lease.unwrap_or_default() + backoff.unwrap_or_default();
         let patience = Patience { allowance, pause: PAUSE, last_probes: LAST_PROBES.0 };
-        let servers = &handles.nodes;
-        Prober { target, shared, clients, servers, monitor, heart, folder, patience }
+        let readiness = handles.readiness();
+        Prober { target, shared, clients, readiness, monitor, heart, folder, patience }
     }
 
     /// `None` if everything works before the deadline.
@@ -230,50 +227,50 @@ impl<'a> Prober<'a> {
             Probe::Service(ServiceProbe { service, spares_data, has_cas, separate })
         };
         let of_node = async |clients: &NodeClients| {
-            let wanted = probes.iter().filter(|(node, _)| *node == clients.node);
-            let (ready, others): (Vec<Service>, Vec<Service>) =
-                wanted.map(|(_, service)| *service).partition(|it| *it == Service::Ready);
-            let (of_ready, of_others) = tokio::join!(
-                join_all(ready.iter().map(|_| self.probe_ready(&clients.node))),
-                clients.probe(others.iter().copied().map(probe).collect()),
-            );
-            let services = ready.into_iter().chain(others);
-            services.zip(of_ready.into_iter().chain(of_others)).collect::<Vec<_>>()
+            let wanted = probes.iter().filter(|it| it.0 == clients.node && it.1 != Service::Ready);
+            let responses = clients.probe(wanted.clone().map(|it| probe(it.1)).collect()).await;
+            wanted.zip(responses).collect::<Vec<_>>()
         };
+        let ready = probes.iter().filter(|(_, service)| *service == Service::Ready);
         let start = clock.now();
-        let responses = join_all(self.clients.iter().map(of_node)).await;
+        let (of_ready, of_clients) = tokio::join!(
+            join_all(ready.clone().map(|(node, _)| self.probe_ready(node))),
+            join_all(self.clients.iter().map(of_node)),
+        );
         let end = clock.now();
-        for (clients, responses) in self.clients.iter().zip(responses) {
-            for (service, response) in responses {
-                self.services().observe(&clients.node, service, start..end, response);
-            }
+        for ((node, service), response) in
+            ready.zip(of_ready).chain(of_clients.into_iter().flatten())
+        {
+            self.services().observe(node, *service, start..end, response);
         }
     }
 
     async fn probe_ready(&self, node: &Name) -> Response {
-        match self.node(node) {
-            Some(node) => {
-                node.probe_ready().await.map_or_else(Response::Failed, |()| Response::Served)
-            }
-            None => Response::NoEffect,
-        }
+        let Some(readiness) = self.readiness_of(node) else { return Response::NoEffect };
+        let result = readiness.check(self.monitor.last_heal()).await;
+        result.map_or_else(Response::Failed, |()| Response::Served)
     }
 
     /// The outages, without those that an injected corruption or a change of roles explains.
     fn outages(&self) -> Vec<Outage> {
         let (monitor, nodes) = (self.monitor, self.nodes());
         let mut outages = self.services().outages();
-        let is_failing_probe = |it: &Outage| it.service == Service::Ready && it.failures > 0;
+        outages.retain(|outage| !monitor.has_finished(&outage.node));
+        // Only the probe of a database's recipe may expect a role.
+        let has_roles =
+            |node: &Name| !self.target.is_attached() && self.nodes().any(|it| it == node);
+        let is_failing_probe =
+            |it: &Outage| it.service == Service::Ready && it.failures > 0 && has_roles(&it.node);
         let failing = outages.iter().filter(|outage| is_failing_probe(outage)).count();
         if failing > 0 {
             let probes = ready::Probes {
-                nodes: self.nodes().filter(|node| self.ready_within(node).is_some()).count(),
+                nodes: self.nodes().filter_map(|node| self.readiness_of(node)).count(),
                 failing,
                 leaders: &self.leaders(),
                 first_node: &self.clients[0].node,
             };
             outages.retain(|outage| {
-                let is_command = self.node(&outage.node).is_some_and(|it| it.has_ready_command());
+                let is_command = self.readiness_of(&outage.node).is_some_and(|it| it.is_command());
                 !is_failing_probe(outage) || probes.show_outage_of(&outage.node, is_command)
             });
         }
@@ -297,7 +294,9 @@ impl<'a> Prober<'a> {
     }
 
     fn deadline(&self, node: &Name) -> Duration {
-        self.patience.allowance.max(self.ready_within(node).unwrap_or_default())
+        self.patience
+            .allowance
+            .max(self.readiness_of(node).map(|it| it.within()).unwrap_or_default())
     }
 
     fn longest_deadline(&self) -> Duration {
@@ -308,12 +307,8 @@ impl<'a> Prober<'a> {
         self.clients.iter().map(|clients| &clients.node)
     }
 
-    fn ready_within(&self, node: &Name) -> Option<Duration> {
-        self.node(node)?.ready_within()
-    }
-
-    fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {
-        self.servers.iter().find(|server| server.name() == name)
+    fn readiness_of(&self, node: &Name) -> Option<&dyn Readiness> {
+        self.readiness.iter().find(|(name, _)| name == node).map(|(_, readiness)| &**readiness)
     }
 
     fn services(&self) -> &Services {

@@ -42,6 +42,12 @@ pub async fn confirm(session: &Session) {
         record(session, &clients.node, restart, &status, cause);
     });
     join_all(each).await;
+    // Nodes without clients are probed later, for `recovers`.
+    let others = session.handles.readiness().into_iter();
+    let restarts = others.filter_map(|(node, _)| monitor.unconfirmed_restart(&node));
+    if let Some(last) = restarts.map(|restart| restart.time).max() {
+        sleep_until(session.shared.clock.instant(last + SHORTEST_UPTIME).into()).await;
+    }
 }
 
 /// Whether a node that never became ready is to blame.

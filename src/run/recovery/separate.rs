@@ -25,7 +25,8 @@ impl Separate {
         }
         let mut cluster = shared.cluster.clone();
         cluster.surroundings.logs = cluster.surroundings.logs.map(|logs| logs.join("recovery"));
-        Some(Arc::new(Separate { driver: drivers::driver(target).ok()?, cluster }))
+        let driver = drivers::following(target, &shared.addresses).ok()?;
+        Some(Arc::new(Separate { driver, cluster }))
     }
 }
 

@@ -233,8 +233,8 @@ impl State {
         let streak = cell.streak.as_ref();
         let another_serves = self.of(service).any(|(_, other)| self.is_serving(other));
         let extent = match streak.map(|streak| &*streak.last_error) {
-            _ if !another_serves => Extent::Cluster,
             Some(_) if service == Service::Ready => Extent::Node,
+            _ if !another_serves => Extent::Cluster,
             Some(error) if self.is_demoted(node, service, error) => return None,
             Some(error) if baseline::claims_to_follow(error) => Extent::Refusal,
             _ => Extent::Node,

@@ -149,7 +149,7 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
         target: &plan.target,
         shared: &shared,
         clients: &clients,
-        servers: &[],
+        readiness: Vec::new(),
         monitor: &Monitor::new(folder.clone()),
         heart: &Heart::start(shared.clock),
         folder: &folder,
@@ -231,6 +231,7 @@ async fn shared(
         data_type.set_up(&setup).await.unwrap();
     let clock = Clock::start();
     Arc::new(ClientContext {
+        addresses: Default::default(),
         driver: data_type.driver(registers.clone(), &plan.target.operations),
         registers,
         cluster,

@@ -71,6 +71,7 @@ impl Nodes {
         let objects =
             |prefix| Objects::new(data_type, Keys::new(prefix, 1, None, None), &Default::default());
         let shared = Arc::new(ClientContext {
+            addresses: Default::default(),
             driver: data_type.driver(registers.clone(), &[]),
             registers,
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),

@@ -28,6 +28,7 @@ pub(crate) struct ProbedLinks {
     clock: Clock,
     /// By index in the injector.
     pairs: Vec<Link>,
+    hosts: Vec<Name>,
     state: Mutex<State>,
 }
 
@@ -102,7 +103,13 @@ impl ProbedLinks {
         let receivers = stations.iter().map(receiver).collect();
         let injector = Links::open(receivers, pairs.iter().map(link).collect(), seed)?;
         injector.set_probe_port(PROBE_PORT);
-        Ok(ProbedLinks { injector, prober, clock, pairs, state: Mutex::default() })
+        Ok(ProbedLinks { injector, prober, clock, pairs, hosts, state: Mutex::default() })
+    }
+
+    /// Moves the queues of a restarted host to its new network namespace. Its faults go on.
+    pub fn relocate(&self, station: &Station) -> Result<(), LinksError> {
+        let index = self.hosts.iter().position(|host| *host == station.node).expect("a host");
+        self.injector.move_receiver(index, &receiver(station))
     }
 
     /// Impairs these links at one instant, on top of other faults.
@@ -124,6 +131,12 @@ impl ProbedLinks {
 
     /// Heals a fault, waits for the packets that it delayed, and verifies it.
     pub fn heal(&self, fault: Worse) -> Result<Observed, LinksError> {
+        self.heal_with_outages(fault, &[])
+    }
+
+    /// As [`ProbedLinks::heal`]. The links of the hosts that were `down` meanwhile lose probes anyway, so they
+    /// are measured but not verified.
+    pub fn heal_with_outages(&self, fault: Worse, down: &[Name]) -> Result<Observed, LinksError> {
         let Worse { number, layer, impairments, began } = fault;
         let ended = self.clock.now();
         let healed = self.injector.heal(layer)?;
@@ -148,7 +161,8 @@ impl ProbedLinks {
             let window =
                 Window { link, asked, tally, began, ended, probes: probes(link), opposite };
             links.push(window.observe());
-            doubts.extend(window.doubt());
+            let was_down = down.contains(&link.from) || down.contains(&link.to);
+            doubts.extend(window.doubt().filter(|_| !was_down));
         }
         if doubts.len() > DOUBTS_SHOWN {
             let more = doubts.split_off(DOUBTS_SHOWN).len();

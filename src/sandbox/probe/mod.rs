@@ -32,6 +32,7 @@ pub use state::{LinkEvent, LinkState};
 pub use station::Station;
 
 use crate::support::clock::Clock;
+use crate::support::moves::Moves;
 use socket::Arrival;
 use state::LinkWatch;
 use station::{Ends, Peer};
@@ -68,6 +69,8 @@ struct Shared {
     nodes: Vec<Name>,
     families: Vec<Family>,
     records: Mutex<Records>,
+    /// For the worker to take: the new sockets of stations, and the current addresses.
+    relocations: Mutex<Vec<(BTreeMap<usize, Ends>, Moves)>>,
 }
 
 /// The probes of the run: 8 bytes each, so 10 kB a second for three nodes and 48 kB for six.
@@ -120,14 +123,35 @@ impl Prober {
         let records = Mutex::new(Records::new(&peers));
         let stopping = AtomicBool::new(false);
         let hasty_until = AtomicU64::new(0);
-        let shared = Arc::new(Shared { clock, stopping, hasty_until, nodes, families, records });
-        let worker =
-            Worker { shared: Arc::clone(&shared), ends, peers, observe: Box::new(observe) };
+        let (relocations, moves) = Default::default();
+        let shared = Arc::new(Shared {
+            clock,
+            stopping,
+            hasty_until,
+            nodes,
+            families,
+            records,
+            relocations,
+        });
+        let observe = Box::new(observe);
+        let worker = Worker { shared: Arc::clone(&shared), ends, peers, moves, observe };
         let thread = thread::Builder::new()
             .name("prober".to_string())
             .spawn(move || worker.run())
             .expect("the system can start a thread");
         Ok(Prober { shared, thread: Mutex::new(Some(thread)) })
+    }
+
+    /// Replaces the sockets of these stations, and translates all addresses from the next tick on.
+    pub(crate) fn relocate(&self, stations: &[Station], moves: Moves) -> Result<(), ProbeError> {
+        let mut ends = BTreeMap::new();
+        for station in stations {
+            if let Some(index) = self.shared.nodes.iter().position(|it| *it == station.node) {
+                ends.insert(index, station.open(true)?);
+            }
+        }
+        unpoisoned(&self.shared.relocations).push((ends, moves));
+        Ok(())
     }
 
     /// The families that are probed: IPv4, and IPv6 where the nodes have it.
@@ -296,6 +320,7 @@ struct Worker {
     ends: Vec<Ends>,
     /// By station.
     peers: Vec<Vec<Peer>>,
+    moves: Moves,
     observe: Box<dyn FnMut(LinkEvent) + Send>,
 }
 
@@ -307,6 +332,11 @@ impl Worker {
         while !self.shared.stopping.load(Ordering::Relaxed) {
             let hasty = clock.now().0 < self.shared.hasty_until.load(Ordering::Relaxed);
             let tick = if hasty { HASTY_TICK } else { TICK };
+            let relocations = mem::take(&mut *unpoisoned(&self.shared.relocations));
+            for (ends, moves) in relocations {
+                ends.into_iter().for_each(|(index, ends)| self.ends[index] = ends);
+                self.moves = moves;
+            }
             self.send();
             // The kernel delivers as it sends. What it has put off is read a tick later, with its stamp.
             self.look()?;
@@ -347,7 +377,9 @@ impl Worker {
                 *discarded + sent[from].len() as u64 - 1
             };
             for peer in &self.peers[from] {
-                ends[&peer.family].send(peer.ip, number);
+                if let Some(ip) = self.moves.get(peer.ip) {
+                    ends[&peer.family].send(ip, number);
+                }
             }
         }
     }
@@ -361,7 +393,8 @@ impl Worker {
             for (&family, socket) in ends {
                 let failed = |error| ProbeError::Socket(self.shared.nodes[to].clone(), error);
                 while let Some(arrival) = socket.receive().map_err(failed)? {
-                    let from = self.peers[to].iter().find(|peer| peer.ip == arrival.from);
+                    let is_sender = |peer: &&Peer| self.moves.get(peer.ip) == Some(arrival.from);
+                    let from = self.peers[to].iter().find(is_sender);
                     if let Some(&Peer { station: from, .. }) = from {
                         let change = self.record(&mut records, from, to, family, &arrival, offset);
                         events.extend(change.map(|change| self.event(from, to, change)));

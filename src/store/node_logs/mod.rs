@@ -41,10 +41,14 @@ pub struct LogFile {
 }
 
 impl LogFile {
-    /// Every log of a target, in the order in which the processes start. Attached nodes have none.
+    /// Every log of a target, in the order in which the processes start. Of attached nodes, only containers
+    /// have one.
     pub fn all(target: &TargetSpec) -> Vec<LogFile> {
         let mut logs = Vec::new();
         for node in target.nodes.all() {
+            if let Site::Docker { .. } = node.site {
+                logs.push(LogFile::of(&node.name, target.errors.of(node).to_vec()));
+            }
             let Site::Sandbox(server) = &node.site else { continue };
             let beside = server.beside.iter().map(|process| Some(process.name.clone()));
             logs.extend(beside.chain([None]).map(|process| LogFile {
@@ -54,6 +58,11 @@ impl LogFile {
             }));
         }
         logs
+    }
+
+    /// The log of a node's server.
+    pub fn of(node: &Name, errors: Vec<String>) -> LogFile {
+        LogFile { node: node.clone(), process: None, errors }
     }
 
     /// Relative to `nodes/`: `n1/log`, `n1/agent.log`.

@@ -8,12 +8,17 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Deserializer};
 
+use crate::support::secrets::Secrets;
+
 /// One container, running or not.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Inspected {
     #[serde(default)]
     pub id: String,
+    /// The arguments of its first process. May contain secrets.
+    #[serde(default, deserialize_with = "or_default")]
+    args: Vec<String>,
     pub state: State,
     #[serde(default, deserialize_with = "or_default")]
     pub config: Config,
@@ -32,8 +37,8 @@ pub struct State {
     pub pid: u32,
     pub exit_code: i32,
     pub started_at: Timestamp,
-    /// Of the previous start, while it is running.
-    pub finished_at: Timestamp,
+    /// Only Podman reports it.
+    pub stopped_by_user: bool,
     pub health: Option<Health>,
 }
 
@@ -67,11 +72,8 @@ pub struct Config {
     #[serde(deserialize_with = "or_default")]
     pub env: Vec<String>,
     #[serde(deserialize_with = "or_default")]
-    pub cmd: Vec<String>,
-    #[serde(deserialize_with = "or_default")]
     pub labels: BTreeMap<String, String>,
     pub healthcheck: Option<Healthcheck>,
-    pub stop_signal: Option<String>,
     /// In seconds: `stop_grace_period`.
     pub stop_timeout: Option<i64>,
 }
@@ -157,6 +159,14 @@ pub struct Endpoint {
 }
 
 impl Inspected {
+    /// Adds those in its environment and its arguments.
+    pub fn add_secrets_to(&self, secrets: &mut Secrets) {
+        for (name, value) in self.config.env.iter().filter_map(|it| it.split_once('=')) {
+            secrets.add_variable(name, value);
+        }
+        secrets.add_arguments(&self.args);
+    }
+
     /// Its host name, and its aliases in all networks.
     pub fn host_names(&self) -> impl Iterator<Item = &String> {
         let aliases = self.network_settings.networks.values().flat_map(|it| &it.aliases);
@@ -222,6 +232,10 @@ impl Healthcheck {
 impl Timestamp {
     pub fn now() -> Timestamp {
         Timestamp(Utc::now())
+    }
+
+    pub fn before(self, duration: Duration) -> Timestamp {
+        Timestamp(self.0 - duration)
     }
 }
 

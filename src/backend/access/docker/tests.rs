@@ -117,18 +117,6 @@ async fn a_container_that_cannot_be_used_is_refused_with_the_reason() {
 }
 
 #[tokio::test]
-async fn the_stop_signal_is_the_containers_own() {
-    let engine = FakeEngine::start(json!({
-        "postgres": {"State": state(), "Config": {"StopSignal": "SIGINT"}},
-        "plain": {"State": state(), "Config": {}},
-        "odd": {"State": state(), "Config": {"StopSignal": "SIGNONE"}},
-    }));
-    assert_eq!(stop_signal(&engine.socket(), "postgres").await, Ok(2));
-    assert_eq!(stop_signal(&engine.socket(), "plain").await, Ok(15));
-    assert!(stop_signal(&engine.socket(), "odd").await.unwrap_err().contains("`SIGNONE`"));
-}
-
-#[tokio::test]
 async fn without_containers_it_says_that_none_runs() {
     let engine = FakeEngine::start(json!({}));
     let error = find(&engine.socket(), "store-1").await.unwrap_err();

@@ -11,12 +11,13 @@ use std::thread;
 use std::time::Duration;
 
 use serde::Serialize;
+use splitbrain_checkers::history::Name;
 
 use super::protocol::{Host, LEASE, Measured, Message, Request};
-use crate::backend::access::namespace;
+use crate::backend::attach::probers::relocate;
 use crate::backend::attach::routes::Routes;
 use crate::faults::partition::verify::is_probed;
-use crate::sandbox::{Family, PROBE_PORT, ProbeError, ProbedLinks, Prober, Station, Worse};
+use crate::sandbox::{PROBE_PORT, ProbeError, ProbedLinks, Prober, Worse};
 use crate::support::clock::Clock;
 
 /// How long it may take until probes cross every link.
@@ -73,7 +74,7 @@ impl Agent {
         clock: Clock,
         seed: u64,
     ) -> Result<Agent, String> {
-        let stations = hosts.iter().map(station).collect::<Result<Vec<_>, _>>()?;
+        let stations = hosts.iter().map(Host::station).collect::<Result<Vec<_>, _>>()?;
         let prober =
             Prober::start_on(&stations, routes, clock, |event| send(&Message::Event(event)));
         let prober = Arc::new(prober.map_err(|error| error.to_string())?);
@@ -99,10 +100,19 @@ impl Agent {
                 });
                 respond(id, injected.map_err(|error| error.to_string()));
             }
-            Request::Heal(fault) => {
+            Request::Heal(fault, down) => {
                 let (links, fault) = (Arc::clone(&self.links), self.faults.remove(&fault));
                 // A heal waits for the packets in flight.
-                thread::spawn(move || respond(id, heal(&links, fault)));
+                thread::spawn(move || respond(id, heal(&links, fault, &down)));
+            }
+            Request::MoveQueues(hosts) => {
+                let open = |host: &Host| {
+                    self.links.relocate(&host.station()?).map_err(|error| error.to_string())
+                };
+                respond(id, hosts.iter().try_for_each(open));
+            }
+            Request::MoveProbes(hosts, moves) => {
+                respond(id, relocate(&self.prober, &hosts, moves.into_iter().collect()));
             }
             Request::Probes(since) => respond(id, Ok(Vec::from_iter(self.prober.log(since)))),
             Request::IsProbed(since) => respond(id, Ok(is_probed(&self.prober, since))),
@@ -119,9 +129,13 @@ impl Agent {
     }
 }
 
-fn heal(links: &ProbedLinks, fault: Option<(Worse, bool)>) -> Result<Measured, String> {
+fn heal(
+    links: &ProbedLinks,
+    fault: Option<(Worse, bool)>,
+    down: &[Name],
+) -> Result<Measured, String> {
     let (fault, is_expired) = fault.ok_or("no such fault")?;
-    let observed = links.heal(fault).map_err(|error| error.to_string())?;
+    let observed = links.heal_with_outages(fault, down).map_err(|error| error.to_string())?;
     let doubt = match is_expired {
         true => Some(format!(
             "the link agent ended it early, because splitbrain sent no heartbeat for {} s",
@@ -130,13 +144,6 @@ fn heal(links: &ProbedLinks, fault: Option<(Worse, bool)>) -> Result<Measured, S
         false => observed.doubt.map(|doubt| doubt.to_string()),
     };
     Ok(Measured { links: observed.links, doubt })
-}
-
-fn station(Host { node, process, ip }: &Host) -> Result<Station, String> {
-    let namespace = namespace::open(*process)
-        .map_err(|error| format!("cannot open the network namespace of {node}: {error}"))?;
-    let addresses = BTreeMap::from([(Family::Ipv4, (*ip).into())]);
-    Ok(Station { node: node.clone(), namespace: Arc::new(namespace), addresses })
 }
 
 fn respond<T: Serialize>(id: u64, result: Result<T, String>) {

@@ -44,7 +44,7 @@ pub fn command() -> [String; 2] {
 
 impl LinkAgent {
     /// Starts the process. Links that go down or come up are written to `log`.
-    pub fn spawn(log: Option<LinkLog>) -> io::Result<LinkAgent> {
+    pub fn spawn(log: LinkLog) -> io::Result<LinkAgent> {
         let words = as_root(&command());
         let mut child = Command::new(system_program(&words[0]))
             .args(&words[1..])
@@ -98,10 +98,6 @@ impl LinkAgent {
         }
     }
 
-    pub fn is_stopped(&self) -> bool {
-        lock(&self.0).input.is_none()
-    }
-
     /// The receiver fails if the agent exits without a response.
     fn send(&self, request: &Request) -> oneshot::Receiver<Result<Value, String>> {
         let (sender, response) = oneshot::channel();
@@ -135,11 +131,11 @@ fn write(mut pipe: ChildStdin, lines: &mpsc::Receiver<String>) -> io::Result<()>
     }
 }
 
-fn read(mut child: Child, state: &Mutex<State>, mut log: Option<LinkLog>) {
+fn read(mut child: Child, state: &Mutex<State>, mut log: LinkLog) {
     let output = BufReader::new(child.stdout.take().expect("a pipe"));
     for line in output.lines().map_while(Result::ok) {
         match serde_json::from_str(&line) {
-            Ok(Message::Event(event)) => log.iter_mut().for_each(|log| log.write(&event)),
+            Ok(Message::Event(event)) => log.write(&event),
             Ok(Message::Response(id, response)) => {
                 // The request may have timed out.
                 let _ = lock(state).pending.remove(&id).map(|sender| sender.send(response));

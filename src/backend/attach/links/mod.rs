@@ -6,7 +6,7 @@
 
 pub mod agent;
 mod client;
-mod protocol;
+pub(super) mod protocol;
 pub mod support;
 
 use std::collections::BTreeSet;
@@ -19,10 +19,9 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::Impairment;
-use tokio::sync::Mutex;
 
 use super::filter::probe_address;
-use super::firewall::Firewall;
+use super::firewall::{Escape, Firewall};
 use super::keeper::Keeper;
 use super::rounds::Rounds;
 use super::routes::Routes;
@@ -32,6 +31,7 @@ use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{Observed, ObservedLink, Probe, ProbeLog, QualityError, Stream};
 use crate::spec::{NodeSpec, RunSpec};
 use crate::support::clock::Clock;
+use crate::support::moves::Moves;
 use client::LinkAgent;
 pub use client::command;
 use protocol::{Host, Measured, Request};
@@ -40,7 +40,7 @@ pub struct AttachedLinks {
     cluster: Cluster,
     firewall: Arc<Firewall>,
     rounds: Arc<Rounds>,
-    current: Mutex<Current>,
+    agent: LinkAgent,
 }
 
 /// What an agent is started with.
@@ -53,14 +53,8 @@ struct Cluster {
     seed: u64,
 }
 
-struct Current {
-    agent: Arc<LinkAgent>,
-    /// How many restarts had happened when it was started.
-    restarts: usize,
-}
-
 impl Cluster {
-    async fn start_agent(&self, log: Option<LinkLog>) -> io::Result<Arc<LinkAgent>> {
+    async fn start_agent(&self, log: LinkLog) -> io::Result<LinkAgent> {
         // A watchdog is in its node's current network namespace, even while the node is down.
         let watchdogs = try_join_all(self.keepers.iter().map(Keeper::watchdog)).await;
         let watchdogs = watchdogs.map_err(io::Error::other)?;
@@ -79,7 +73,7 @@ impl Cluster {
         let open =
             Request::Open { hosts, routes, clock_origin: self.clock.origin(), seed: self.seed };
         agent.ask::<()>(open).await?;
-        Ok(Arc::new(agent))
+        Ok(agent)
     }
 }
 
@@ -92,7 +86,7 @@ impl AttachedLinks {
         keepers: Arc<Vec<Keeper>>,
         firewall: Arc<Firewall>,
         rounds: Arc<Rounds>,
-        log: Option<LinkLog>,
+        log: LinkLog,
     ) -> io::Result<AttachedLinks> {
         let cluster = Cluster {
             nodes: plan.target.nodes.all().to_vec(),
@@ -105,53 +99,44 @@ impl AttachedLinks {
         // The agent comes first, so that no rule leads to another program's queue.
         let agent = cluster.start_agent(log).await?;
         firewall.add_queues().await.map_err(io::Error::other)?;
-        let current = Mutex::new(Current { agent, restarts: firewall.restarts().await.len() });
-        Ok(AttachedLinks { cluster, firewall, rounds, current })
+        Ok(AttachedLinks { cluster, firewall, rounds, agent })
     }
 
     /// Ends all faults and delivers their packets.
     pub async fn stop(&self) {
-        self.agent().await.stop().await;
+        self.agent.stop().await;
     }
 
     /// Every probe that was sent at `since` or later.
     pub async fn probes(&self, since: Time) -> io::Result<ProbeLog> {
-        let agent = self.agent().await;
-        let streams: Vec<(Stream, Vec<Probe>)> = agent.ask(Request::Probes(since)).await?;
+        let streams: Vec<(Stream, Vec<Probe>)> = self.agent.ask(Request::Probes(since)).await?;
         Ok(streams.into_iter().collect())
     }
 
     /// Whether enough probes have been sent since then to verify a partition.
     pub async fn is_probed(&self, since: Time) -> io::Result<bool> {
-        self.agent().await.ask(Request::IsProbed(since)).await
+        self.agent.ask(Request::IsProbed(since)).await
     }
 
-    /// Frees the probes that were sent before `time`, unless the agent is being replaced.
+    /// Frees the probes that were sent before `time`.
     pub fn discard_probes(&self, time: Time) {
-        if let Ok(current) = self.current.try_lock() {
-            current.agent.notify(&Request::Discard(time));
-        }
+        self.agent.notify(&Request::Discard(time));
     }
 
-    async fn agent(&self) -> Arc<LinkAgent> {
-        Arc::clone(&self.current.lock().await.agent)
+    /// See [`Request::MoveQueues`].
+    pub(super) async fn move_queues(&self, hosts: &[Host]) -> io::Result<()> {
+        self.agent.ask(Request::MoveQueues(hosts.to_vec())).await
     }
 
-    /// The nodes that have restarted outside the reach of the rules so far, in order.
-    async fn restarts(&self) -> io::Result<Vec<Name>> {
+    /// See [`Request::MoveProbes`].
+    pub(super) async fn move_probes(&self, hosts: Vec<Host>, moves: &Moves) -> io::Result<()> {
+        self.agent.ask(Request::MoveProbes(hosts, moves.iter().collect())).await
+    }
+
+    /// Also waits for a restart that is being followed.
+    async fn restarts(&self) -> io::Result<Vec<Escape>> {
         follow(&self.firewall, &self.rounds, self.cluster.clock).await.map_err(io::Error::other)?;
         Ok(self.firewall.restarts().await)
-    }
-
-    /// Replaces the agent if a node has a new network namespace, because its sockets are in the old one.
-    async fn agent_after(&self, restarts: usize) -> io::Result<Arc<LinkAgent>> {
-        let mut current = self.current.lock().await;
-        let has_namespace = |node: &NodeSpec| node.site.namespace_process().is_some();
-        if current.restarts < restarts && self.cluster.nodes.iter().any(has_namespace) {
-            current.agent.stop().await;
-            *current = Current { agent: self.cluster.start_agent(None).await?, restarts };
-        }
-        Ok(Arc::clone(&current.agent))
     }
 }
 
@@ -165,36 +150,26 @@ impl Impairer for AttachedLinks {
             let doubt = QualityError::Unlike(vec!["the selected nodes share no network".into()]);
             return Ok(Box::pin(async { Ok(Observed { links: Vec::new(), doubt: Some(doubt) }) }));
         }
-        let earlier = self.restarts().await?.len();
-        let agent = self.agent_after(earlier).await?;
         let links: BTreeSet<Link> = impairments.iter().map(|(link, _)| link.clone()).collect();
         let in_flight = impairments.iter().map(|(_, it)| it.quality.longest()).max();
         let ticket = self.rounds.begin_impairment(links.clone());
-        let id = agent.ask(Request::Inject(impairments)).await?;
+        let earlier = self.restarts().await?.len();
+        let began = self.cluster.clock.now();
+        let id = self.agent.ask(Request::Inject(impairments)).await?;
         Ok(Box::pin(async move {
-            let healed = agent.ask_waiting(Request::Heal(id), in_flight.unwrap_or_default()).await;
+            let heal = Request::Heal(id, self.rounds.down_since(began));
+            let healed = self.agent.ask_waiting(heal, in_flight.unwrap_or_default()).await;
             self.rounds.end_impairment(ticket);
-            let restarted = self.restarts().await?.split_off(earlier);
-            let measured = match healed {
-                Err(_) if agent.is_stopped() => Measured {
-                    links: Vec::new(),
-                    doubt: Some(format!(
-                        "it ended early, because {} restarted",
-                        restarted.join(", ")
-                    )),
-                },
-                healed => healed?,
-            };
+            let (measured, restarted) = (healed?, self.restarts().await?.split_off(earlier));
             Ok(observed(measured, &links, &restarted))
         }))
     }
 }
 
 /// Adds what the probes cannot show: whether the nodes' own traffic met the fault.
-fn observed(measured: Measured, links: &BTreeSet<Link>, restarted: &[Name]) -> Observed {
-    let is_affected =
-        |node: &&Name| links.iter().any(|link| link.from == **node || link.to == **node);
-    let restart = restarted.iter().find(is_affected).map(|node| {
+fn observed(measured: Measured, links: &BTreeSet<Link>, restarted: &[Escape]) -> Observed {
+    let is_affected = |escape: &&Escape| links.iter().any(|link| escape.affects(link));
+    let restart = restarted.iter().find(is_affected).map(|Escape { node, .. }| {
         format!("{node} restarted during the fault, which did not apply to it throughout")
     });
     let is_idle = |link: &ObservedLink| link.tally.traffic == 0;
@@ -226,7 +201,8 @@ mod tests {
         };
         let measured =
             Measured { links: vec![ObservedLink { seen, tally, is_masked }], doubt: None };
-        let restarted: Vec<Name> = restarted.iter().map(|node| Name::from(*node)).collect();
+        let escape = |node: &&str| Escape { node: (*node).into(), only_clients: false };
+        let restarted: Vec<Escape> = restarted.iter().map(escape).collect();
         observed(measured, &[link].into(), &restarted).doubt.map(|doubt| doubt.to_string())
     }
 

@@ -2,7 +2,9 @@
 //!
 //! The run writes `[ID, Request]`, or an empty line as a heartbeat. The agent writes [`Message`]s.
 
-use std::net::Ipv4Addr;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -11,7 +13,8 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::Impairment;
 
-use crate::sandbox::{LinkEvent, ObservedLink};
+use crate::backend::access::namespace;
+use crate::sandbox::{Family, LinkEvent, ObservedLink, Station};
 
 /// The subcommand that runs the agent.
 pub const COMMAND: &str = "link-agent";
@@ -31,8 +34,12 @@ pub enum Request {
     },
     /// Responds with the fault's ID, which is that of the request.
     Inject(Vec<(Link, Impairment)>),
-    /// Responds with [`Measured`] when the fault's last packets have arrived.
-    Heal(u64),
+    /// Responds with [`Measured`] when the fault's last packets have arrived. Names the nodes that were down.
+    Heal(u64, Vec<Name>),
+    /// Opens the queues of restarted nodes in their new network namespaces.
+    MoveQueues(Vec<Host>),
+    /// Does the same for their probes, and sets the addresses that have changed.
+    MoveProbes(Vec<Host>, Vec<(IpAddr, Option<IpAddr>)>),
     /// Responds with every stream and its probes since then.
     Probes(Time),
     /// Responds whether enough probes have been sent since then to verify a partition.
@@ -41,13 +48,23 @@ pub enum Request {
     Discard(Time),
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Host {
     pub node: Name,
     /// A process in the node's network namespace.
     pub process: u32,
     /// The address of its probes.
     pub ip: Ipv4Addr,
+}
+
+impl Host {
+    pub fn station(&self) -> Result<Station, String> {
+        let Host { node, process, ip } = self;
+        let namespace = namespace::open(*process)
+            .map_err(|error| format!("cannot open the network namespace of {node}: {error}"))?;
+        let addresses = BTreeMap::from([(Family::Ipv4, (*ip).into())]);
+        Ok(Station { node: node.clone(), namespace: Arc::new(namespace), addresses })
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
 use super::LocalFilter;
-use crate::backend::attach::filter::{chain, probe_address, queues};
+use crate::backend::attach::filter::{chain, of_cgroup, probe_address, queues};
 use crate::backend::attach::sockets::{End, Protocol};
 use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::{Family, PROBE_PORT};
@@ -48,7 +48,7 @@ impl LocalFilter {
     /// What goes to a port of `to` on a connection that `from` opened.
     fn opened(&self, from: usize, to: usize, hook: Hook) -> Vec<Selector> {
         let opener = match hook {
-            Hook::Output => format!("-m cgroup --path {}", quoted(&self.members[from].group.path)),
+            Hook::Output => of_cgroup(&self.members[from].group.path),
             Hook::Input => format!("-m connmark --mark {}", self.mark(from, to)),
         };
         let rule = |(protocol, ports): (Protocol, String)| {
@@ -159,9 +159,4 @@ fn four_numbers(source: End, goal: End, family: Family, hook: Hook) -> Option<Se
     let (source_port, goal_port) = (source.port?, goal.port?);
     let ends = format!("-s {source_ip} -d {goal_ip} --sport {source_port} --dport {goal_port}");
     fits.then(|| hook.selector(Protocol::Tcp, &ends))
-}
-
-/// A word as `iptables-restore` reads it back.
-fn quoted(word: &str) -> String {
-    format!("\"{}\"", word.replace('\\', "\\\\").replace('"', "\\\""))
 }

@@ -1,10 +1,12 @@
 use std::fmt::Write;
+use std::net::Ipv4Addr;
 
 use async_trait::async_trait;
 
 use super::*;
 use crate::analysis::synthetic;
 use crate::backend::access::Output;
+use crate::spec::Site;
 
 /// A host where process 10N listens on port 700N. It rejects any command that changes something.
 struct FakeHost {
@@ -93,13 +95,6 @@ async fn units_of_the_same_name_on_different_hosts_are_not_shared() {
     assert_eq!(found.as_deref(), Ok("systemd unit db.service"));
 }
 
-#[tokio::test]
-async fn a_container_of_several_nodes_is_not_signalled() {
-    let site = Site::Docker { container: "db".into(), process: 1, socket: Some("/none".into()) };
-    let error = of_n2(site, &[host("h", [""; 4], 0)], Signal::SIGKILL).await.unwrap_err();
-    assert!(error.contains("n2: container db also runs n1, n3."), "{error}");
-}
-
 #[test]
 fn a_service_is_known_by_the_group_of_its_process() {
     for (groups, expected) in [
@@ -123,16 +118,5 @@ fn nobody_is_ended_who_would_stay_down() {
     ] {
         let restarts = |signal| systemd_restarts(policy, signal);
         assert_eq!((restarts(SIGKILL), restarts(SIGTERM)), (killed, asked), "{policy}");
-    }
-    for (name, times, killed, asked) in [
-        ("unless-stopped", 0, true, true),
-        ("on-failure", 0, true, false),
-        ("on-failure", 3, false, false),
-        ("no", 0, false, false),
-        ("", 0, false, false),
-    ] {
-        let policy = RestartPolicy { name: name.into(), maximum_retry_count: times };
-        let restarts = |signal| engine_restarts(&policy, signal).is_ok();
-        assert_eq!((restarts(SIGKILL), restarts(SIGTERM)), (killed, asked), "{name} {times}");
     }
 }

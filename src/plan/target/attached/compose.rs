@@ -8,6 +8,7 @@ mod nodes;
 mod project;
 mod select;
 
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
@@ -28,6 +29,32 @@ impl Rejection {
     }
 }
 
+thread_local! {
+    /// See [`with_nodes`]. `Registry` is a released type and cannot take another field.
+    static PINNED: RefCell<Option<Vec<NodeSpec>>> = const { RefCell::new(None) };
+}
+
+/// Loads with these nodes in place of the current containers, some of which a fault may have stopped.
+pub fn with_nodes<T>(
+    nodes: &[NodeSpec],
+    registry: &Registry,
+    load: impl FnOnce(&Registry) -> T,
+) -> T {
+    let find_container = &|socket: Option<&Path>, name: &str| {
+        let pinned = nodes.iter().find_map(|node| match &node.site {
+            Site::Docker { container, process, .. } if container == name => {
+                Some((*process, Some(node.ip)))
+            }
+            _ => None,
+        });
+        pinned.map_or_else(|| (registry.find_container)(socket, name), Ok)
+    };
+    PINNED.set(Some(nodes.to_vec()));
+    let loaded = load(&Registry { find_container, ..*registry });
+    PINNED.set(None);
+    loaded
+}
+
 /// The project's name and its nodes. `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
 pub fn discover(
     selection: &str,
@@ -35,6 +62,9 @@ pub fn discover(
     port: DriverPort,
     registry: &Registry,
 ) -> Result<(String, Vec<NodeSpec>), Vec<Rejection>> {
+    if let Some(nodes) = PINNED.with_borrow(Clone::clone) {
+        return Ok((selection.into(), nodes));
+    }
     let all = query(socket, async |engine| engine.list(true).await).map_err(|it| vec![it])?;
     let (project, services) = split(selection, &all).map_err(|it| vec![it])?;
     let containers = describe(&project, &all, socket, registry).map_err(|it| vec![it])?;
@@ -45,9 +75,6 @@ pub fn discover(
 
 /// The containers of the plan's Compose project that were not running, and therefore are no nodes.
 pub fn stopped_containers(plan: &RunSpec) -> Vec<String> {
-    let TargetSource::Compose(selection) = &plan.request.target.source else {
-        return Vec::new();
-    };
     let nodes = plan.target.nodes.all();
     let is_node = |name: &str| {
         nodes
@@ -55,12 +82,18 @@ pub fn stopped_containers(plan: &RunSpec) -> Vec<String> {
             .any(|it| matches!(&it.site, Site::Docker { container, .. } if container == name))
     };
     let socket = nodes.iter().find_map(|node| node.site.engine_socket());
-    let all = query(socket, async |engine| engine.list(true).await).unwrap_or_default();
-    let Ok((project, _)) = split(selection, &all) else { return Vec::new() };
-    let names = project::containers(&project, &all).into_iter().map(Listed::name);
-    let mut names: Vec<String> = names.filter(|name| !is_node(name)).map(String::from).collect();
+    let mut names = project_containers(&plan.request.target.source, socket);
+    names.retain(|name| !is_node(name));
     names.sort();
     names
+}
+
+/// The names of all containers of a Compose project, running or not. Empty for another source.
+pub fn project_containers(source: &TargetSource, socket: Option<&Path>) -> Vec<String> {
+    let TargetSource::Compose(selection) = source else { return Vec::new() };
+    let all = query(socket, async |engine| engine.list(true).await).unwrap_or_default();
+    let Ok((project, _)) = split(selection, &all) else { return Vec::new() };
+    project::containers(&project, &all).into_iter().map(|it| it.name().into()).collect()
 }
 
 /// The project's name, and the services that the selection lists.

@@ -15,15 +15,15 @@ use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::{Shape, names as words};
-use crate::spec::{Clients, NodeSpec};
+use crate::spec::{Clients, NodeSpec, Site};
 use crate::support::names::instead_of;
-pub(crate) use compose::stopped_containers;
+pub(crate) use compose::{project_containers, stopped_containers, with_nodes};
 pub(crate) use flags::{Flag, driver_only};
 use nodes::Nodes;
 pub(crate) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 17] = [
+pub const FIELDS: [Field; 18] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -36,6 +36,7 @@ pub const FIELDS: [Field; 17] = [
     ("warm-up", "1s", Shape::Text),
     ("primary", "false", Shape::Boolean),
     layer::MAX_VALUE_SIZE,
+    layer::ERRORS,
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
     ("matrix", "[{ expect: CP }]", Shape::List(&Shape::Fields(&matrix::ROW))),
     login::FIELDS[0],
@@ -64,6 +65,12 @@ pub(crate) enum Access {
 pub struct Attached {
     pub(crate) nodes: Vec<NodeSpec>,
     pub clients: Clients,
+}
+
+impl Attached {
+    pub fn has_containers(&self) -> bool {
+        self.nodes.iter().any(|node| matches!(node.site, Site::Docker { .. }))
+    }
 }
 
 /// The names of the fields beside the sections of the drivers.
@@ -119,6 +126,13 @@ fn read_fields(
     // A built-in target may have nodes of its own.
     recipe.attached = None;
     nodes(&fields, &mut recipe);
+    if let (Some(entry), Some(attached)) = (fields.get("errors"), &recipe.attached)
+        && !attached.has_containers()
+    {
+        let message =
+            "`errors` requires containers, because other logs of an existing cluster are not read";
+        reader.refuse(&entry.key_bytes, message, "remove it, or use `access: docker`");
+    }
     recipe
 }
 

@@ -117,6 +117,7 @@ impl Recipe {
         self.settings.retain(|name, _| !self.decided_at_start.contains(name));
         self.base = Layer {
             operations: self.base.operations.take(),
+            errors: self.base.errors.take(),
             failover_allowance: self.base.failover_allowance,
             warm_up: self.base.warm_up,
             primary: self.base.primary,

@@ -17,7 +17,7 @@ use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
 use crate::sandbox::HostPath;
 use crate::spec::admin::Commands;
-use crate::spec::{Clients, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
+use crate::spec::{Clients, LogErrors, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
 use crate::support::text::assignments;
 pub use choice::holds;
 use placeholders::fill_all;
@@ -92,6 +92,7 @@ impl Recipe {
                 .collect(),
             names: layer.names == Some(true),
             attached: self.attached.is_some(),
+            has_containers: self.attached.as_ref().is_some_and(|it| it.has_containers()),
             remote: self.attached.iter().flat_map(|it| &it.nodes).any(|it| it.site.is_remote()),
         }
     }
@@ -100,6 +101,7 @@ impl Recipe {
     pub(crate) fn resolve(&self, name: &str, settings: Settings) -> Option<TargetSpec> {
         let layer = self.effective(&settings);
         let mut target = TargetSpec {
+            errors: LogErrors::default(),
             name: name.to_string(),
             folder: self.folder.clone(),
             driver: self.driver(),
@@ -124,6 +126,11 @@ impl Recipe {
         };
         let Some(attached) = &self.attached else { return self.with_start(target, &layer) };
         (target.nodes, target.clients) = (Nodes::new(attached.nodes.clone()), attached.clients);
+        if let Some(patterns) = layer.container_errors.clone().or(layer.errors.clone())
+            && attached.has_containers()
+        {
+            target.errors = LogErrors { patterns, is_inherited: layer.container_errors.is_none() };
+        }
         Some(target)
     }
 

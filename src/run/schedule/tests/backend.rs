@@ -57,6 +57,7 @@ impl FakeBackend {
             (node.clone(), Arc::new(FakeServer { backend: self.clone(), node: node.clone() }))
         };
         Handles {
+            containers: None,
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(self.clone()),
             servers: self.nodes.iter().map(server).collect(),

@@ -89,6 +89,7 @@ impl Scene {
             Objects::new(&REGISTER, keys, &Transaction::default()).into()
         };
         let context = Arc::new(ClientContext {
+            addresses: Default::default(),
             driver: Arc::new(backend.clone()),
             registers: Arc::new(backend.clone()),
             cluster: drivers::cluster(&plan.target),

@@ -1,0 +1,197 @@
+//! Whether a container is ready: by its health check, or else by its port.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::join_all;
+use splitbrain_checkers::history::{Name, Time};
+use tokio::time::{Instant, sleep};
+
+use super::{Container, Containers, Project};
+use crate::backend::Readiness;
+use crate::backend::attach::tell;
+use crate::spec::{NodeRole, NodeSpec, TargetSpec};
+use crate::store::node_logs::printable;
+use crate::support::engine::{Engine, Health, Inspected, Timestamp};
+use crate::support::secrets::Secrets;
+use crate::support::{netns, text};
+
+const HEALTHY: &str = "healthy";
+const UNHEALTHY: &str = "unhealthy";
+const NOT_RUNNING: &str = "its container is not running";
+const PAUSE: Duration = Duration::from_millis(250);
+/// How often Podman is asked to run a health check.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a container without a health check may take to be ready.
+const READY_WITHIN: Duration = Duration::from_secs(30);
+
+/// Waits before a run until the containers with a health check are healthy.
+///
+/// # Errors
+/// If one is not, unless the target has a driver. Its responses then show that the cluster works, and the run
+/// ignores that health check.
+pub(in crate::backend::attach) async fn await_healthy(
+    project: &Project,
+    target: &TargetSpec,
+) -> Result<(), String> {
+    let mut secrets = Secrets::default();
+    project.containers.iter().for_each(|(.., it)| it.add_secrets_to(&mut secrets));
+    let services = project.containers.iter().filter(|(node, ..)| node.role != NodeRole::Job);
+    let waits = services.filter_map(|(node, name, first)| {
+        let within = first.healthcheck().filter(|_| status(first) != HEALTHY)?.decided_within();
+        tell(&[format!("waiting up to {} for {name} to be healthy", text::duration(within))]);
+        Some(async move { (node, name, healthy(&project.engine, name, within).await) })
+    });
+    let failure = |(node, name, result): (&NodeSpec, &String, Result<(), String>)| {
+        let why = printable(&String::from_utf8_lossy(&secrets.mask(result.err()?.as_bytes())));
+        Some(format!("{} (container {name}) is not healthy: {why}", node.name))
+    };
+    let failures: Vec<String> = join_all(waits).await.into_iter().filter_map(failure).collect();
+    if failures.is_empty() || target.driver.is_some() {
+        tell(&Vec::from_iter(
+            failures.iter().map(|it| format!("{it}. Its health check is ignored")),
+        ));
+        return Ok(());
+    }
+    Err(format!(
+        "{}\nhelp: fix the service or its health check, or disable that with `healthcheck: {{ disable: \
+         true }}`. No fault was injected",
+        failures.join("\n")
+    ))
+}
+
+/// Gives up at a new result that leaves the container unhealthy.
+async fn healthy(engine: &Engine, name: &str, within: Duration) -> Result<(), String> {
+    let (since, deadline) = (Timestamp::now(), Instant::now() + within);
+    loop {
+        let container = inspect(engine, name, since).await?;
+        if status(&container) == HEALTHY {
+            return Ok(());
+        }
+        let is_decided = status(&container) == UNHEALTHY && has_result(&container, since);
+        if is_decided || Instant::now() >= deadline {
+            return passes(&container, Timestamp::default());
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Inspects a running container. Podman first runs its health check, unless one has passed since then.
+async fn inspect(engine: &Engine, name: &str, since: Timestamp) -> Result<Inspected, String> {
+    let running = async || {
+        let container = engine.inspect(name).await?.filter(|it| it.process().is_some());
+        container.ok_or_else(|| NOT_RUNNING.to_string())
+    };
+    let container = running().await?;
+    let is_due = container.healthcheck().is_some()
+        && passes(&container, since).is_err()
+        && !has_result(&container, since.max(Timestamp::now().before(CHECK_INTERVAL)));
+    if is_due && engine.is_podman().await {
+        engine.run_healthcheck(name).await;
+        return running().await;
+    }
+    Ok(container)
+}
+
+fn status(container: &Inspected) -> &str {
+    container.state.health.as_ref().map_or("", |health| &health.status)
+}
+
+fn has_result(container: &Inspected, since: Timestamp) -> bool {
+    let results = container.state.health.iter().flat_map(|health| &health.log);
+    results.last().is_some_and(|result| result.start >= since.max(container.state.started_at))
+}
+
+/// Whether the latest health check began since then and passed. The status would lag behind by `retries`.
+fn passes(container: &Inspected, since: Timestamp) -> Result<(), String> {
+    let latest = container.state.health.as_ref().and_then(|Health { log, .. }| log.last());
+    match latest.filter(|_| has_result(container, since)) {
+        None => Err("its health check has not run yet".into()),
+        Some(result) if result.exit_code == 0 => Ok(()),
+        Some(result) => {
+            let (code, output) = (result.exit_code, result.output.trim());
+            let colon = if output.is_empty() { "" } else { ": " };
+            Err(format!("its health check failed with exit code {code}{colon}{output}"))
+        }
+    }
+}
+
+struct ContainerReadiness {
+    containers: Arc<Containers>,
+    index: usize,
+    /// The deadline of its health check, if it passed that at the start of the run.
+    health: Option<Duration>,
+}
+
+impl Containers {
+    /// Of every node but the setup jobs.
+    pub(crate) fn readiness(self: &Arc<Self>) -> Vec<(Name, Arc<dyn Readiness>)> {
+        let services = self.all.iter().enumerate().filter(|(_, it)| it.node.role != NodeRole::Job);
+        let readiness = |(index, container): (usize, &Container)| {
+            let check =
+                container.first.healthcheck().filter(|_| status(&container.first) == HEALTHY);
+            let health = check.map(|check| check.decided_within());
+            let readiness = ContainerReadiness { containers: Arc::clone(self), index, health };
+            (container.node.name.clone(), Arc::new(readiness) as _)
+        };
+        services.map(readiness).collect()
+    }
+}
+
+#[async_trait]
+impl Readiness for ContainerReadiness {
+    async fn check(&self, since: Time) -> Result<(), String> {
+        let Containers { engine, all, recording, .. } = &*self.containers;
+        let container = &all[self.index];
+        let instance = container.running().ok_or(NOT_RUNNING)?;
+        if self.health.is_none() {
+            let listening = netns::listening_ports(instance.process);
+            let closed = container.port.filter(|port| !listening.contains(port));
+            return closed.map_or(Ok(()), |port| Err(format!("nothing listens on port {port}")));
+        }
+        let age = recording.get().map(|it| it.clock.now().since(since)).unwrap_or_default();
+        let since = Timestamp::now().before(age);
+        let result = passes(&inspect(engine, &container.name, since).await?, since);
+        result.map_err(|why| {
+            printable(&String::from_utf8_lossy(&self.containers.masked(why.as_bytes())))
+        })
+    }
+
+    fn within(&self) -> Duration {
+        self.health.unwrap_or(READY_WITHIN)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn at(second: u32) -> String {
+        format!("2030-01-01T00:00:{second:02}Z")
+    }
+
+    /// The container started at second 10. Each result has its second and exit code.
+    fn passed(results: &[(u32, i32)], since: u32) -> Result<(), String> {
+        let result = |(second, code): &(u32, i32)| json!({"Start": at(*second), "ExitCode": code, "Output": "no response\n"});
+        let health =
+            json!({"Status": "healthy", "Log": Vec::from_iter(results.iter().map(result))});
+        let container = json!({"State": {"StartedAt": at(10), "Health": health}});
+        passes(
+            &serde_json::from_value(container).unwrap(),
+            serde_json::from_value(at(since).into()).unwrap(),
+        )
+    }
+
+    #[test]
+    fn only_the_latest_result_counts_and_only_if_it_is_new() {
+        assert_eq!(passed(&[(15, 1), (21, 0)], 20), Ok(()));
+        let failed = "its health check failed with exit code 1: no response";
+        assert_eq!(passed(&[(21, 0), (22, 1)], 20).unwrap_err(), failed);
+        for (results, since) in [(&[(19, 0)][..], 20), (&[(9, 0)], 0), (&[], 0)] {
+            assert!(passed(results, since).unwrap_err().ends_with("has not run yet"));
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! Finds the secrets in a program's environment and arguments, and masks them in its output.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+const MASK: &str = "***";
+/// A shorter secret is masked only as a whole word.
+const SHORT: usize = 4;
+/// Parts of the name of a variable or option that holds a secret.
+const PARTS: [&str; 6] = ["PASSWORD", "PASSWD", "PASSPHRASE", "SECRET", "TOKEN", "CREDENTIAL"];
+/// Ends of a word of such a name: `DB_PASS`, `requirepass`, `masterauth`, `APIKEY`.
+const ENDINGS: [&str; 6] = ["PASS", "PWD", "PW", "KEY", "AUTH", "COOKIE"];
+/// Last words of names whose values describe a secret: `POSTGRES_HOST_AUTH_METHOD`.
+const METADATA: [&str; 16] = [
+    "DIR",
+    "ENABLED",
+    "ENCRYPTION",
+    "FILE",
+    "HOST",
+    "LENGTH",
+    "METHOD",
+    "MODE",
+    "NAME",
+    "PATH",
+    "PORT",
+    "PREFIX",
+    "TTL",
+    "TYPE",
+    "USER",
+    "USERNAME",
+];
+/// Values of switches such as `ALLOW_EMPTY_PASSWORD`.
+const SWITCHES: [&str; 9] = ["0", "1", "false", "no", "none", "off", "on", "true", "yes"];
+
+/// Has no `Debug`, so that it cannot be logged.
+#[derive(Clone, Default)]
+pub struct Secrets(BTreeSet<String>);
+
+impl Secrets {
+    /// Adds each line of the value, also as JSON and URLs encode it.
+    pub fn add(&mut self, value: &str) {
+        for line in value.lines().map(str::trim).filter(|line| !line.is_empty()) {
+            let json = serde_json::Value::from(line).to_string();
+            self.0.extend([line.into(), json[1..json.len() - 1].into(), percent_encoded(line)]);
+        }
+    }
+
+    /// Adds the value if the name suggests a secret, and the passwords in URLs and connection strings.
+    pub fn add_variable(&mut self, name: &str, value: &str) {
+        self.add_named(name, value);
+        self.add_embedded(value);
+    }
+
+    /// Adds the values of options such as `--requirepass VALUE` and `--password=VALUE`, also in shell text.
+    pub fn add_arguments(&mut self, arguments: &[String]) {
+        for (position, argument) in arguments.iter().enumerate() {
+            self.add_option(argument, arguments.get(position + 1).map(String::as_str));
+            self.add_embedded(argument);
+        }
+    }
+
+    /// Replaces every secret in one line with `***`.
+    pub fn mask<'a>(&self, line: &'a [u8]) -> Cow<'a, [u8]> {
+        let text = String::from_utf8_lossy(line);
+        let mut found: Vec<Range<usize>> = Vec::new();
+        for secret in &self.0 {
+            let places = text.match_indices(secret).map(|(start, _)| start..start + secret.len());
+            found.extend(places.filter(|place| secret.len() >= SHORT || is_word(&text, place)));
+        }
+        if found.is_empty() {
+            return Cow::Borrowed(line);
+        }
+        found.sort_by_key(|place| place.start);
+        let (mut masked, mut end) = (String::new(), 0);
+        for place in found {
+            // Secrets may overlap.
+            if place.start >= end {
+                masked += &text[end..place.start];
+                masked += MASK;
+            }
+            end = end.max(place.end);
+        }
+        Cow::Owned((masked + &text[end..]).into_bytes())
+    }
+
+    fn add_named(&mut self, name: &str, value: &str) {
+        if is_secret_name(name) && !SWITCHES.contains(&&*value.to_ascii_lowercase()) {
+            self.add(value);
+        }
+    }
+
+    fn add_option(&mut self, option: &str, next: Option<&str>) {
+        if option.starts_with("--") && !option.contains(char::is_whitespace) {
+            let next = next.filter(|next| !next.starts_with("--"));
+            if let Some((name, value)) = option.split_once('=').or(next.map(|it| (option, it))) {
+                self.add_named(name, value);
+            }
+        }
+    }
+
+    fn add_embedded(&mut self, text: &str) {
+        let unquoted = |word: &'_ str| word.trim_matches(['"', '\'']).to_string();
+        let words: Vec<String> = text.split_whitespace().map(unquoted).collect();
+        for (position, word) in words.iter().enumerate() {
+            self.add_option(word, words.get(position + 1).map(String::as_str));
+            for part in word.split([';', '&', '?', ',']) {
+                if let Some((name, value)) = part.split_once('=') {
+                    self.add_named(name, &unquoted(value));
+                }
+            }
+            for url in word.split("://").skip(1) {
+                let login = url.rsplit_once('@').and_then(|(login, _)| login.split_once(':'));
+                if let Some((_, password)) = login {
+                    self.add(password);
+                    self.add(&percent_decoded(password));
+                }
+            }
+        }
+    }
+}
+
+/// Whether a variable names a file that holds a secret, as `POSTGRES_PASSWORD_FILE` does.
+pub fn names_secret_file(name: &str) -> bool {
+    name.strip_suffix("_FILE").is_some_and(is_secret_name)
+}
+
+fn is_secret_name(name: &str) -> bool {
+    let name = name.to_ascii_uppercase();
+    let words = || name.split(|c: char| !c.is_ascii_alphanumeric());
+    let is_secret = |word: &str| {
+        PARTS.iter().any(|part| word.contains(part)) || ENDINGS.iter().any(|it| word.ends_with(it))
+    };
+    words().any(is_secret)
+        && !words().next_back().is_some_and(|last| METADATA.contains(&last))
+        && !["PWD", "OLDPWD"].contains(&&*name)
+}
+
+fn is_word(text: &str, place: &Range<usize>) -> bool {
+    !text[..place.start].ends_with(char::is_alphanumeric)
+        && !text[place.end..].starts_with(char::is_alphanumeric)
+}
+
+fn percent_encoded(text: &str) -> String {
+    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
+}
+
+fn percent_decoded(text: &str) -> String {
+    let mut parts = text.split('%');
+    let mut bytes: Vec<u8> = parts.next().unwrap_or_default().into();
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
+            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn masked(secrets: &Secrets, line: &str) -> String {
+        String::from_utf8(secrets.mask(line.as_bytes()).into_owned()).unwrap()
+    }
+
+    #[test]
+    fn variables_are_secret_by_their_name_or_their_form() {
+        for (name, value, line, expected) in [
+            ("POSTGRES_PASSWORD", "hush", "a hush, hushed", "a ***, ***ed"),
+            ("db_pass", "a\"b c", r#"{"p":"a\"b c"} a%22b%20c"#, r#"{"p":"***"} ***"#),
+            ("API_KEY", "k1", "k1 ok12 k1", "*** ok12 ***"),
+            ("TLS_KEY", "first line\nsecond line\n", "second line", "***"),
+            ("DATABASE", "host=db password='hush' user=app", "app hush db", "app *** db"),
+            ("URL", "postgres://app:p%40ss@db/shop", "p@ss p%40ss app", "*** *** app"),
+            ("URL", "jdbc:mysql://db/shop?user=app&password=hush", "hush app", "*** app"),
+            ("ARGS", "--port 6379 --requirepass hush", "6379 hush", "6379 ***"),
+            ("ALLOW_EMPTY_PASSWORD", "yes", "yes", "yes"),
+            ("POSTGRES_HOST_AUTH_METHOD", "trust", "trust", "trust"),
+            ("POSTGRES_PASSWORD_FILE", "/run/secrets/db", "/run/secrets/db", "/run/secrets/db"),
+            ("PWD", "/srv/app", "/srv/app", "/srv/app"),
+            ("KEYCLOAK_ADMIN", "admin", "admin", "admin"),
+            ("PASSWORD", "", "text", "text"),
+        ] {
+            let mut secrets = Secrets::default();
+            secrets.add_variable(name, value);
+            assert_eq!(masked(&secrets, line), expected, "{name}={value}");
+        }
+        assert!(names_secret_file("POSTGRES_PASSWORD_FILE") && !names_secret_file("LOG_FILE"));
+    }
+
+    #[test]
+    fn options_are_found_in_arguments_and_in_shell_text() {
+        let mut secrets = Secrets::default();
+        let arguments = ["--masterauth", "one two", "--token=three", "--auth", "--bind", "all"];
+        secrets.add_arguments(&arguments.map(String::from));
+        secrets.add_arguments(&["sh", "-c", "server --requirepass \"four\""].map(String::from));
+        assert_eq!(masked(&secrets, "one two three four --bind all"), "*** *** *** --bind all");
+    }
+
+    #[test]
+    fn overlapping_secrets_leave_no_part_and_other_lines_keep_their_bytes() {
+        let mut secrets = Secrets::default();
+        ["abcdef", "defghi", "bcde"].into_iter().for_each(|secret| secrets.add(secret));
+        assert_eq!(masked(&secrets, "<abcdefghi>"), "<***>");
+        assert_eq!(*secrets.mask(b"a\xffb"), *b"a\xffb");
+    }
+}
