@@ -75,9 +75,15 @@ impl Shell {
         Run::of(&output, &self.directory.path().join("results"))
     }
 
-    /// Runs the `$` lines of a page as one script. `up` gets a fault and then an interrupt.
+    /// Writes the named YAML files of a page, and runs its `$` lines as one script. `up` gets a fault and then
+    /// an interrupt.
     pub fn follow(&self, page: &str) {
+        for block in page.split("```yaml\n# ").skip(1) {
+            let (file, rest) = block.split_once('\n').unwrap();
+            self.write(file, rest.split("```").next().unwrap());
+        }
         let commands = page.lines().filter_map(|line| line.strip_prefix("$ "));
+        let commands = commands.map(|command| command.trim_start_matches("sudo "));
         let step = |command: &str| match command.starts_with("splitbrain up") {
             true => format!(
                 "{command} >up.log & up=$!

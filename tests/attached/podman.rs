@@ -95,8 +95,8 @@ fn faults_take_effect_in_containers_and_leave_nothing() {
     assert_eq!((run.exit, &*run.finding("linearizable")), (0, "valid"), "{}", run.story());
     let announced = run.stderr.split_whitespace().collect::<Vec<_>>().join(" ");
     for part in [
-        "n3 10.89.7.13:2379 (kv-etcd-3-1) not nodes",
-        "containers kv-exporter-1, kv-front-1, kv-setup-1, kv-web-1",
+        "n3 10.89.7.13:2379 (kv-etcd-3-1), exporter 10.89.7.13 (kv-exporter-1)",
+        "web 10.89.7.21 (kv-web-1) not running kv-setup-1",
     ] {
         assert!(announced.contains(part), "{announced}");
     }
@@ -136,7 +136,7 @@ fn a_delay_slows_replication_between_containers() {
 fn the_manual_works_and_a_stopped_node_is_rejected() {
     let podman = Podman::start();
     let shell = podman.shell();
-    shell.follow(section("## Docker Compose"));
+    shell.follow(section("## Databases in a Compose project"));
     // The exporter shares the network of n3, and is now the older of the two.
     shell.succeed(
         "pid() { podman inspect --format '{{.State.Pid}}' kv-etcd-3-1; }
