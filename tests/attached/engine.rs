@@ -144,7 +144,7 @@ fn the_command_reaches_a_moved_container_at_its_old_address() {
     let ip = |line: usize| addresses.lines().nth(line).unwrap().split(' ').nth(1).unwrap();
     let (first, second) = if ip(0) < ip(1) { ("b", "a") } else { ("a", "b") };
     let test = "import os, sys, time, urllib.request as r
-while not os.path.exists(os.environ['SPLITBRAIN_SCHEDULE_DONE']): time.sleep(0.1)
+while not os.path.exists(os.environ['SPLITBRAIN_DONE']): time.sleep(0.1)
 for _ in range(30):
     try: sys.exit(r.urlopen('http://ADDRESS/name').read() != b'a\\n')
     except OSError: time.sleep(1)
@@ -182,8 +182,10 @@ fn a_container_stays_down_despite_its_restart_policy_and_gets_its_stop_signal() 
     assert_eq!((footprint(&shell), shell.succeed(configuration)), before);
 
     shell.write("t.yaml", "driver: none\nerrors: [bye]\n");
-    let run =
-        shell.run(&phases("{ restart: worker, for: 2s }, healthy: 1s"), "--target t.yaml --compose app -- true");
+    let run = shell.run(
+        &phases("{ restart: worker, for: 2s }, healthy: 1s"),
+        "--target t.yaml --compose app -- true",
+    );
     assert_eq!((run.exit, &*run.finding("error-free")), (1, "invalid"), "{}", run.story());
 }
 

@@ -106,8 +106,9 @@ fn faults_take_effect_in_containers_and_leave_nothing() {
     let [pause, kill] = &run.faults()[..] else { panic!("{:#?}", run.faults()) };
     assert_eq!((&pause["fault"], &kill["fault"]), (&"pause".into(), &"kill".into()));
     assert_eq!(run.latencies("n1", &pause["began"], &pause["heal_commanded"]), [0_u64; 0]);
+    assert_eq!(run.latencies("n2", &kill["began"], &kill["heal_commanded"]), [0_u64; 0]);
     let restarts = "podman inspect --format '{{.RestartCount}}' kv-etcd-1-1 kv-etcd-2-1";
-    assert_eq!(shell.succeed(restarts), "0\n1\n");
+    assert_eq!(shell.succeed(restarts), "0\n0\n", "the restart policy stays unused");
     assert_eq!(footprint(&shell), before);
 }
 
