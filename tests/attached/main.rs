@@ -10,6 +10,7 @@ mod compose;
 mod databases;
 mod docker;
 mod docker_search;
+mod docker_services;
 mod endings;
 mod engine;
 mod flags;
