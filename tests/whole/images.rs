@@ -326,7 +326,12 @@ fn a_plan_names_the_command_for_a_missing_image_and_a_run_is_rejected() {
     let target = scene.file("redis.yaml", &REDIS.replace("redis.tar", "local/absent:7"));
     for (command, exit) in [("plan", 0), ("run", 254)] {
         let mut splitbrain = crate::support::splitbrain();
-        splitbrain.args([command, &scene.workload(&["healthy: 1s"]), "--target", &target]);
+        splitbrain.args([
+            command,
+            &scene.workload(&["healthy: 1s", "settle: 1s"]),
+            "--target",
+            &target,
+        ]);
         splitbrain.env("DOCKER_HOST", format!("unix://{}/no-engine", scene.path().display()));
         let output = splitbrain.current_dir(scene.path()).output().unwrap();
         let words = String::from_utf8_lossy(&output.stderr)
@@ -344,7 +349,7 @@ fn unusable_archives_and_mounts_are_rejected_together() {
     scene.file("redis.tar", &"not an archive".repeat(100));
     let target =
         scene.file("redis.yaml", &format!("{REDIS}volumes: [/dev/null:/a, ./b:/proc/b]\n"));
-    let workload = scene.workload(&["healthy: 1s"]);
+    let workload = scene.workload(&["healthy: 1s", "settle: 1s"]);
     let output = crate::support::splitbrain()
         .args(["plan", &workload, "--target", &target])
         .output()

@@ -37,7 +37,9 @@ pub(super) fn steps(
     mounts: &[MountPoint],
     stage: &Path,
 ) -> io::Result<Vec<Step>> {
-    let mut steps = vec![Step::bind(root, stage, MsFlags::empty())];
+    // /run/netns is a shared mount, so detaching the old root would unmount it in the sandbox too.
+    let private = Step::mount("none", Path::new("/"), MsFlags::MS_REC | MsFlags::MS_PRIVATE, "");
+    let mut steps = vec![private, Step::bind(root, stage, MsFlags::empty())];
     steps.extend(kernel_file_systems(stage));
     for (position, mount) in mounts.iter().enumerate() {
         let parent = mounts[..position].iter().rfind(|it| mount.target.starts_with(&it.target));
