@@ -112,8 +112,8 @@ impl Running {
     }
 }
 
-/// Runs `command` (if empty, the user's $SHELL or an image's /bin/sh) inside a node of the run whose results are in
-/// `run_dir`, and waits for it. Returns its exit code, 128 + signal if a signal ended it.
+/// Runs `command` (if empty, the user's $SHELL or an image's /bin/sh) inside a node of the run whose
+/// results are in `run_dir`, and waits for it. Returns its exit code, 128 + signal if a signal ended it.
 ///
 /// For a process with one thread that ends afterwards: it has entered the sandbox's namespaces.
 ///
