@@ -26,6 +26,8 @@ pub const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(5
 const FREQUENT: u64 = 100;
 /// Rare points in one episode.
 const ARMED: usize = 4;
+/// The most services that one backlog episode pauses in turn.
+const PAUSED: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Pattern {
@@ -264,10 +266,10 @@ impl Episodes<'_> {
         }
         groups.shuffle(self.random);
         let mut phases = Vec::new();
-        for paused in 0..2 {
+        for paused in 0..groups.len().min(PAUSED) {
             let mut others = groups.clone();
             let pause = FaultSpec::on_nodes("pause", Choice::Nodes(others.remove(paused)));
-            let nodes = match self.random.random_bool(0.6) {
+            let nodes = match self.random.random_bool(0.75) {
                 true => others.concat(),
                 false => others.choose(self.random)?.clone(),
             };

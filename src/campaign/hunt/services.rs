@@ -11,6 +11,9 @@ use crate::spec::Topology;
 ///
 /// `$SERVICE` is all replicas of that service and `$REPLICA` one of them. `$OTHER` is another service or
 /// the database, and `$EVERY` all nodes.
+///
+/// I/O errors are left out. A correct server may give up on them long after the heal (PostgreSQL takes 5 s
+/// to exit), which would count as a crash.
 pub const VARIANTS: &[(&str, u32, &str)] = &[
     ("partition", 6, "{ isolate: $REPLICA }"),
     ("partition", 3, "{ between: [$SERVICE, $OTHER] }"),
@@ -33,8 +36,6 @@ pub const VARIANTS: &[(&str, u32, &str)] = &[
     ("clock", 2, "{ node: $REPLICA, jump: $JUMP }"),
     ("disk", 2, "{ node: $SERVICE, slow: $DELAY }"),
     ("disk", 1, "{ node: $REPLICA, full: true }"),
-    ("disk", 1, "{ node: $REPLICA, errors: fsync }"),
-    ("disk", 1, "{ node: $REPLICA, errors: write }"),
     ("stutter", 1, "{ node: $REPLICA, still: 600ms, every: 1s }"),
     ("restart", 2, "$SERVICE"),
     ("stop", 2, "$SERVICE"),
