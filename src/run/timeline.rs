@@ -101,6 +101,9 @@ impl<'a> Timeline<'a> {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
                     let is_after_fault = first_cut.is_some_and(|first| first < number);
+                    if is_after_fault {
+                        self.await_readiness(progress, &stop).await;
+                    }
                     let more = match first_cut == Some(number + 1) {
                         true => WELL_WITHIN,
                         false if is_after_fault => self.recovery,
@@ -136,6 +139,24 @@ impl<'a> Timeline<'a> {
         self.end().await?;
         let confirmed = self.confirm_recovery(progress, &stop).await?;
         Ok(confirmed.map_or(Ending::Interrupted, |_| Ending::Complete))
+    }
+
+    /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. A node that
+    /// is never ready is judged at the end of the run.
+    async fn await_readiness(&mut self, progress: &Progress, stop: &watch::Receiver<bool>) {
+        if self.recovery.is_zero() {
+            return;
+        }
+        let topology = self.target.nodes.topology();
+        let with_clients =
+            if self.session.shared.workload.clients > 0 { topology.database().len() } else { 0 };
+        let (nodes, began) = (&topology.long_running()[with_clients..], Instant::now());
+        self.report("waiting for recovery", progress);
+        tokio::select! {
+            _ = self.session.until_ready(nodes, self.recovery) => {}
+            () = stopped(stop) => {}
+        }
+        self.total += began.elapsed();
     }
 
     /// Waits for the operations in flight and closes the history. Later probes add no messages to its count.

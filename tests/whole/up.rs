@@ -82,6 +82,27 @@ fn bad_requests_change_nothing_and_a_kill_leaves_nothing() {
 }
 
 #[test]
+fn revert_can_wait_for_a_server_that_starts_slowly() {
+    let scene = Scene::new();
+    let target =
+        scene.target(&[("exec {self} reference-node", "sleep 1; exec {self} reference-node")]);
+    let mut up = scene.start(&["up", "--native", "--set", "mode=single", "--target", &target]);
+    wait_until_up(&mut up);
+    let control = |arguments: &[&str]| {
+        let mut command = splitbrain();
+        let output = command.args(arguments).arg("--run").arg(scene.results()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        output.stdout
+    };
+    let status: Value = serde_json::from_slice(&control(&["status", "--json"])).unwrap();
+    control(&["inject", "kill: n1"]);
+    control(&["revert", "--wait"]);
+    let mut node = TcpStream::connect(status["nodes"][0]["address"].as_str().unwrap()).unwrap();
+    node.write_all(b"GET / HTTP/1.0\r\n\r\n").unwrap();
+    assert_eq!(node.read(&mut [0]).unwrap(), 1);
+}
+
+#[test]
 fn every_admin_operation_of_the_recipe_can_be_injected() {
     let scene = Scene::new();
     let done = scene.path().join("done");

@@ -22,7 +22,7 @@ pub fn inject(arguments: &InjectArguments) -> Exit {
 }
 
 pub fn revert(arguments: &RevertArguments) -> Exit {
-    send(&arguments.control, &Request::Revert { id: arguments.id })
+    send(&arguments.control, &Request::Revert { id: arguments.id, wait: arguments.wait })
 }
 
 pub fn status(arguments: &ControlArguments) -> Exit {
@@ -50,6 +50,13 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
                 (Response::Rejected(_), None) => refuse(error),
                 _ => fault(error),
             };
+        }
+        Response::NotReady { reverted, reason } => {
+            if arguments.json {
+                println!("{:#}", json!({ "reverted": reverted, "error": reason }));
+            }
+            screen::say(format!("splitbrain: reverted, but {}", text::plain(reason)));
+            return Exit::Unknown;
         }
         Response::Status(status) => (json!(status), table(status)),
         Response::Injected(it) if it.active => (json!(it), format!("{}  {}\n", it.id, it.title())),

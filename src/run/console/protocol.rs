@@ -28,6 +28,9 @@ pub enum Request {
     /// All faults if there is no `id`.
     Revert {
         id: Option<u64>,
+        /// Respond only when the nodes are ready.
+        #[serde(default)]
+        wait: bool,
     },
     Status,
 }
@@ -37,6 +40,11 @@ pub enum Request {
 pub enum Response {
     Injected(FaultStatus),
     Reverted(Vec<FaultStatus>),
+    /// The faults were reverted, but a node did not become ready in time.
+    NotReady {
+        reverted: Vec<FaultStatus>,
+        reason: String,
+    },
     Status(Status),
     /// Nothing was changed.
     Rejected(String),

@@ -18,7 +18,7 @@ use crate::backend::attach;
 use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
 use crate::plan::{self, Mistakes, plan_file};
 use crate::run::session::Session;
-use crate::run::stopped;
+use crate::run::{recovery, stopped};
 use crate::spec::{Check, PhaseSpec, RunSpec};
 use crate::store::PLAN;
 use crate::support::error::HarnessFault;
@@ -97,14 +97,34 @@ impl<'a> Service<'a> {
                 Ok(fault) => Response::Injected(fault),
                 Err(rejection) => Response::Rejected(rejection.detail),
             },
-            Request::Revert { id: None } => Response::Reverted(self.revert_all().await?),
-            Request::Revert { id: Some(id) } => match self.revert(id).await? {
-                Some(fault) => Response::Reverted(vec![fault]),
+            Request::Revert { id: None, wait } => {
+                self.reverted(self.revert_all().await?, wait).await
+            }
+            Request::Revert { id: Some(id), wait } => match self.revert(id).await? {
+                Some(fault) => self.reverted(vec![fault], wait).await,
                 None => Response::Rejected(format!(
                     "fault {id} is not in effect. `splitbrain status` lists those that are"
                 )),
             },
         })
+    }
+
+    /// With `wait`, it waits for the nodes that no remaining fault affects.
+    async fn reverted(&self, reverted: Vec<FaultStatus>, wait: bool) -> Response {
+        if !wait {
+            return Response::Reverted(reverted);
+        }
+        let (target, active) = (&self.plan.target, self.active());
+        let mut nodes = target.nodes.topology().long_running().to_vec();
+        nodes.retain(|node| active.iter().all(|fault| !fault.nodes.contains(node)));
+        let ready = tokio::select! {
+            ready = self.session.until_ready(&nodes, recovery::allowance(target)) => ready,
+            () = stopped(self.stop) => Err("the cluster is shutting down".into()),
+        };
+        match ready {
+            Ok(()) => Response::Reverted(reverted),
+            Err(reason) => Response::NotReady { reverted, reason },
+        }
     }
 
     pub async fn status(&self) -> Status {

@@ -6,6 +6,7 @@ mod admin;
 mod crash_points;
 mod order;
 mod partitions;
+mod readiness;
 mod roles;
 
 use std::cell::{Cell, RefCell};

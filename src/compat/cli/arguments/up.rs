@@ -82,6 +82,9 @@ pub struct InjectArguments {
 pub struct RevertArguments {
     /// The fault's ID, as `inject` and `status` print it [default: all faults]
     pub id: Option<u64>,
+    /// Return only when the nodes are ready again. Exit with 2 if one is not ready in time
+    #[arg(long)]
+    pub wait: bool,
     #[command(flatten)]
     pub control: ControlArguments,
 }
