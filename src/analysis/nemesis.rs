@@ -63,9 +63,13 @@ fn ends(event: &str, fault: &str) -> bool {
 
 fn window(event: &Event, end: Option<Time>) -> Partition {
     let end = end.unwrap_or(event.time);
-    let name = match &event.value {
-        Value::Nil => event.f.to_string(),
-        value => format!("{} {value:#}", event.f),
+    let name = match (&event.value, event.value.as_pair()) {
+        (Value::Nil, _) => event.f.to_string(),
+        // splitbrain records the name of a partition, and then its links.
+        (_, Some((Value::Text(name), Value::List(_)))) if event.f.as_str() == "partition" => {
+            format!("partition {name}")
+        }
+        (value, _) => format!("{} {value:#}", event.f),
     };
     Partition {
         name: text::fit(&name, 60),

@@ -11,15 +11,15 @@ use crate::web::tab::Tab;
 /// A key that would run a script if it were not kept as text.
 const MARKUP: &str = "</script><img src=x onerror=alert(1)>";
 
-/// n3 serves one stale read on `a` and one on the key [`MARKUP`], during a partition.
+/// n3 serves one stale read on key `0` and one on the key [`MARKUP`], during a partition.
 fn history() -> String {
     let operations = [
-        ("n1", "write", "a", 1),
+        ("n1", "write", "0", 1),
         ("n1", "write", MARKUP, 7),
-        ("n2", "read", "a", 1),
-        ("n1", "write", "a", 2),
-        ("n3", "read", "a", 1),
-        ("n2", "read", "a", 2),
+        ("n2", "read", "0", 1),
+        ("n1", "write", "0", 2),
+        ("n3", "read", "0", 1),
+        ("n2", "read", "0", 2),
         ("n2", "write", MARKUP, 8),
         ("n3", "read", MARKUP, 7),
     ];

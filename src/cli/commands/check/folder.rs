@@ -217,7 +217,12 @@ impl<'a> Table<'a> {
     }
 
     fn head(&self) -> String {
-        self.line("file", "operations", "result", "details")
+        // Beside the long names of runs, the details have lines of their own.
+        let head = self.line("file", "operations", "result", "details");
+        match head.ends_with("details") {
+            true => head,
+            false => self.line("file", "operations", "result", "").trim_end().into(),
+        }
     }
 
     fn row(&self, row: &Row) -> String {
