@@ -276,6 +276,7 @@ impl Watched {
             launch.note(&format!("{status}, as a setup job"));
             return false;
         }
+        reporting.monitor.excuse_late_shutdown(&launch.log.node);
         let reaction = reporting.monitor.exited(Observed {
             node: launch.log.node.clone(),
             process: launch.log.process.clone(),

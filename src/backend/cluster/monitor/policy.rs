@@ -1,15 +1,20 @@
-//! The exits of services that are no crashes: those of setup jobs, and those that a restart policy covers.
+//! Exits that are no crashes: those of setup jobs, those that a restart policy covers, and late reactions
+//! to a disk error.
 
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Time};
 
-use super::{Monitor, Phase};
+use super::{GRACE, IN_FLIGHT, Monitor, Phase};
 use crate::spec::{Deployment, MAY_EXIT_LABEL, NodeRole, NodeSpec};
+use crate::store::exits::{Excuse, Reason};
 use crate::support::screen::say;
 
 /// How long after the start a connection attempt from before it may still fail.
 const AFTER_START: Duration = Duration::from_secs(3);
+/// How long after the heal of a disk error a server may still be shutting down. PostgreSQL waits 5 s for
+/// its children, and another fault may pause it meanwhile.
+const SHUTDOWN: Duration = Duration::from_secs(15);
 
 #[derive(Default, Clone, Copy)]
 pub(super) struct Policy {
@@ -47,6 +52,24 @@ impl Monitor {
         self.state().node(node).policy.has_finished
     }
 
+    /// Call before [`exited`](Self::exited). Extends the excuse of a recent disk error to this exit, if the
+    /// node has neither restarted nor responded since the heal.
+    pub fn excuse_late_shutdown(&self, node: &Name) {
+        let mut state = self.state();
+        let (now, responded) = (state.now(), state.last_response(node));
+        let restarted = state.node(node).restart.as_ref().map(|restart| restart.time);
+        let is_recent = |excuse: &&mut Excuse| {
+            let Some(end) = excuse.to.filter(|end| *end < now) else { return false };
+            let healed = end - GRACE;
+            (&excuse.node, excuse.reason) == (node, Reason::DiskError)
+                && now < healed + SHUTDOWN
+                && responded.max(restarted) < Some(healed)
+        };
+        if let Some(excuse) = state.record.excuses.iter_mut().rfind(is_recent) {
+            excuse.to = Some(now + IN_FLIGHT);
+        }
+    }
+
     /// Whether an exit is no crash now, for a node that is configured to restart.
     pub fn allows_restart(&self, node: &Name) -> bool {
         let mut state = self.state();
@@ -68,6 +91,7 @@ mod tests {
     use super::*;
     use crate::faults::Options;
     use crate::spec::Site;
+    use crate::support::clock::Clock;
 
     fn monitor_of(role: NodeRole, deployment: Deployment) -> (Monitor, Name) {
         let node = NodeSpec::database(
@@ -97,6 +121,27 @@ mod tests {
             );
             monitor.injecting("pause", &Options::default(), &[], &[]);
             assert_eq!(monitor.finishes_job(&node), after);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_late_exit_after_a_disk_error_is_excused_unless_the_node_has_responded() {
+        for (seconds, has_responded, is_excused) in
+            [(8, false, true), (8, true, false), (16, false, false)]
+        {
+            let (monitor, node) = monitor_of(NodeRole::Database, Deployment::default());
+            let (clock, nodes) = (Clock::start(), [node.clone()]);
+            monitor.set_clock(clock);
+            monitor.observe_clients(Box::new(move |_| has_responded.then(|| clock.now())));
+            let mut options = Options::default();
+            options.set("errors", "fsync".into());
+            monitor.healed(monitor.injecting("disk", &options, &nodes, &nodes));
+            tokio::time::advance(Duration::from_secs(seconds)).await;
+            monitor.excuse_late_shutdown(&node);
+            assert_eq!(
+                monitor.exits().reasons(&node, clock.now()).count(),
+                usize::from(is_excused)
+            );
         }
     }
 
