@@ -13,6 +13,7 @@ use tokio::sync::watch;
 
 use super::console::Console;
 use crate::backend::cluster::command;
+use crate::backend::cluster::references::Expanded;
 use crate::sandbox::{Inside, Running};
 use crate::spec::RunSpec;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
@@ -97,8 +98,9 @@ async fn play(
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
+    let variables = Expanded::of(&plan.target).map_err(io::Error::other)?;
     let result = run::run_with(inside, plan, folder, progress, stopped, console).await;
-    let result = result.map_err(|fault| (message(&fault, plan), fault.log()));
+    let result = result.map_err(|fault| (variables.mask(&message(&fault, plan)), fault.log()));
     let ending = result.clone().unwrap_or_else(|(message, log)| Ending::Fault { message, log });
     progress.finish();
     tracing::info!(?ending, "run ended");

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::select_ok;
+use futures::future::{join_all, select_ok};
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::Cluster;
 use tokio::sync::mpsc;
@@ -27,6 +27,8 @@ use crate::workload::setup::{Announce, Prepared, Setup, SetupFailure, key_prefix
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
+/// The same for a workload without clients, on nodes whose `ready` probes have passed.
+const OPTIONAL_ANSWER: Duration = Duration::from_secs(3);
 /// The shortest timeout of a preloaded write. The workload's may be too short for a cluster under full load.
 const PRELOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -192,6 +194,13 @@ impl Run<'_> {
     /// Waits until each node's clients have had an answer; of a cluster without a ready check of
     /// its own, also until what one of them wrote can be read, which takes a leader.
     async fn first_answers(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
+        let RunSpec { workload, target, .. } = self.plan;
+        let has_probes = target.nodes.database().iter().all(|node| node.site.tells_when_ready());
+        if workload.clients == 0 && has_probes && !target.is_attached() {
+            // The run does not depend on the driver. A response only lets `recovers` probe that node.
+            join_all(clients.iter().map(|node| node.first_answer(OPTIONAL_ANSWER))).await;
+            return Ok(());
+        }
         for node in clients {
             node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
                 let look = match self.plan.target.is_attached() {
@@ -207,13 +216,10 @@ impl Run<'_> {
                 ))
             })?;
         }
-        let RunSpec { workload, target, .. } = self.plan;
         // The settings for a store with a single register, which this write would overwrite.
         let may_ignore_keys =
             target.warm_up.is_zero() && workload.keys == 1 && workload.data_type.is_of_registers();
-        if may_ignore_keys
-            || target.nodes.database().iter().all(|node| node.site.tells_when_ready())
-        {
+        if may_ignore_keys || has_probes {
             return Ok(());
         }
         let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));

@@ -17,8 +17,6 @@ mod order;
 mod process;
 mod ready;
 pub(crate) mod references;
-#[allow(dead_code)]
-mod secrets;
 mod server;
 mod signals;
 mod storage;

@@ -5,10 +5,10 @@ use std::io::{self, BufRead, BufReader};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use super::secrets::Secrets;
 use crate::spec::{ContainerSpec, Mount, MountSource, ServerSpec, Site, TargetSpec};
+use crate::store::RunFolder;
 use crate::store::node_logs::LogFile;
-use crate::store::{Ending, RunFolder};
+use crate::support::secrets::Secrets;
 use crate::variables::{host_path, words};
 
 /// Where the sandbox keeps the secrets and configs that have no file on the host.
@@ -53,20 +53,18 @@ impl Expanded {
         Ok(())
     }
 
-    /// Masks the secrets in the logs of a run that has ended, and in the harness error that may quote them.
-    pub fn mask_results(&self, folder: &RunFolder) -> io::Result<()> {
+    pub fn mask(&self, text: &str) -> String {
+        masked(&self.secrets, text.as_bytes())
+    }
+
+    /// Masks the secrets in the logs of a run that has ended.
+    pub fn mask_logs(&self, folder: &RunFolder) -> io::Result<()> {
         if self.target.stack.compose_files.is_empty() {
             return Ok(());
         }
         let of_nodes =
             LogFile::all(&self.target).into_iter().map(|log| folder.nodes().join(log.path()));
-        of_nodes
-            .chain([folder.command_log(), folder.log()])
-            .try_for_each(|log| self.mask_log(&log))?;
-        let Ok(mut record) = folder.record() else { return Ok(()) };
-        let Some(Ending::Fault { message, .. }) = &mut record.ending else { return Ok(()) };
-        *message = masked(&self.secrets, message.as_bytes());
-        folder.write_record(&record)
+        of_nodes.chain([folder.command_log(), folder.log()]).try_for_each(|log| self.mask_log(&log))
     }
 
     /// Masks the secrets in a log, if it exists. Every line keeps its length, because the results refer to

@@ -142,7 +142,7 @@ pub(super) fn play(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
-    variables.mask_results(&folder).map_err(fault)?;
+    variables.mask_logs(&folder).map_err(fault)?;
     // The console has rewritten the plan with the faults that were injected.
     let plan = console.map_or(Ok(plan), |_| folder.spec().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {

@@ -88,6 +88,8 @@ const LIST: Schema = Schema {
 #[derive(Debug, Clone, Default)]
 pub struct Recipe {
     pub driver: String,
+    /// Whether the file asks for no driver. `driver` is also empty if it has a mistake.
+    pub is_driverless: bool,
     /// Where `driver:` is written.
     pub driver_bytes: Range<usize>,
     /// The folder of the file; `None` if it is built in.
@@ -157,7 +159,9 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         return Recipe { services: services::of_compose_file(reader), ..Recipe::without_driver() };
     }
     let has_services = services::are_in(root);
-    let has_driver = !has_services || root.entry("driver").is_some();
+    // A driver's section or login shows that `driver` was forgotten.
+    let of_driver = login::FIELDS.iter().map(|(name, ..)| name).chain(registry.drivers);
+    let has_driver = of_driver.chain(&["driver"]).any(|name| root.entry(name).is_some());
     let mut recipe = if has_driver { Recipe::default() } else { Recipe::without_driver() };
     let head = root.bytes.start..root.bytes.start;
     let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
@@ -174,13 +178,14 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         }
         container::reject_unused(reader, &fields, has_image);
     }
-    services::refuse_unused(reader, &fields, registry);
+    services::refuse_unused(reader, &fields);
     if let Some(entry) = fields.get("about") {
         reader.text(&entry.value, "about", "one-line description of the target");
     }
     if let Some(entry) = fields.get("settings") {
         recipe.settings = settings::read(reader, entry);
     }
+    recipe.is_driverless = !has_driver;
     if has_driver {
         driver::read(reader, &fields, registry, &mut recipe);
     }

@@ -11,12 +11,10 @@ use splitbrain_checkers::history::Name;
 
 use super::compose::{self, Request};
 use super::layer::Layer;
-use super::login;
 use super::recipe::texts;
 use crate::document::mistakes::Mistake;
 use crate::document::source::Place;
 use crate::document::{Entry, Kind, Node};
-use crate::plan::registry::Registry;
 use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
@@ -149,17 +147,13 @@ fn named_in_file(reader: &Reader, fields: &Fields, entry: &Entry) -> Option<Serv
 }
 
 /// Rejects the fields that mean nothing without another one.
-pub fn refuse_unused(reader: &Reader, fields: &Fields, registry: &Registry) {
+pub fn refuse_unused(reader: &Reader, fields: &Fields) {
     let has = |name| fields.get(name).is_some();
-    let has_services = has("services") || has("compose");
-    let of_driver = login::FIELDS.iter().map(|(name, ..)| name).chain(registry.drivers);
-    let of_driver = of_driver.map(|name| (*name, "`driver`", has("driver") || !has_services));
-    let others = [
-        ("service", "`services` or `compose`", has_services),
+    for (name, required, is_met) in [
+        ("service", "`services` or `compose`", has("services") || has("compose")),
         ("profiles", "`compose`", has("compose")),
         ("env-file", "`compose`", has("compose")),
-    ];
-    for (name, required, is_met) in of_driver.chain(others) {
+    ] {
         if let Some(entry) = fields.get(name).filter(|_| !is_met) {
             reader.refuse(&entry.key_bytes, format!("`{name}` requires {required}"), "remove it");
         }

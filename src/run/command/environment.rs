@@ -1,5 +1,6 @@
 //! The variables that are added to the command's environment.
 
+use std::collections::BTreeSet;
 use std::env;
 use std::ffi::OsString;
 use std::time::Duration;
@@ -43,8 +44,9 @@ pub fn variables(
         let before = names.iter().find_map(|name| env::var(name).ok()).filter(|it| !it.is_empty());
         if before.as_deref() != Some("*") {
             let hosts = nodes.all().iter().map(|node| format!("{},{}", node.name, node.ip));
-            let services = nodes.topology().services().into_iter();
-            let hosts = hosts.chain(services.map(|(name, _)| name.to_string()));
+            let networks =
+                plan.target.stack.deployments.values().flat_map(|it| it.networks.values());
+            let hosts = hosts.chain(BTreeSet::from_iter(networks.flatten().cloned()));
             let value = before.into_iter().chain(hosts).collect::<Vec<_>>().join(",");
             all.extend(names.map(|name| (name.into(), value.clone().into())));
         }

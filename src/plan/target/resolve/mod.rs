@@ -68,15 +68,17 @@ impl Recipe {
     /// What the rules need to know.
     pub(crate) fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
         let layer = self.effective(settings);
+        let nodes = match &self.attached {
+            Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
+            None => self.members(&layer).map(|members| {
+                Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
+            }),
+        };
         Cluster {
             description: self.describe(name, settings),
-            nodes: match &self.attached {
-                Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
-                None => self.members(&layer).map(|members| {
-                    Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
-                }),
-            },
-            operations: layer.operations,
+            // If the services have mistakes, the lack of a driver must not add one.
+            operations: layer.operations.filter(|_| nodes.is_some() || !self.driver.is_empty()),
+            nodes,
             types: self.types.clone(),
             failover_allowance: layer.failover_allowance,
             no_primary: layer.primary == Some(false),

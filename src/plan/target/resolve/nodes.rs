@@ -20,9 +20,10 @@ impl Recipe {
     pub(super) fn members(&self, layer: &Layer) -> Option<Vec<Member>> {
         let address = |last| Ipv4Addr::new(10, 77, 0, last);
         if self.services.all.is_empty() {
+            let role = if self.is_driverless { NodeRole::Supporting } else { NodeRole::Database };
             let member = |last| {
                 let name = format!("n{last}").into();
-                Member { name, ip: address(last), role: NodeRole::Database, service: None }
+                Member { name, ip: address(last), role, service: None }
             };
             return Some((1..=u8::try_from(layer.nodes?).ok()?).map(member).collect());
         }

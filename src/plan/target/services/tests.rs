@@ -42,9 +42,15 @@ fn each_replica_is_a_node_with_its_own_placeholders() {
 }
 
 #[test]
-fn services_need_no_driver() {
-    let target = load("services: { a: { start: x }, b: { start: y } }").unwrap();
-    assert_eq!((target.driver, target.nodes.database().len()), (None, 0));
+fn a_target_needs_no_driver() {
+    for file in ["services: { n: { start: x }, b: { start: y } }", "nodes: 2\nstart: x"] {
+        let target = load(file).unwrap();
+        assert_eq!(
+            (target.driver, target.nodes.database().len(), target.nodes.all().len()),
+            (None, 0, 2)
+        );
+    }
+    assert!(load("nodes: 2\nstart: x\nuser: app").unwrap_err().contains("missing field `driver`"));
 }
 
 #[test]
