@@ -14,6 +14,7 @@ mod check_isolation;
 mod ci;
 mod clocks;
 mod command;
+mod compose;
 mod cost;
 mod crash_points;
 mod cuts;
@@ -48,6 +49,7 @@ mod recovery;
 mod scenarios;
 mod scene;
 mod search_command;
+mod services;
 #[path = "../shared/mod.rs"]
 mod shared;
 #[cfg(feature = "postgres")]
