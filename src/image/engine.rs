@@ -24,8 +24,9 @@ pub(super) enum Client {
 impl Client {
     pub fn find() -> io::Result<Client> {
         let socket = socket(None).map_err(io::Error::other)?;
+        let is_chosen = std::env::var_os("DOCKER_HOST").is_some_and(|host| !host.is_empty());
         let has_podman = || splitbrain_targets::tools::find("podman").is_some();
-        Ok(if !socket.exists() && has_podman() {
+        Ok(if !is_chosen && !socket.exists() && has_podman() {
             Client::PodmanCommand
         } else {
             Client::Socket(socket)
