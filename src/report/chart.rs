@@ -208,7 +208,7 @@ fn marks(data: &Recording<'_>, bin: Duration) -> Vec<Marks> {
         ..=EXACT_MARKS => 1,
         _ => 2 * bin.as_millis() as u64,
     };
-    let mut all: BTreeMap<(ViolationKind, &Option<Name>), Vec<(u64, u32)>> = BTreeMap::new();
+    let mut all: BTreeMap<_, Vec<(u64, u32)>> = BTreeMap::new();
     for violation in data.violations {
         let time = violation.time.0 / 1_000_000;
         let counts = all.entry((violation.kind, &violation.node)).or_default();

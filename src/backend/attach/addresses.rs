@@ -296,7 +296,7 @@ impl AddressFilter {
         for from in &self.nodes {
             let link = link(&from.plan.name, &to.plan.name);
             let sources = from.addresses.iter().filter(|ip| is_of(ip, family));
-            let sources = sources.map(|ip| Selector::source(&self.moves.current(*ip)));
+            let sources = sources.map(|ip| Selector::source(self.moves.current(*ip)));
             selectors.extend(sources.map(|selector| (link.clone(), selector)));
         }
         selectors.extend(self.through_published_ports(to, family, Direction::Received));

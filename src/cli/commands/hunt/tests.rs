@@ -86,7 +86,7 @@ fn seeds_draw_different_subsets_and_together_reach_everything() {
     let lasts_all_phase = |it: &FaultSpec| it.timing.lasts.is_zero() && !it.is_brief();
     assert!(phases().any(|faults| faults.len() > 1 && faults.iter().any(lasts_all_phase)));
     assert!(phases().any(|faults| {
-        matches!(&faults[..], [first, second] if first.fault != second.fault
+        matches!(faults, [first, second] if first.fault != second.fault
             && !first.timing.lasts.is_zero() && second.timing.from > first.timing.lasts)
     }));
     let triggers = all.iter().flat_map(|case| case.workload.triggers());
