@@ -50,6 +50,12 @@ impl Listed {
         self.labels.as_ref()?.get(name).map(String::as_str)
     }
 
+    /// The Compose project that it is a service of. A container of `docker compose run` has none.
+    pub fn project(&self) -> Option<&str> {
+        let one_off = self.label("com.docker.compose.oneoff").unwrap_or_default();
+        self.label("com.docker.compose.project").filter(|_| !one_off.eq_ignore_ascii_case("true"))
+    }
+
     /// Its addresses in all of its networks.
     pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
         let networks = self.network_settings["Networks"].as_object().into_iter().flatten();

@@ -96,8 +96,7 @@ fn the_guide_passes_the_fixed_worker_and_fails_the_buggy_one() {
     shell.follow(section("## Docker Compose"));
     assert_eq!(footprint(&shell), before);
     shell.succeed("docker compose --project-name shop up --detach --no-deps worker");
-    let workload =
-        "phases: [{ healthy: 2s }, { partition: { between: [[worker], [db]] }, for: 5s }]";
+    let workload = "phases: [{ healthy: 2s }, { partition: { between: [[worker], [db]] }, for: 5s }, { healthy: 2s }]";
     let run = shell.run(workload, "--compose shop -- python3 orders.py");
     let output = fs::read_to_string(run.folder.join("command.log")).unwrap_or_default();
     assert!(run.exit == 1 && output.contains("orders lost"), "{output}{}", run.story());
@@ -164,6 +163,19 @@ fn partitions_cover_every_network_layout() {
     }
     shell.rejects("run w.yaml --compose ./missing.yaml -- true", "cannot open");
     assert_eq!(footprint(&shell), before);
+
+    let scale = "docker compose -p app up --detach --no-recreate --scale worker=3 && ";
+    let run = shell.run(
+        &fault("partition: { between: [[worker], [web]] }").replace("1s", "8s"),
+        &WAIT.replace("until", &format!("{scale}until")),
+    );
+    assert!(
+        run.exit == 2 && run.story().contains("app-worker-3, which started"),
+        "{}",
+        run.story()
+    );
+    shell.succeed("docker pause app-web-1");
+    shell.rejects("run w.yaml --compose app -- true", "docker unpause app-web-1");
 }
 
 #[test]

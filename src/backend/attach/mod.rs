@@ -12,6 +12,7 @@
 //! - `containers`: faults, exits, health checks and logs through a container engine. `relocation`: moves
 //!   rules and probes to restarted nodes.
 //! - `peers`, `bypasses`: the other containers that nodes reach during a partition
+//! - `newcomers`: containers that join a Compose project during the run
 //! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
 //! - `preflight`: rejects a cluster that the driver cannot use.
@@ -31,6 +32,7 @@ mod liveness;
 mod local;
 mod marks;
 mod nemesis;
+mod newcomers;
 mod peers;
 mod preflight;
 mod probers;
@@ -240,8 +242,7 @@ impl AttachedCluster {
         let firewall = Arc::clone(&self.firewall);
         let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
         self.looks.get_or_init(|| tokio::spawn(looks));
-        let nodes = self.nodes.iter().map(|node| node.name.clone()).collect();
-        Ok(AttachedNemesis::new(clock, nodes, firewall, rounds, probes, recorder))
+        Ok(AttachedNemesis::new(clock, self.nodes.clone(), firewall, rounds, probes, recorder))
     }
 
     /// The nodes, in their order, for whoever does something to them.

@@ -23,6 +23,7 @@ use crate::faults::partition::partitioner::{Findings, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::faults::partition::{Active, Cut, Partitioner, verify};
 use crate::sandbox::TICK;
+use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -38,7 +39,7 @@ const BEFORE: Duration = Duration::from_secs(5);
 /// The nemesis of an attached cluster.
 pub struct AttachedNemesis {
     clock: Clock,
-    nodes: Vec<Name>,
+    nodes: Vec<NodeSpec>,
     firewall: Arc<Firewall>,
     rounds: Arc<Rounds>,
     /// Where they can run.
@@ -63,7 +64,7 @@ struct Installed {
 impl AttachedNemesis {
     pub fn new(
         clock: Clock,
-        nodes: Vec<Name>,
+        nodes: Vec<NodeSpec>,
         firewall: Arc<Firewall>,
         rounds: Arc<Rounds>,
         probes: Option<Probes>,
@@ -111,6 +112,7 @@ impl AttachedNemesis {
         if let Some(old) = old {
             let (doubts, healed) = self.verify(&old, commanded, &switch.findings).await?;
             switch.findings.doubts.extend(doubts);
+            switch.findings.doubts.extend(super::newcomers::doubt(&self.nodes).await);
             if installed.is_none() {
                 switch.healed = healed;
             }
@@ -200,8 +202,9 @@ impl AttachedNemesis {
             None => None,
         };
         probes.iter_mut().for_each(|log| log.retain(|stream, _| self.rounds.tests(&stream.link)));
+        let names = Partitioner::nodes(self);
         let seen = Observation {
-            course: old.active.course(&self.nodes, ended),
+            course: old.active.course(&names, ended),
             rules: &old.rules,
             closed_before: old.closed_before.as_ref(),
             dropped: &found.counters.blocked,
@@ -217,7 +220,7 @@ impl AttachedNemesis {
 #[async_trait]
 impl Partitioner for AttachedNemesis {
     fn nodes(&self) -> Vec<Name> {
-        self.nodes.clone()
+        self.nodes.iter().map(|node| node.name.clone()).collect()
     }
 
     fn discard_probes(&self, time: Time) {

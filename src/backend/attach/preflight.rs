@@ -55,6 +55,7 @@ impl Preflight<'_> {
         passed(join_all(cluster.nodes.iter().map(connects)).await)?;
         self.has_own_processes().await?;
         self.has_direct_links().await?;
+        self.has_supervisors().await?;
         if !self.uses_registers() {
             return self.has_leader().await;
         }
@@ -97,6 +98,13 @@ impl Preflight<'_> {
         match detours::refuse(&machines, &known).await {
             Err(error @ KeeperError::Refused { .. }) => Err(format!("\n  {error}")),
             _ => Ok(()),
+        }
+    }
+
+    async fn has_supervisors(&self) -> Result<(), String> {
+        match &super::unsupervised(self.plan).await[..] {
+            [] => Ok(()),
+            reasons => Err(format!("\n{}", KeeperError::Unattended(reasons.join("\n")))),
         }
     }
 

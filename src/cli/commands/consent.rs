@@ -115,10 +115,13 @@ fn announcement(
         }
         None => "as fast as the cluster responds".to_string(),
     };
-    let connections = drivers::cluster(target).connection_limit().map(|limit| {
-        let (most, operations) = (limit.per_server, limit.operations_per_node);
-        format!("at most {most} per server ({operations} concurrent operations per node)")
-    });
+    let connections = drivers::cluster(target)
+        .connection_limit()
+        .filter(|_| target.driver.is_some())
+        .map(|limit| {
+            let (most, operations) = (limit.per_server, limit.operations_per_node);
+            format!("at most {most} per server ({operations} concurrent operations per node)")
+        });
     let driver = drivers::driver(target).ok();
     let keys = match driver.as_ref().is_some_and(|driver| driver.deletes()) {
         true => "deleted afterwards",

@@ -97,7 +97,13 @@ pub fn files<'a>(
         }
         _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
     };
-    let recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
+    let mut recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
+    // Without its project, every error in the workload would be a consequence.
+    if request.target.has_no_driver()
+        && let Some(read) = recipe.take_if(|it| it.value.1.attached.is_none())
+    {
+        return Err(Mistakes::new(read.reader.into_mistakes()));
+    }
     if let Some(recipe) = recipe.as_ref().filter(|_| names_target) {
         // The cluster that the command line names was started with settings of its own.
         own.omit_settings(&recipe.value.1.decided_at_start);

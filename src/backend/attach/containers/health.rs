@@ -35,6 +35,9 @@ pub(in crate::backend::attach) async fn await_healthy(
     project: &Project,
     target: &TargetSpec,
 ) -> Result<(), String> {
+    if let Some((_, name, _)) = project.containers.iter().find(|it| it.2.state.status == "paused") {
+        return Err(format!("container {name} is paused. Run `docker unpause {name}`"));
+    }
     let mut secrets = Secrets::default();
     project.containers.iter().for_each(|(.., it)| it.add_secrets_to(&mut secrets));
     let services = project.containers.iter().filter(|(node, ..)| node.role != NodeRole::Job);

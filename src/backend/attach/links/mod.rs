@@ -160,7 +160,9 @@ impl Impairer for AttachedLinks {
             let heal = Request::Heal(id, self.rounds.down_since(began));
             let healed = self.agent.ask_waiting(heal, in_flight.unwrap_or_default()).await;
             self.rounds.end_impairment(ticket);
-            let (measured, restarted) = (healed?, self.restarts().await?.split_off(earlier));
+            let mut measured: Measured = healed?;
+            let restarted = self.restarts().await?.split_off(earlier);
+            measured.doubt = measured.doubt.or(super::newcomers::doubt(&self.cluster.nodes).await);
             Ok(observed(measured, &links, &restarted))
         }))
     }

@@ -9,6 +9,8 @@ use crate::support::netns;
 
 const SERVICE: &str = "com.docker.compose.service";
 const REPLICA: &str = "com.docker.compose.container-number";
+/// `true` marks a setup job.
+const JOB: &str = "splitbrain.job";
 /// `SERVICE:CONDITION[:RESTART],...`
 const DEPENDS_ON: &str = "com.docker.compose.depends_on";
 
@@ -26,6 +28,7 @@ pub struct Container {
     pub aliases: Vec<String>,
     /// Each TCP port of the host that is forwarded to it, with its own port.
     pub published: Vec<(u16, u16)>,
+    pub is_labelled_job: bool,
     /// The services that must complete successfully before it starts.
     pub awaited_jobs: Vec<String>,
     /// On `Err`, why it cannot be a node.
@@ -87,6 +90,7 @@ impl Container {
             aliases: aliases.into_iter().collect(),
             network,
             published: inspected.published_ports().into_iter().collect(),
+            is_labelled_job: listed.label(JOB) == Some("true"),
             awaited_jobs: dependencies.filter_map(job).collect(),
             state: found.map(|(process, ip)| running(process, ip)),
         }
@@ -127,6 +131,7 @@ impl Container {
             network: NetworkMode::Own,
             aliases: Vec::new(),
             published: Vec::new(),
+            is_labelled_job: false,
             awaited_jobs: Vec::new(),
             state: Ok(Running { process: 1, ip: Some([10, 0, 0, 1].into()), ports, arguments }),
         }

@@ -74,7 +74,8 @@ fn node(
     // The ports of a shared network namespace count for the container that owns it.
     ports.retain(|port| (*port < EPHEMERAL || is_published(port)) && !container.has_joined());
     ports.sort_by_key(|port| !is_published(port));
-    let is_job = project.iter().any(|other| other.awaited_jobs.contains(&container.service));
+    let is_job = container.is_labelled_job
+        || project.iter().any(|other| other.awaited_jobs.contains(&container.service));
     NodeSpec {
         name: Name::from(""),
         role: match selected {

@@ -8,12 +8,9 @@ use super::Rejection;
 use crate::support::engine::Listed;
 
 // Docker Compose and podman-compose both set these labels.
-const PROJECT: &str = "com.docker.compose.project";
 const DIRECTORY: &str = "com.docker.compose.project.working_dir";
 /// Separated by commas. Compose 1 writes them relative to the directory.
 const FILES: &str = "com.docker.compose.project.config_files";
-/// `True` on the containers of `docker compose run`.
-const ONE_OFF: &str = "com.docker.compose.oneoff";
 /// The files that `docker compose` reads without `-f`.
 const DEFAULT_FILES: [&str; 4] =
     ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
@@ -28,7 +25,7 @@ pub fn started_from(path: &Path, all: &[Listed]) -> Result<String, Rejection> {
     })?;
     let projects = |matches: &dyn Fn(&Path) -> bool| -> BTreeSet<&str> {
         let own = all.iter().filter(|it| files(it).iter().any(|file| matches(file)));
-        own.filter_map(|it| it.label(PROJECT)).collect()
+        own.filter_map(Listed::project).collect()
     };
     let is_default = |file: &Path| {
         DEFAULT_FILES
@@ -60,13 +57,11 @@ fn files(container: &Listed) -> Vec<PathBuf> {
 
 /// The project's containers, running or not, except those of `docker compose run`.
 pub fn containers<'a>(project: &str, all: &'a [Listed]) -> Vec<&'a Listed> {
-    let is_one_off =
-        |it: &Listed| it.label(ONE_OFF).is_some_and(|it| it.eq_ignore_ascii_case("true"));
-    all.iter().filter(|it| it.label(PROJECT) == Some(project) && !is_one_off(it)).collect()
+    all.iter().filter(|it| it.project() == Some(project)).collect()
 }
 
 pub fn how_to_start(all: &[Listed]) -> String {
-    let projects: BTreeSet<&str> = all.iter().filter_map(|it| it.label(PROJECT)).collect();
+    let projects: BTreeSet<&str> = all.iter().filter_map(Listed::project).collect();
     let start = "use `docker compose up -d` to start it";
     match projects.is_empty() {
         true => start.into(),
@@ -79,6 +74,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    const PROJECT: &str = "com.docker.compose.project";
 
     #[test]
     fn a_file_or_directory_selects_the_project_that_was_started_from_it() {
