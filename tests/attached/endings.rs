@@ -111,7 +111,7 @@ fn check(scene: &Scene<'_>, down: &Receiver<Duration>, signalled: &str) {
         assert_eq!((faults.len(), down.len()), (2, 2), "{faults:?}");
         let is_long = |fault: &Value| between(fault, "commanded", "healed") >= DELAY;
         assert!(faults.iter().all(is_long), "{faults:?}");
-        let seen = faults.iter().map(|fault| between(fault, "began", "healed"));
+        let seen = faults.iter().map(|fault| between(fault, "began", "heal_commanded"));
         (run, seen.zip(down).collect::<Vec<_>>())
     };
     let (run, _) = decided(run_and_look, |(_, both)| {

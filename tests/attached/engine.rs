@@ -182,7 +182,7 @@ fn a_container_stays_down_despite_its_restart_policy_and_gets_its_stop_signal() 
     shell.succeed("grep -q 'bye' results/*/latest/report.html; ! grep -r hush-hush results");
     assert_eq!((footprint(&shell), shell.succeed(configuration)), before);
 
-    shell.write("t.yaml", "driver: none\nerrors: [bye]\n");
+    shell.write("t.yaml", "errors: [bye]\n");
     let run = shell.run(
         &phases("{ restart: worker, for: 2s }, healthy: 1s"),
         "--target t.yaml --compose app -- sh wait.sh",

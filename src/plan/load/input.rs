@@ -127,7 +127,10 @@ pub fn read_recipe(
     file.read(|reader, root, name| {
         let recipe = match target.attaches() {
             true if target.has_no_driver() => Recipe::without_driver(),
-            true => attached::read_without_nodes(reader, root, registry),
+            true => matches!(target.source, TargetSource::Compose(_))
+                .then(|| attached::read_errors_only(reader, root))
+                .flatten()
+                .unwrap_or_else(|| attached::read_without_nodes(reader, root, registry)),
             false => recipe::read(reader, root, registry),
         };
         let mut recipe = Recipe { folder, ..recipe };

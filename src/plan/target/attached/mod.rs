@@ -105,6 +105,19 @@ pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> 
     recipe
 }
 
+/// Reads a file that has only `errors`, for a Compose project without a driver. `None` for any other file.
+pub fn read_errors_only(reader: &Reader, root: &Node) -> Option<Recipe> {
+    let Kind::Map(entries) = &root.kind else { return None };
+    if !matches!(&entries[..], [only] if only.key == "errors") {
+        return None;
+    }
+    let schema = Schema { what: "an attached target", fields: &FIELDS };
+    let fields = reader.fields(root, &root.bytes, &schema)?;
+    let mut recipe = Recipe::without_driver();
+    recipe.base = layer::of_an_attached_cluster(reader, &fields).over(recipe.base);
+    Some(recipe)
+}
+
 fn read_fields(
     reader: &Reader,
     root: &Node,
