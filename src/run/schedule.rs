@@ -201,10 +201,17 @@ impl<'a> Schedule<'a> {
             if number == 0 && opens(fault) {
                 self.state.send_modify(|state| state.opening -= 1);
             }
+            let to = turn.to.unwrap_or(turn.from);
+            let mut end = at(to);
+            // A container's shutdown may take its whole grace period, which is no downtime.
+            let ends_nodes = fault.kind().is_some_and(|kind| kind.leaves == NodeState::Ended);
+            if ends_nodes && self.session.handles.containers.is_some() {
+                end = end.max(Instant::now() + to.saturating_sub(turn.from));
+            }
             let limit = async {
                 tokio::select! {
                     () = self.reached(|state| state.is_closed) => {}
-                    () = sleep_until(at(turn.to.unwrap_or(turn.from))), if turn.to.is_some() => {}
+                    () = sleep_until(end), if turn.to.is_some() => {}
                 }
             };
             match until {

@@ -177,6 +177,10 @@ fn a_container_stays_down_despite_its_restart_policy_and_gets_its_stop_signal() 
     let run = shell.run(&phases(list), "--compose app -- sh wait.sh");
     assert_verified(&run);
     assert_eq!(run.faults().len(), 4, "{:#?}", run.faults());
+    for fault in run.faults().iter().filter(|fault| fault["fault"] != "pause") {
+        let time = |name: &str| Duration::from_nanos(fault[name].as_u64().unwrap());
+        assert!(time("heal_commanded") - time("began") >= Duration::from_secs(3), "{fault}");
+    }
     let log = fs::read_to_string(run.folder.join("nodes/worker/log")).unwrap();
     assert_eq!(log, "up\nbye ***\nup\n");
     shell.succeed("grep -q 'bye' results/*/latest/report.html; ! grep -r hush-hush results");

@@ -33,7 +33,7 @@ pub enum KeeperError {
     Access(#[from] AccessError),
     #[error(
         "{machine} is held by {owner}. Wait for that run to finish, or remove its rules \
-         with `splitbrain heal --target FILE`"
+         with `splitbrain heal --target FILE` or `heal --compose PROJECT`"
     )]
     Taken { machine: String, owner: String },
     #[error("this run no longer holds {machine}: {reason}. Its rules have been removed")]
