@@ -252,9 +252,11 @@ impl<'h> Locator<'h> {
     }
 
     fn add(&mut self, kind: ViolationKind, time: Time, node: Option<Name>, proof: Proof) {
+        let is_final = |read: usize| self.history.operations[read].invoke >= self.settle;
         let timing = match (kind, &proof) {
             (ViolationKind::LostWrite, _) => Timing::of_loss(time, self.windows),
             (_, Proof::Witness { .. }) if time >= self.settle => Timing::FinalReads,
+            (_, Proof::Stale { read, .. }) if is_final(*read) => Timing::FinalReads,
             _ => Timing::of(time, self.windows),
         };
         self.found.push(Violation { kind, time, timing, node, proof });

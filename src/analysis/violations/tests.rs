@@ -149,6 +149,18 @@ fn a_violation_belongs_to_the_last_fault_and_a_loss_to_the_nearest() {
 }
 
 #[test]
+fn a_stale_final_read_counts_for_no_fault() {
+    let mut history = history(
+        "0 write@x 1 0..10 \n 0 write@x 2 20..30
+         1 read@x -> 1 250..260 \n 2 read@x -> 1 310..320",
+    );
+    history.nemesis = vec![synthetic::mark("settle", Time(300))];
+    let found = located(&CAS_REGISTER, &history, &[window(100, 200)]);
+    let timings: Vec<Timing> = found.iter().map(|it| it.timing).collect();
+    assert_eq!(timings, [Timing::After(0), Timing::FinalReads]);
+}
+
+#[test]
 fn an_invented_value_is_located_beside_stale_reads() {
     let history = history(
         "0 write@x 1 0..10 \n 0 write@x 2 20..30 \n 1 read@x -> 1 40..50 \n 2 read@x -> 7 60..70
