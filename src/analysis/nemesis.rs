@@ -28,15 +28,19 @@ pub(crate) fn fault_windows(history: &History) -> Vec<Partition> {
     let mut windows: Vec<Partition> = Vec::new();
     let mut active: BTreeSet<&str> = BTreeSet::new();
     let mut previous = "";
+    // Jepsen's combined nemesis restarts nodes with `start`, also if none is down.
+    let has_event = |f: &str| history.nemesis.iter().any(|it| it.f.as_str() == f);
+    let start_is_restart = has_event("kill") && !has_event("stop");
     for event in history.nemesis.iter().filter(|it| !MARKS.contains(&it.f.as_str())) {
         let f = event.f.as_str();
         // Jepsen records the invocation and the completion under the same name.
-        if std::mem::replace(&mut previous, f) == f && active.is_empty() {
+        if std::mem::replace(&mut previous, f) == f {
             continue;
         }
         let before = active.len();
         active.retain(|fault| !ends(f, fault));
-        let starts = PAIRS.iter().any(|(start, _)| f.starts_with(start));
+        let is_restart = start_is_restart && f == "start";
+        let starts = !is_restart && PAIRS.iter().any(|(start, _)| f.starts_with(start));
         let is_end = active.len() < before || !starts && PAIRS.iter().any(|it| f.starts_with(it.1));
         match windows.last_mut().filter(|_| before > 0) {
             Some(window) if active.is_empty() => close(window, event.time),
@@ -112,5 +116,12 @@ mod tests {
         );
         assert_eq!(windows("healthy partition heal healed settle end"), ["partition 1-2"]);
         assert_eq!(windows("compact compact"), ["compact 0-0"]);
+    }
+
+    #[test]
+    fn a_restart_is_no_fault() {
+        let overlapping = "kill kill pause pause start start resume resume";
+        assert_eq!(windows(overlapping), ["kill and pause 0-6"]);
+        assert_eq!(windows("kill start pause resume start"), ["kill 0-1", "pause 2-3"]);
     }
 }
