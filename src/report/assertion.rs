@@ -35,6 +35,16 @@ fn is_indented(line: &str) -> bool {
     line.starts_with([' ', '\t'])
 }
 
+/// The end of the lines before `last`, without blank ones.
+fn trimmed(lines: &[&str], last: usize) -> usize {
+    last - lines[..last].iter().rev().take_while(|line| line.trim().is_empty()).count()
+}
+
+/// A separator in unittest's output.
+fn is_rule(line: &str) -> bool {
+    line.starts_with("----------") || line.starts_with("==========")
+}
+
 /// The statement behind `>`, the lines behind `E`, and the location after them.
 fn pytest(lines: &[&str]) -> Option<Range<usize>> {
     let first = lines.iter().position(|line| line.starts_with("E   "))?;
@@ -55,6 +65,11 @@ fn traceback(lines: &[&str]) -> Option<Range<usize>> {
     let is_assertion =
         |it: &&(usize, usize)| lines.get(it.1).is_some_and(|it| it.starts_with("AssertionError"));
     let &(start, message) = all.iter().find(is_assertion).or(all.last())?;
+    // unittest puts a diff after an empty line, and each failure between two rules.
+    let rule = end(lines, message, |line| !is_rule(line));
+    if start > 0 && is_rule(lines[start - 1]) && rule < lines.len() {
+        return Some(start..trimmed(lines, rule));
+    }
     Some(start..end(lines, message, |line| !line.is_empty()))
 }
 
@@ -71,8 +86,7 @@ fn block(lines: &[&str]) -> Option<Range<usize>> {
         false => end(lines, first, |line| !line.is_empty()),
     };
     let last = end(lines, text, |line| line.is_empty() || is_indented(line));
-    let blank = lines[..last].iter().rev().take_while(|line| line.trim().is_empty()).count();
-    Some(first - above..last - blank)
+    Some(first - above..trimmed(lines, last))
 }
 
 #[cfg(test)]
@@ -87,6 +101,8 @@ mod tests {
              t.py:3: AssertionError>>\n== summary ==\nFAILED t.py - AssertionError",
             "Traceback (most recent call last):\n  File \"a\"\nOSError: refused\n\n\
              <<Traceback (most recent call last):\n  File \"t\"\nAssertionError: 1 != 2\n- 1\n+ 2>>\n\nRan 1",
+            "----------\n<<Traceback (most recent call last):\n  File \"t\"\nAssertionError: differ\n\n\
+             - 1\n+ 2>>\n\n----------\nRan 1",
             "=== RUN TestA\n<<    a_test.go:7: got 1\n--- FAIL: TestA (0.00s)>>\nFAIL",
             "ok\n<<--- FAIL: TestA (0.00s)\n    a_test.go:7: got 1>>\nFAIL",
             "running\n<<thread 'a' panicked at a.rs:1:1:\nassertion `left == right` failed\n  left: 1>>\n\nfailures:",
