@@ -45,6 +45,8 @@ pub(super) struct Status {
 
 #[derive(Clone, Default)]
 struct Snapshot {
+    /// On the run's clock, which starts before the schedule.
+    time: Duration,
     elapsed: Duration,
     left: Duration,
     operations: u64,
@@ -101,6 +103,7 @@ impl Status {
         });
         let elapsed = Duration::from_secs_f64(update.elapsed_seconds);
         let snapshot = Snapshot {
+            time: Duration::from_nanos(session.shared.clock.now().0),
             elapsed,
             left: Duration::from_secs_f64(update.total_seconds)
                 .saturating_sub(self.settle + elapsed),
@@ -151,7 +154,7 @@ impl Snapshot {
             (!self.leaders.is_empty()).then(|| format!("leader: {}", text::list(&self.leaders))),
         ];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
-        format!("{} s{}: {}", self.elapsed.as_secs(), self.time_left(), parts.join("; "))
+        format!("{} s{}: {}", self.time.as_secs(), self.time_left(), parts.join("; "))
     }
 
     fn lines(&self, target: &str, screen: Screen) -> Vec<String> {
@@ -244,6 +247,7 @@ mod tests {
 
     fn partitioned() -> Snapshot {
         Snapshot {
+            time: Duration::from_secs(14),
             elapsed: Duration::from_secs(12),
             left: Duration::from_secs(24),
             operations: 4_321,
@@ -275,7 +279,7 @@ mod tests {
     #[test]
     fn a_plain_line_is_due_after_a_change_or_a_pause() {
         let (last, second) = (partitioned(), Duration::from_secs(1));
-        let line = "12 s, 24 s left: isolate n1; served: n1:0%, n2:100%, n3:-; leader: n1 and n2";
+        let line = "14 s, 24 s left: isolate n1; served: n1:0%, n2:100%, n3:-; leader: n1 and n2";
         assert_eq!(last.line(), line);
         assert!(!last.is_due(&last, 9 * second) && last.is_due(&last, HEARTBEAT));
         assert!(
