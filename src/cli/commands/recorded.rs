@@ -106,6 +106,10 @@ pub(super) fn resolve(given: &Path, results: &Path, kinds: &[Kind]) -> Result<Pa
         None if !given.is_dir() || Kind::of(given).is_some() => return Ok(given.into()),
         None => given,
     };
+    if parent == results && !results.exists() {
+        let results = results.display();
+        return Err(format!("no runs in {results}. `--results DIR` selects another directory"));
+    }
     let entries = find(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
     let newest = entries.into_iter().find(|entry| kinds.contains(&entry.kind));
     newest.map(|entry| entry.directory).ok_or_else(|| {
@@ -146,5 +150,6 @@ mod tests {
         assert_eq!(resolved(&results.join("kill-etcd"), all), at("kill-etcd/20260101T120000"));
         assert_eq!(resolved(&results.join("kill-etcd/latest"), all), at("kill-etcd/latest"));
         assert!(resolved(&results.join("empty"), all).unwrap_err().contains("no run below it"));
+        assert!(resolve(latest, &results.join("none"), all).unwrap_err().starts_with("no runs in"));
     }
 }
