@@ -91,7 +91,11 @@ impl Search<'_> {
         }
         let runs = text::count(tally.runs, "run", "runs");
         let last = first.wrapping_add(tally.runs.saturating_sub(1) as u64);
-        let seeds = format!("seeds {first} to {last}");
+        let seeds = if first == last {
+            format!("seed {first}")
+        } else {
+            format!("seeds {first} to {last}")
+        };
         let heading = match (stop, tally.runs - tally.clean) {
             (Some(Stop::Error(error)), _) => return Ok(fault(error)),
             (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
