@@ -47,7 +47,8 @@ export function drawDetails(container, view, related) {
   const { operation, violation } = view;
   const noun = violation ? nounsOf(violation.kind)[0] : "operation";
   const title = noun[0].toUpperCase() + noun.slice(1) + atNode(violation ?? operation);
-  const context = violation ? [violation.check, violation.timing] : [`event ${operation.index} of the history`];
+  const violated = violation?.check ? `violates ${violation.check}` : "";
+  const context = violation ? [violated, violation.timing] : [`event ${operation.index} of the history`];
   const rows = related.map((it) => html("tr", { class: roleClass(it.role) },
     html("td", { class: "role" }, it.role === "evidence" ? "" : roleName(it.role)),
     html("td", { class: "nowrap" }, interval(it.operation)),
