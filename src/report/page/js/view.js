@@ -104,6 +104,12 @@ export function relatedTo({ key, operation, violation }) {
     const isCulprit = index === operation.index && violation?.kind !== "counterexample";
     if (!isCulprit) add(index, role, text);
   }
+  const missed = [...related.values()].find((it) => it.role === "missed")?.operation;
+  if (missed?.outcome === "info") {
+    // Only an earlier read proves that an indeterminate write took effect.
+    const proof = key.operations.find((it) => it.saw.includes(missed.index) && (it.end ?? Infinity) < operation.start);
+    if (proof) add(proof.index, "evidence");
+  }
   if (violation?.kind === "lost-write") {
     const reads = violation.evidence.flatMap(([index]) => key.byIndex.get(index)?.saw ?? []);
     reads.filter((index) => !related.has(index)).forEach((index) => add(index, "survived"));
