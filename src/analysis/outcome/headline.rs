@@ -5,6 +5,7 @@ use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Excused, Reason, Source, Status};
+use crate::analysis::violations::{Timing, ViolationKind};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::support::text;
 
@@ -105,8 +106,17 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
         // Only the workload's author can state an invariant. A data type's default check is no
         // promise that the database made.
         (Role::Model(_), Some(invariant)) => format!("invariant violated{after}: {invariant}"),
+        (Role::LINEARIZABILITY, _) if has_stale_read_before_faults(data) => {
+            format!("{}: {summary}", result.label())
+        }
         _ => format!("{}{after}: {summary}", result.label()),
     }
+}
+
+/// If so, the faults that precede the chosen counterexample are not to blame.
+fn has_stale_read_before_faults(data: &RunData) -> bool {
+    let mut violations = data.diagnosis.violations.iter();
+    violations.any(|it| it.kind == ViolationKind::StaleRead && it.timing == Timing::Healthy)
 }
 
 /// ` after a power cut`: the node faults that began before the counterexample ended. Partitions are
@@ -131,5 +141,26 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
     match kinds.len() {
         1 => format!(" after a {noun}"),
         count => format!(" after {count} {noun}s"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::violations::{Proof, Violation};
+    use crate::analysis::{cost, synthetic};
+
+    #[test]
+    fn faults_are_not_blamed_for_stale_reads_that_began_without_them() {
+        let mut data = synthetic::stale_reads();
+        data.faults = vec![cost::tests::slow(0, 5)];
+        let mut headline = |timing| {
+            let proof = Proof::Stale { read: 0, missed: 0, age: Default::default(), behind: 1 };
+            let (kind, time) = (ViolationKind::StaleRead, Time(0));
+            data.diagnosis.violations = vec![Violation { kind, time, timing, node: None, proof }];
+            violation(&data, data.result(Role::LINEARIZABILITY).unwrap())
+        };
+        assert!(headline(Timing::During(0)).starts_with("not linearizable after "));
+        assert!(headline(Timing::Healthy).starts_with("not linearizable: "));
     }
 }
