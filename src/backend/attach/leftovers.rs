@@ -162,6 +162,16 @@ pub fn held_by(name: &str, held: &Held, heal: &str) -> Check {
     Check::not(Status::Fail, name, found, mend)
 }
 
+/// Fails if a run that is still alive holds the machine. One that cannot be inspected counts as free.
+pub(super) async fn require_free(machine: &dyn Machine) -> Result<(), KeeperError> {
+    match keeper::look(machine).await {
+        Ok((Some(held), _)) if lives(&held) => {
+            Err(KeeperError::Taken { machine: machine.name().into(), owner: held.owner })
+        }
+        _ => Ok(()),
+    }
+}
+
 fn lives(held: &Held) -> bool {
     held.silent <= HEARD && !is_gone(&held.owner)
 }

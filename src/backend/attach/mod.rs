@@ -348,7 +348,8 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
     supervisors(plan).await.err().unwrap_or_default()
 }
 
-/// Checks before a run that its containers can be stopped as planned, and waits until they are healthy.
+/// Checks before a run that its containers are free and can be stopped as planned, and waits until they are
+/// healthy.
 ///
 /// # Errors
 /// Why the run is rejected.
@@ -358,6 +359,9 @@ pub(crate) async fn check_containers(plan: &RunSpec) -> Result<(), String> {
     if !reasons.is_empty() {
         return Err(format!("cannot kill, stop or restart {}", reasons.join("\n")));
     }
+    let machines = open_machines(&plan.target).await;
+    let free = machines.iter().flatten().map(|machine| leftovers::require_free(&**machine));
+    try_join_all(free).await.map_err(|error| error.to_string())?;
     containers::await_healthy(&project, &plan.target).await
 }
 
