@@ -100,8 +100,11 @@ fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> 
         Extent::Cluster | Extent::Node => None,
     };
     let nodes: BTreeSet<&Name> = outages.iter().map(|outage| &outage.node).collect();
+    // A terminal cuts off the evidence, and only the error says which kind of probe it was.
+    let cause = (first.service == Service::Ready)
+        .then(|| format!(" ({})", text::fit(&text::plain(&first.error), 60)));
     Some(Failure {
-        what: describe(&outages),
+        what: describe(&outages) + &cause.unwrap_or_default(),
         evidence: evidence(recovery, &outages),
         doubt,
         operations: last_requests(first, operations),

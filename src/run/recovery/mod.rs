@@ -36,10 +36,14 @@ use crate::store::RunFolder;
 use crate::store::recovery::{Outage, Recovery, Service};
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
+use crate::support::screen::say;
+use crate::support::text;
 use separate::Separate;
 
 /// How long a node has at least to come back after the last heal.
 const BACK_WITHIN: Duration = Duration::from_secs(30);
+/// How long an outage lasts before the user is told what the run is waiting for.
+const ANNOUNCED_AFTER: Duration = Duration::from_secs(5);
 /// Linux's limit on the retransmission timeout.
 const TCP_RTO_MAX: Duration = Duration::from_secs(120);
 /// The pause between two probes of a node.
@@ -157,6 +161,7 @@ impl<'a> Prober<'a> {
 
     /// Probes until there is no outage or all are overdue, and returns them.
     async fn wait(&self) -> Vec<Outage> {
+        let mut is_announced = false;
         // A node may hang while the run waits for another, so a wait is followed by a second pass.
         for _ in 0..2 {
             self.services().start_epoch(self.shared.clock.now());
@@ -167,6 +172,10 @@ impl<'a> Prober<'a> {
                     if outages.iter().all(|outage| self.is_overdue(outage)) {
                         return outages;
                     }
+                    if !is_announced && outages.iter().any(|it| it.asked >= ANNOUNCED_AFTER) {
+                        self.announce(&outages);
+                        is_announced = true;
+                    }
                     has_waited = true;
                     sleep(self.patience.pause).await;
                 }
@@ -176,6 +185,18 @@ impl<'a> Prober<'a> {
             }
         }
         Vec::new()
+    }
+
+    fn announce(&self, outages: &[Outage]) {
+        let nodes: BTreeSet<&Name> = outages.iter().map(|outage| &outage.node).collect();
+        let deadline = nodes.iter().map(|node| self.deadline(node)).max().unwrap_or_default();
+        let topology = self.target.nodes.topology();
+        let labels: Vec<String> = nodes.iter().map(|node| topology.label(node)).collect();
+        say(format!(
+            "splitbrain: waiting up to {} for {} to recover",
+            text::duration(deadline),
+            text::list(&labels)
+        ));
     }
 
     /// Returns the overdue outages that a separate driver sees too.

@@ -61,7 +61,7 @@ fn the_widest_outage_is_named() {
     let followers = [("n2", ReplicaReads, Node), ("n3", ReplicaReads, Node)];
     assert_eq!(named(&followers), "n2 and n3 stopped serving replica reads");
     let probe = [("n1", Writes, Refusal), ("n3", Ready, Node)];
-    assert_eq!(named(&probe), "n3 stopped passing ready probes");
+    assert_eq!(named(&probe), "n3 stopped passing ready probes (timed out)");
     assert_eq!(check(&recovery(&[]), None, &REGISTER_TYPE, &[]), None);
 }
 
