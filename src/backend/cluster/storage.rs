@@ -136,6 +136,11 @@ fn member(
     let data = Graft::owned_by(blanks.directory.source().into(), user.uid, user.gid);
     tree.graft(Path::new(DATA), data, &blanks.directory);
     let mut mounts = spec.mounts.clone();
+    for mount in &mut mounts {
+        if let MountSource::Bind(path) = &mut mount.source {
+            *path = volumes::real_path(path);
+        }
+    }
     for target in config.volumes.iter().cloned().chain([format!("/{DATA}")]) {
         if mounts.iter().all(|mount| Path::new(&mount.target) != Path::new(&target)) {
             mounts.push(Mount { source: MountSource::Anonymous, target, read_only: false });

@@ -93,6 +93,17 @@ pub fn place(members: &[Member], blanks: &Blanks) -> io::Result<Placement> {
     Ok(placer.placement)
 }
 
+/// Resolves links and `..` as far as the path exists. Bind mounts are shared if their paths are equal.
+pub fn real_path(path: &Path) -> PathBuf {
+    for ancestor in path.ancestors() {
+        if let (Ok(mut real), Ok(rest)) = (ancestor.canonicalize(), path.strip_prefix(ancestor)) {
+            real.extend(rest);
+            return real;
+        }
+    }
+    path.to_path_buf()
+}
+
 impl<'a> Placer<'a> {
     /// Each mount comes with its source if that is shared, because its home may not be known yet.
     fn graft_mounts(&mut self, index: usize) -> io::Result<Vec<(Placed, Option<&'a MountSource>)>> {
@@ -318,6 +329,21 @@ mod tests {
         };
         let members: Vec<Member> = members.iter().map(member).collect();
         check(&place(&members, &Blanks { directory: empty.clone(), file }).unwrap());
+    }
+
+    #[test]
+    fn every_spelling_of_a_host_path_has_the_same_real_path() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path().canonicalize().unwrap();
+        fs::create_dir(root.join("sub")).unwrap();
+        fs::write(root.join("file"), "").unwrap();
+        std::os::unix::fs::symlink(".", root.join("link")).unwrap();
+        for name in ["file", "missing/data"] {
+            for prefix in [".", "sub/..", "link"] {
+                let real = real_path(&root.join(prefix).join(name));
+                assert_eq!(real.as_os_str(), root.join(name).as_os_str());
+            }
+        }
     }
 
     #[test]
