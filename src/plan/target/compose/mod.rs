@@ -94,6 +94,7 @@ pub fn read(
     for service in all.iter_mut().filter(|it| awaited.iter().flatten().any(|job| *job == it.name)) {
         service.role = NodeRole::Job;
     }
+    mounts::warn_about_nested_binds(&all, &warnings);
     for variable in projects.iter().flat_map(|project| project.decoder.values.unset()) {
         warnings.add("variables that are not set expand to nothing", &variable);
     }

@@ -5,10 +5,11 @@ use std::fs;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
-use super::decoder::Decoder;
+use super::decoder::{Decoder, Warnings};
 use super::keys::WAY_OUT;
 use super::project::Project;
 use super::tree::{Field, Value};
+use crate::plan::target::services::{Launch, ServiceRecipe};
 use crate::spec::{Mount, MountSource};
 use crate::variables::{host_path, interpolate};
 
@@ -46,6 +47,30 @@ pub fn read(project: &Project, service: &Value) -> Mounts {
         }
     }
     all
+}
+
+/// Only equal host paths are shared, so writes do not cross between a directory and its parent.
+pub fn warn_about_nested_binds(services: &[ServiceRecipe], warnings: &Warnings) {
+    let mut binds: Vec<(&str, &Path, bool)> = Vec::new();
+    for service in services {
+        let Launch::Compose(server) = &service.launch else { continue };
+        for mount in server.container.iter().flat_map(|container| &container.mounts) {
+            if let MountSource::Bind(path) = &mount.source {
+                binds.push((service.name.as_str(), path.as_path(), !mount.read_only));
+            }
+        }
+    }
+    for &(name, inner, is_writable) in &binds {
+        let is_nested = binds.iter().any(|&(other, outer, is_outer_writable)| {
+            other != name
+                && outer != inner
+                && inner.starts_with(outer)
+                && (is_writable || is_outer_writable)
+        });
+        if is_nested && !inner.is_file() {
+            warnings.add("a bind mount inside that of another service is a separate copy", name);
+        }
+    }
 }
 
 impl Mounts {

@@ -231,6 +231,21 @@ fn all_that_the_sandbox_cannot_run_is_rejected_with_its_key() {
 }
 
 #[test]
+fn a_bind_mount_inside_that_of_another_service_gets_a_warning() {
+    let file = r#"
+services:
+  web: { image: x, volumes: ["./app:/app", "./app/cache:/cache"] }
+  proxy: { image: x, volumes: ["./app/static:/static:ro"] }
+  cron: { image: x, volumes: ["./app/crontab:/crontab:ro", "./application:/app"] }
+"#;
+    let target = Project::of(&[("compose.yaml", file), ("app/crontab", "")]).load().unwrap();
+    assert_eq!(
+        target.stack.warnings,
+        ["a bind mount inside that of another service is a separate copy: proxy"]
+    );
+}
+
+#[test]
 fn a_cycle_of_files_is_an_error() {
     for (file, error) in [
         ("services: { a: { extends: b }, b: { extends: a } }", "`extends` forms a cycle"),
