@@ -175,6 +175,9 @@ fn long(project: &Project, item: &Value) -> Option<Mount> {
         }
     };
     let target = decoder.text_of(item, "target").unwrap_or_default();
+    if item.get("volume").and_then(|volume| decoder.flag_of(volume, "nocopy")) == Some(true) {
+        decoder.warnings.add("`nocopy` is not applied", &target);
+    }
     Some(Mount { source, target, read_only: decoder.flag_of(item, "read_only") == Some(true) })
 }
 
