@@ -15,6 +15,10 @@ use crate::variables::{host_path, words};
 const FILES: &str = "/run/splitbrain-files";
 /// A value of this length counts as a secret whatever its name, unless it looks like text or an address.
 const TOKEN_LENGTH: usize = 12;
+/// Where containers have their Compose `secrets`.
+const SECRETS: &str = "/run/secrets/";
+/// A longer file is no password or key, and masking its lines would be slow.
+const LONGEST_SECRET: u64 = 64 << 10;
 
 /// A target whose strings are literal. It must never be stored.
 pub(crate) struct Expanded {
@@ -107,6 +111,14 @@ fn add_secrets(server: &ServerSpec, secrets: &mut Secrets) {
     lists.for_each(|arguments| secrets.add_arguments(arguments));
 }
 
+/// Leaves out short lines, such as the braces of a JSON file.
+fn add_secret_file(content: &str, secrets: &mut Secrets) {
+    let shortest = if content.trim().contains('\n') { TOKEN_LENGTH } else { 4 };
+    for line in content.lines().filter(|line| line.trim().len() >= shortest) {
+        secrets.add(line);
+    }
+}
+
 fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> {
     let Some(container) = &mut server.container else { return Ok(()) };
     let ContainerSpec {
@@ -135,6 +147,15 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
         if let MountSource::Bind(path) = &mut mount.source {
             *path =
                 host_path(&references.origin.directory, &values.expand(&path.to_string_lossy())?);
+            let is_small = |file: fs::Metadata| file.is_file() && file.len() <= LONGEST_SECRET;
+            if mount.target.starts_with(SECRETS) && path.metadata().is_ok_and(is_small) {
+                add_secret_file(&fs::read_to_string(path).unwrap_or_default(), secrets);
+            }
+        }
+    }
+    for (target, content) in &references.files {
+        if target.starts_with(SECRETS) {
+            add_secret_file(content, secrets);
         }
     }
     let of_files = values.read(&references.env_files)?;
@@ -156,6 +177,27 @@ mod tests {
     use super::*;
     use crate::analysis::synthetic;
     use crate::variables::{EnvFile, Origin, References};
+
+    #[test]
+    fn the_contents_of_secrets_are_masked() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("db");
+        fs::write(&path, "hush\n").unwrap();
+        let source = MountSource::Bind(path);
+        let files = [
+            ("/run/secrets/key".to_string(), "{\nlong-line-of-a-key\n}".to_string()),
+            ("/config".to_string(), "plain".to_string()),
+        ];
+        let container = ContainerSpec {
+            mounts: vec![Mount { source, target: "/run/secrets/db".into(), read_only: true }],
+            references: Some(References { files: files.into(), ..References::default() }),
+            ..ContainerSpec::default()
+        };
+        let mut server = ServerSpec { container: Some(container), ..ServerSpec::default() };
+        let mut secrets = Secrets::default();
+        expand(&mut server, &mut secrets).unwrap();
+        assert_eq!(masked(&secrets, b"hush { long-line-of-a-key } plain"), "*** { *** } plain");
+    }
 
     #[test]
     fn values_reach_the_server_and_are_masked_in_its_log() {
