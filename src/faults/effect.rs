@@ -173,12 +173,14 @@ impl fmt::Display for Unverified {
             }
             Unverified::SharedVolume { volume, writers } => write!(
                 f,
-                "the shared volume {volume} kept its unsynced writes (cut the power of {} in one fault)",
+                "the shared volume {volume} kept its unsynced writes (cut the power of {} in one fault, or \
+                 mount it with `:ro` where it is only read)",
                 text::list(writers)
             ),
             Unverified::NoDiskWrite => f.write_str(
                 "nothing was written to the data directory, so the power cut had nothing to discard \
-                 (keep the data in `{data}`, or use `kill` for an in-memory store)",
+                 (write after the start, to `{data}` or a container's files, or use `kill` for an \
+                 in-memory store)",
             ),
         }
     }
