@@ -57,9 +57,14 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
     }
     if needs.names && !cluster.names {
         let target = &cluster.description;
-        let message = format!(
-            "`{name}` has no effect on {target}: its nodes do not look each other up by name"
-        );
+        let has_services = cluster.nodes.as_ref().is_some_and(|it| !it.services().is_empty());
+        let message = if has_services {
+            format!("`{name}` is not available for a target with services")
+        } else {
+            format!(
+                "`{name}` has no effect on {target}: its nodes do not look each other up by name"
+            )
+        };
         problems.add(subject.clone(), message, "use a target with `names: true`, or a `partition`");
     }
     if cluster.no_primary && fault.has_roles(cluster.selectable().unwrap_or_default()) {
