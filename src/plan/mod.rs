@@ -54,7 +54,7 @@ pub use output::workload_file::in_yaml;
 pub(crate) use output::workload_file::{name_drawn_nodes, workload_yaml};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
-pub(crate) use target::attached::{project_containers, stopped_containers, with_nodes};
+pub(crate) use target::attached::{project_containers, stopped_containers};
 pub(crate) use target::matrix::RowLabels;
 pub use target::matrix::{Claim, Promise, Row};
 pub(crate) use target::{login as login_fields, program};

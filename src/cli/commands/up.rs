@@ -10,7 +10,7 @@ use super::{control, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
 pub use crate::compat::cli::commands::up;
-use crate::plan::{Mistakes, Registry, load_admin_operations, load_for_session, with_nodes};
+use crate::plan::{Mistakes, load_admin_operations, load_for_session};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use crate::spec::{RunRequest, RunSpec, quoted};
@@ -42,8 +42,8 @@ fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<
     let nodes = plan.target.nodes.all().to_vec();
     let planner: Planner = Arc::new(move |faults, seed| {
         let request = RunRequest { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
-        let load = |registry: &Registry| load_for_session(&request, registry);
-        let loaded = with_registry(|registry| Ok(with_nodes(&nodes, registry, load)));
+        let loaded =
+            with_registry(|registry| Ok(load_for_session(&request, registry, Some(&nodes))));
         loaded.expect("the closure does not fail").map_err(Rejection::from)
     });
     let is_json = arguments.json;
@@ -68,7 +68,7 @@ fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Ex
         true => vec![ANY_FAULT.into()],
         false => arguments.allow.clone(),
     };
-    let mut plan = with_registry(|registry| load_for_session(&request, registry))?;
+    let mut plan = with_registry(|registry| load_for_session(&request, registry, None))?;
     let has_links = !plan.target.is_attached()
         || !arguments.native && super::loading::no_attached_links().is_none();
     let mut examples = Vec::from_iter(has_links.then(|| "link: { delay: 1ms }".to_string()));
@@ -101,7 +101,7 @@ fn missing(plan: &RunSpec) -> usize {
 }
 
 fn try_load(request: &RunRequest) -> Result<RunSpec, Mistakes> {
-    with_registry(|registry| Ok(load_for_session(request, registry)))
+    with_registry(|registry| Ok(load_for_session(request, registry, None)))
         .expect("the closure does not fail")
 }
 

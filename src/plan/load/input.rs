@@ -13,7 +13,7 @@ use crate::plan::target::maelstrom::use_program;
 use crate::plan::target::recipe::{self, Recipe};
 use crate::plan::target::{attached, login};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{RunRequest, TargetRef, TargetSource};
+use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
 
 const COMMAND_LINE: &str = "command line";
 
@@ -115,13 +115,15 @@ pub fn open_recipe(
 ) -> Option<Read<(String, Recipe)>> {
     open_target(line, &request.target, &arguments.target, registry, mistakes)
         .filter(|file| file.is(Kind::Target, line, &arguments.target))
-        .map(|file| read_recipe(file, &request.target, registry))
+        .map(|file| read_recipe(file, &request.target, registry, None))
 }
 
+/// `pinned` are the nodes of a session in progress.
 pub fn read_recipe(
     file: Opened,
     target: &TargetRef,
     registry: &Registry,
+    pinned: Option<&[NodeSpec]>,
 ) -> Read<(String, Recipe)> {
     let folder = file.found.folder.clone();
     file.read(|reader, root, name| {
@@ -137,7 +139,7 @@ pub fn read_recipe(
         login::settle(&mut recipe, &reader.source);
         let (text, _, bytes) = as_line(target);
         let line = Reader::new(&Source::new(COMMAND_LINE, text));
-        let flag = attached::Flag { line: &line, bytes, file: root, registry };
+        let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();
         match &target.source {
             TargetSource::Attach(addresses) => flag.attach(addresses, &mut recipe),

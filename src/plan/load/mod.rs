@@ -16,13 +16,14 @@ use crate::document::mistakes::Mistakes;
 use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::rules::{Cluster, Subject};
+use crate::plan::target::attached::with_nodes;
 use crate::plan::target::matrix::{Claim, Labels, Row};
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::expectations;
 use crate::plan::workload::maelstrom::MaelstromRun;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::command::UserCommand;
-use crate::spec::{Need, RunRequest, RunSpec, TargetRef, TargetSpec, built_in};
+use crate::spec::{Need, NodeSpec, RunRequest, RunSpec, TargetRef, TargetSpec, built_in};
 use input::{Read, open_recipe};
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
@@ -39,16 +40,21 @@ pub(crate) fn load_with_command(
     load_for(request, registry, Purpose::Run(command)).map(|loaded| loaded.plan)
 }
 
-/// [`load_spec`] for `up`, whose user takes the place of a command.
+/// [`load_spec`] for `up`, whose user takes the place of a command. Once the session runs, its `nodes` replace
+/// the current containers, some of which a fault may have stopped.
 pub(crate) fn load_for_session(
     request: &RunRequest,
     registry: &Registry,
+    nodes: Option<&[NodeSpec]>,
 ) -> Result<RunSpec, Mistakes> {
-    load_for(request, registry, Purpose::Session).map(|loaded| loaded.plan)
+    let purpose = Purpose::Session(nodes.map(<[NodeSpec]>::to_vec));
+    let load = |registry: &Registry| load_for(request, registry, purpose);
+    with_nodes(nodes.unwrap_or_default(), registry, load).map(|loaded| loaded.plan)
 }
 
 pub(crate) enum Purpose {
-    Session,
+    /// With its nodes, once it runs.
+    Session(Option<Vec<NodeSpec>>),
     Run(Option<UserCommand>),
     /// The workload may be [open](search_space::is_open).
     Hunt(Option<UserCommand>),
@@ -92,13 +98,11 @@ pub(crate) fn load_for(
     registry: &Registry,
     purpose: Purpose,
 ) -> Result<Loaded, Mistakes> {
-    let is_session = matches!(purpose, Purpose::Session);
-    let (command, is_hunt) = match purpose {
-        Purpose::Session => (None, false),
-        Purpose::Run(command) => (command, false),
-        Purpose::Hunt(command) => (command, true),
+    let (context, mut inputs) = read::files(request, registry, &purpose)?;
+    let (command, is_session) = match purpose {
+        Purpose::Session(_) => (None, true),
+        Purpose::Run(command) | Purpose::Hunt(command) => (command, false),
     };
-    let (context, mut inputs) = read::files(request, registry, is_hunt)?;
     let mut configured = read::configure(&context, &mut inputs);
     configured.cluster.has_command = command.is_some() || is_session;
     // `@every-node` after the name of an audit schedule.

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::input::{self, Opened, Read};
 use super::kinds::Kind;
-use super::{Context, search_space};
+use super::{Context, Purpose, search_space};
 use crate::document::Node;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::faults::restart::Settings;
@@ -41,15 +41,20 @@ pub struct Configured {
     pub unasked: Option<(Recipe, Settings)>,
 }
 
-/// Reads both files. With `may_be_open`, the workload may leave its schedule to a hunt.
+/// Reads both files. For a hunt, the workload may leave its schedule open.
 ///
 /// # Errors
 /// If the two arguments are swapped, which makes every other error meaningless.
 pub fn files<'a>(
     request: &RunRequest,
     registry: &'a Registry<'a>,
-    may_be_open: bool,
+    purpose: &Purpose,
 ) -> Result<(Context<'a>, Inputs), Mistakes> {
+    let (may_be_open, pinned) = match purpose {
+        Purpose::Session(nodes) => (false, nodes.as_deref()),
+        Purpose::Run(_) => (false, None),
+        Purpose::Hunt(_) => (true, None),
+    };
     let arguments = Arguments::new(request);
     let line = Reader::new(&arguments.source);
     let mut mistakes = Vec::new();
@@ -97,7 +102,7 @@ pub fn files<'a>(
         }
         _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
     };
-    let mut recipe = target.map(|file| input::read_recipe(file, &request.target, registry));
+    let mut recipe = target.map(|file| input::read_recipe(file, &request.target, registry, pinned));
     // Without its project, every error in the workload would be a consequence.
     if request.target.has_no_driver()
         && let Some(read) = recipe.take_if(|it| it.value.1.attached.is_none())

@@ -8,7 +8,6 @@ mod nodes;
 mod project;
 mod select;
 
-use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
@@ -29,12 +28,7 @@ impl Rejection {
     }
 }
 
-thread_local! {
-    /// See [`with_nodes`]. `Registry` is a released type and cannot take another field.
-    static PINNED: RefCell<Option<Vec<NodeSpec>>> = const { RefCell::new(None) };
-}
-
-/// Loads with these nodes in place of the current containers, some of which a fault may have stopped.
+/// Loads with a registry that finds the containers of these nodes even while a fault has stopped them.
 pub fn with_nodes<T>(
     nodes: &[NodeSpec],
     registry: &Registry,
@@ -49,10 +43,7 @@ pub fn with_nodes<T>(
         });
         pinned.map_or_else(|| (registry.find_container)(socket, name), Ok)
     };
-    PINNED.set(Some(nodes.to_vec()));
-    let loaded = load(&Registry { find_container, ..*registry });
-    PINNED.set(None);
-    loaded
+    load(&Registry { find_container, ..*registry })
 }
 
 /// The project's name and its nodes. `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
@@ -62,9 +53,6 @@ pub fn discover(
     port: DriverPort,
     registry: &Registry,
 ) -> Result<(String, Vec<NodeSpec>), Vec<Rejection>> {
-    if let Some(nodes) = PINNED.with_borrow(Clone::clone) {
-        return Ok((selection.into(), nodes));
-    }
     let all = query(socket, async |engine| engine.list(true).await).map_err(|it| vec![it])?;
     let (project, services) = split(selection, &all).map_err(|it| vec![it])?;
     let containers = describe(&project, &all, socket, registry).map_err(|it| vec![it])?;

@@ -14,7 +14,7 @@ use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::yaml::fields::{Reader, Schema};
-use crate::spec::Clients;
+use crate::spec::{Clients, NodeSpec};
 use crate::support::netns;
 
 /// A flag that supplies the nodes of an existing cluster.
@@ -26,6 +26,8 @@ pub struct Flag<'a> {
     /// The file that `--target` names.
     pub file: &'a Node,
     pub registry: &'a Registry<'a>,
+    /// The nodes of a session in progress, which replace the discovery of a Compose project.
+    pub(crate) pinned: Option<&'a [NodeSpec]>,
 }
 
 /// The target file `driver: NAME`.
@@ -76,7 +78,11 @@ impl Flag<'_> {
             None => Clients::Outside,
         };
         let socket = socket.as_deref().map(Path::new);
-        match compose::discover(selection, socket, driver_port(recipe), self.registry) {
+        let discovered = match self.pinned {
+            Some(nodes) => Ok((selection.into(), nodes.to_vec())),
+            None => compose::discover(selection, socket, driver_port(recipe), self.registry),
+        };
+        match discovered {
             Ok((project, nodes)) => {
                 recipe.base.nodes = Some(nodes.len());
                 recipe.attached = Some(Attached { nodes, clients });
