@@ -45,7 +45,10 @@ pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> Stri
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum()).max(1 + FAULTS);
     // A run with regions is about their latencies.
     let table = match regions::table(data, LINES / 2, screen) {
-        table if table.is_empty() => faults(&overview.faults, overview.main_fault, room, screen),
+        table if table.is_empty() => {
+            let has_clients = data.plan.workload.clients > 0;
+            faults(&overview.faults, overview.main_fault, has_clients, room, screen)
+        }
         table => table,
     };
     let parts = above.into_iter().chain([table]).chain(below).filter(|part| !part.is_empty());
@@ -115,7 +118,13 @@ fn checks(rows: &[CheckRow], screen: Screen) -> Vec<String> {
 
 /// The table of faults: `room` lines at most, and the notes of the faults that are shown. If not all
 /// fit, those are the fault `main` and the ones just before it.
-fn faults(all: &[FaultRow], main: Option<usize>, room: usize, screen: Screen) -> Vec<String> {
+fn faults(
+    all: &[FaultRow],
+    main: Option<usize>,
+    has_clients: bool,
+    room: usize,
+    screen: Screen,
+) -> Vec<String> {
     if all.is_empty() {
         return Vec::new();
     }
@@ -127,7 +136,10 @@ fn faults(all: &[FaultRow], main: Option<usize>, room: usize, screen: Screen) ->
         let [reads, writes] = row.down.clone();
         [text::plain(&row.name), row.from.clone(), row.length.clone(), reads, writes]
     };
-    let table: Vec<[String; 5]> = [head].into_iter().chain(rows.iter().map(cells)).collect();
+    let mut table: Vec<[String; 5]> = [head].into_iter().chain(rows.iter().map(cells)).collect();
+    if !has_clients {
+        table.iter_mut().flat_map(|row| &mut row[3..]).for_each(String::clear);
+    }
     let mut aligned = align(&table, 0, screen.columns).into_iter();
     let mut lines: Vec<String> =
         aligned.next().into_iter().flatten().map(|head| screen.soft(&head)).collect();

@@ -70,8 +70,9 @@ fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     let needed = partition_length::shortest(&plan.workload, plan.target.failover_allowance);
     // If `available` is checked, there is a warning already.
     if !checks.contains(&Check::Available)
-        && let Some(short) =
-            partitions.iter().find(|phase| partition_length::is_too_short(phase, needed))
+        && let Some(short) = partitions.iter().find(|phase| {
+            without_sides(plan, phase).is_none() && partition_length::is_too_short(phase, needed)
+        })
     {
         reasons.push(match needed {
             Some(needed) => format!(

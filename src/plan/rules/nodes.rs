@@ -106,7 +106,7 @@ pub(super) fn unknown(
     }
     let message = match topology.services().is_empty() {
         true => format!("unknown node `{word}` in a cluster of {}", count(topology.all())),
-        false => format!("unknown node or service `{word}`"),
+        false => format!("`{word}` is no node and no running service"),
     };
     let names = topology.words();
     let known = keywords.iter().copied().chain(names.iter().map(String::as_str));

@@ -77,9 +77,17 @@ fn a_service_stands_for_its_nodes() {
 #[test]
 fn a_fault_that_does_not_fit_the_services_is_rejected() {
     for (services, fault, expected) in [
-        (SHOP, "kill: wroker", "unknown node or service `wroker`: did you mean `worker`?"),
+        (
+            SHOP,
+            "kill: wroker",
+            "`wroker` is no node and no running service: did you mean `worker`?",
+        ),
         (SHOP, "kill: migrate", "it is a setup job"),
-        (SHOP, "kill: db, when: { log: x, node: cache }", "unknown node or service `cache`"),
+        (
+            SHOP,
+            "kill: db, when: { log: x, node: cache }",
+            "`cache` is no node and no running service",
+        ),
         (SHOP, "partition: { bridge: worker }", "`worker` has 2 replicas"),
         (
             SHOP,

@@ -100,7 +100,7 @@ fn the_faults_just_before_the_violation_are_shown() {
         triggers: Vec::new(),
     };
     let rows: Vec<FaultRow> = (0..9).map(row).collect();
-    let shown = |main| faults(&rows, main, 5, Screen::PLAIN)[1..].join(", ");
+    let shown = |main| faults(&rows, main, true, 5, Screen::PLAIN)[1..].join(", ");
     assert_eq!(
         shown(Some(6)),
         "kill n4, kill n5, kill n6, 4 earlier and 2 later faults in the report"
