@@ -97,7 +97,13 @@ impl Expanded {
 pub(super) fn masked_output(server: &ServerSpec, output: &[u8]) -> String {
     let mut secrets = Secrets::default();
     add_secrets(server, &mut secrets);
+    // Any of these values may have come from a variable.
+    server.environment.values().filter(|value| is_token(value)).for_each(|it| secrets.add(it));
     masked(&secrets, output)
+}
+
+fn is_token(value: &str) -> bool {
+    value.len() >= TOKEN_LENGTH && !value.contains([' ', '/', ':', ','])
 }
 
 fn masked(secrets: &Secrets, text: &[u8]) -> String {
@@ -161,7 +167,7 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
     let of_files = values.read(&references.env_files)?;
     for (name, value) in of_files.iter().chain(&values.take_used()) {
         secrets.add_variable(name, value);
-        if value.len() >= TOKEN_LENGTH && !value.contains([' ', '/', ':', ',']) {
+        if is_token(value) {
             secrets.add(value);
         }
     }
