@@ -129,7 +129,6 @@ impl Topology {
     }
 
     /// Database nodes without services.
-    #[cfg(test)]
     pub fn of_database(names: impl IntoIterator<Item = Name>) -> Topology {
         Topology::new(names.into_iter().map(|name| (name, NodeRole::Database, None)))
     }
