@@ -156,7 +156,8 @@ fn a_hunt_finds_lost_orders_only_if_redis_syncs_every_second() {
         )
     };
     let found = hunt("everysec", "10m", 1);
-    assert!(found.contains("orders lost") && found.contains("power"), "{found}");
+    assert!(found.contains("orders lost"), "{found}");
+    user.shell("grep power-cut shop/results/hunt/*/found.yaml", 0);
     let passed = hunt("always", "3m", 0);
     assert!(passed.contains("no failures in"), "{passed}");
     user.0.assert_nothing_is_left();
