@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use splitbrain_checkers::history::Name;
@@ -101,6 +102,10 @@ pub struct Keeper {
     /// See [`Keeper::note_stopped`]. Locked while the keeper moves.
     stopped: Arc<Mutex<BTreeMap<String, Vec<String>>>>,
 }
+
+// The released type has these traits, which Tokio's mutex lacks. A panic cannot leave the map half updated.
+impl UnwindSafe for Keeper {}
+impl RefUnwindSafe for Keeper {}
 
 impl Keeper {
     /// Takes the machine. `owner` is one line that says who we are; it is unique.
