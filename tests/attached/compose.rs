@@ -249,3 +249,16 @@ fn the_guide_reaches_pods_in_nested_namespaces() {
     let pods = "--target etcd --attach 10.244.0.5:2379,10.244.0.6:2379,10.244.0.7:2379";
     shell.rejects(&format!("run kill {pods}"), "supervisor");
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_second_run_on_a_project_is_rejected() {
+    let docker = Docker::start();
+    let shell = docker.up("etcd", "");
+    shell.write("w.yaml", "phases: [{ healthy: 1s }, { pause: one, for: 1s }, { healthy: 1s }]\n");
+    let run = "splitbrain run w.yaml --compose etcd --yes --";
+    // The command of the first run starts the second.
+    shell.write("second.sh", &format!("{run} true 2>second.log; echo $? >second.exit\n"));
+    shell.output(&format!("{run} sh second.sh"));
+    shell.succeed("grep -x 254 second.exit && grep 'is held by' second.log");
+}
