@@ -13,6 +13,8 @@ pub enum Bug {
     AcknowledgeBeforeFsync,
     /// A node acknowledges writes that are still in its memory buffer.
     AcknowledgeBeforeWrite,
+    /// Recovery stops at a torn journal entry, but leaves it in front of later entries.
+    AppendAfterTornEntry,
     /// Recovery applies a partially written journal entry.
     ApplyTornEntry,
     /// A replication message that is retried after a timeout is applied twice.
@@ -21,6 +23,8 @@ pub enum Bug {
     CasIgnoresExpected,
     /// The coordinator commits a transaction regardless of the participants' votes.
     CommitWithoutAllVotes,
+    /// Defragmentation truncates the journal before it writes the new one.
+    DefragmentInPlace,
     /// Replicas serve uncommitted writes.
     DirtyRead,
     /// Updates for an unreachable peer are dropped, with no anti-entropy after a partition.
@@ -59,8 +63,12 @@ pub enum Bug {
     NoWriteBack,
     /// A batch of events starts with the last revision of the previous batch.
     OverlapBatches,
+    /// A new leader reads before it has applied the entries of earlier terms.
+    ReadBeforeCatchUp,
     /// The leader serves reads without confirming its leadership.
     ReadFromDeposedLeader,
+    /// Recovery truncates the journal before it writes the valid entries back.
+    RecoverInPlace,
     /// Removed members still count towards the write quorum.
     RemovedMemberVotes,
     /// A rejoining node brings back elements that were removed during the partition.
@@ -69,6 +77,8 @@ pub enum Bug {
     SendAgain,
     /// One key in three is never replicated to the last node.
     SkipReplicationToLast,
+    /// A snapshot lacks the last entries that its index covers.
+    SnapshotAheadOfData,
     /// A batch of events is sorted by key instead of by revision.
     SortEventsByKey,
     /// A batch is limited by its number of events, so it can end inside a revision.

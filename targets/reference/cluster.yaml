@@ -27,10 +27,12 @@ settings:
     - acknowledge-before-commit
     - acknowledge-before-fsync
     - acknowledge-before-write
+    - append-after-torn-entry
     - apply-torn-entry
     - apply-twice
     - cas-ignores-expected
     - commit-without-all-votes
+    - defragment-in-place
     - dirty-read
     - drop-hint
     - early-progress
@@ -50,11 +52,14 @@ settings:
     - no-locks
     - no-write-back
     - overlap-batches
+    - read-before-catch-up
     - read-from-deposed-leader
+    - recover-in-place
     - removed-member-votes
     - resurrect-on-rejoin
     - send-again
     - skip-replication-to-last
+    - snapshot-ahead-of-data
     - sort-events-by-key
     - split-revision
     - stale-cache
@@ -89,10 +94,12 @@ when:
   - { setting: { bug: acknowledge-before-commit }, requires: { mode: [primary-sync, majority] } }
   - { setting: { bug: acknowledge-before-fsync }, requires: { mode: [majority] } }
   - { setting: { bug: acknowledge-before-write }, requires: { mode: [single] } }
+  - { setting: { bug: append-after-torn-entry }, requires: { mode: [single] } }
   - { setting: { bug: apply-torn-entry }, requires: { mode: [single] } }
   - { setting: { bug: apply-twice }, requires: { mode: [primary-async] } }
   - { setting: { bug: cas-ignores-expected }, requires: { mode: [single, primary-sync, majority] } }
   - { setting: { bug: commit-without-all-votes }, requires: { mode: [two-phase-commit] } }
+  - { setting: { bug: defragment-in-place }, requires: { mode: [majority] } }
   - { setting: { bug: dirty-read }, requires: { mode: [primary-sync] } }
   - { setting: { bug: drop-hint }, requires: { mode: [gossip-lww] } }
   - { setting: { bug: early-progress }, requires: { mode: [majority] } }
@@ -112,11 +119,14 @@ when:
   - { setting: { bug: no-locks }, requires: { mode: [two-phase-commit] } }
   - { setting: { bug: no-write-back }, requires: { mode: [abd] } }
   - { setting: { bug: overlap-batches }, requires: { mode: [majority] } }
+  - { setting: { bug: read-before-catch-up }, requires: { mode: [majority] } }
   - { setting: { bug: read-from-deposed-leader }, requires: { mode: [majority] } }
+  - { setting: { bug: recover-in-place }, requires: { mode: [single] } }
   - { setting: { bug: removed-member-votes }, requires: { mode: [majority] } }
   - { setting: { bug: resurrect-on-rejoin }, requires: { mode: [crdt] } }
   - { setting: { bug: send-again }, requires: { mode: [majority] } }
   - { setting: { bug: skip-replication-to-last }, requires: { mode: [gossip-lww] } }
+  - { setting: { bug: snapshot-ahead-of-data }, requires: { mode: [majority] } }
   - { setting: { bug: sort-events-by-key }, requires: { mode: [majority] } }
   - { setting: { bug: split-revision }, requires: { mode: [majority] } }
   - { setting: { bug: stale-cache }, requires: { mode: [single, primary-sync, majority] } }

@@ -39,20 +39,25 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         file.read_to_end(&mut bytes)?;
         if bug == Bug::ApplyTornEntry {
             bytes = completed(&bytes);
-            file.set_len(0)?;
-            file.write_all(&bytes)?;
+            overwrite(&mut file, &bytes)?;
         }
         let (mut records, mut whole) = (Vec::new(), 0);
         for line in bytes.split_inclusive(|byte| *byte == b'\n') {
             let is_last = whole + line.len() == bytes.len();
             match serde_json::from_slice::<Vec<T>>(line) {
                 Ok(some) if line.ends_with(b"\n") => records.extend(some),
-                Err(error) if !is_last => return Err(error.into()),
+                Err(error) if !is_last && bug != Bug::AppendAfterTornEntry => {
+                    return Err(error.into());
+                }
                 _ => break,
             }
             whole += line.len();
         }
-        file.set_len(whole as u64)?;
+        match bug {
+            Bug::AppendAfterTornEntry => {}
+            Bug::RecoverInPlace => overwrite(&mut file, &bytes[..whole])?,
+            _ => file.set_len(whole as u64)?,
+        }
         file.sync_all()?;
         // The name has to outlive a power cut too.
         sync_directory_of(path)?;
@@ -82,12 +87,15 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
     /// # Errors
     /// If the new file cannot be written. The journal is unchanged then.
     pub fn rewrite(&mut self, records: &[T]) -> io::Result<()> {
-        let temporary = self.path.with_extension("new");
-        let mut file = OpenOptions::new().create(true).append(true).open(&temporary)?;
-        file.set_len(0)?;
         let mut line = serde_json::to_vec(records)?;
         line.push(b'\n');
-        file.write_all(&line)?;
+        if self.bug == Bug::DefragmentInPlace {
+            overwrite(&mut self.file, &line)?;
+            return self.file.sync_all();
+        }
+        let temporary = self.path.with_extension("new");
+        let mut file = OpenOptions::new().create(true).append(true).open(&temporary)?;
+        overwrite(&mut file, &line)?;
         file.sync_all()?;
         std::fs::rename(&temporary, &self.path)?;
         self.file = file;
@@ -124,6 +132,12 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         self.file.write_all(&line)?;
         if waits { self.file.sync_data() } else { Ok(()) }
     }
+}
+
+/// Not atomic: a crash can leave the file empty.
+fn overwrite(file: &mut File, bytes: &[u8]) -> io::Result<()> {
+    file.set_len(0)?;
+    file.write_all(bytes)
 }
 
 fn sync_directory_of(path: &Path) -> io::Result<()> {
@@ -179,6 +193,19 @@ mod tests {
         journal.append(&1);
         drop(journal);
         assert!(Journal::<i64>::open(&path, Bug::None).unwrap().1.is_empty());
+    }
+
+    #[test]
+    fn append_after_torn_entry_loses_later_entries_in_the_second_recovery() {
+        for (bug, expected) in [(Bug::None, &[1, 3, 4][..]), (Bug::AppendAfterTornEntry, &[1])] {
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("journal");
+            std::fs::write(&path, "[1]\n[2").unwrap();
+            let (mut journal, _) = Journal::<i64>::open(&path, bug).unwrap();
+            journal.append(&3);
+            journal.append(&4);
+            assert_eq!(Journal::<i64>::open(&path, bug).unwrap().1, expected);
+        }
     }
 
     #[test]

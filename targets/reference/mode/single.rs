@@ -16,9 +16,11 @@ pub const MODE: Mode = Mode {
     types: &[],
     bugs: &[
         Bug::AcknowledgeBeforeWrite,
+        Bug::AppendAfterTornEntry,
         Bug::ApplyTornEntry,
         Bug::CasIgnoresExpected,
         Bug::IgnoreDiskErrors,
+        Bug::RecoverInPlace,
         Bug::StaleCache,
     ],
     start,

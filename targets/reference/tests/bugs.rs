@@ -156,3 +156,15 @@ async fn wall_clock_lease_is_over_in_time_while_clocks_are_right() {
     eventually(async || cluster.write(new, "x", 2).await == 200).await;
     assert_eq!(cluster.read(old, "x").await, Err(503));
 }
+
+#[tokio::test]
+async fn snapshot_ahead_of_data_loses_writes_in_a_restart() {
+    for (bug, expected) in [(Bug::None, Some(1)), (Bug::SnapshotAheadOfData, None)] {
+        let cluster = Cluster::start("majority", bug).await;
+        cluster.acknowledges(1, "x", 1).await;
+        cluster.converges_to("x", 1).await;
+        assert_eq!(cluster.admin(2, &serde_json::json!("snapshot")).await, 200);
+        cluster.restart(2).await;
+        assert_eq!(cluster.copy(2, "x").await, expected);
+    }
+}

@@ -57,8 +57,8 @@ fn every_bug_is_in_some_mode_and_refused_in_the_others() {
     assert_eq!(
         error,
         "mode single does not support the bug drop-hint; accepted: none, \
-         acknowledge-before-write, apply-torn-entry, cas-ignores-expected, \
-         ignore-disk-errors, stale-cache"
+         acknowledge-before-write, append-after-torn-entry, apply-torn-entry, \
+         cas-ignores-expected, ignore-disk-errors, recover-in-place, stale-cache"
     );
 }
 

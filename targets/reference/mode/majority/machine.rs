@@ -20,7 +20,7 @@ use crate::reference::events::EventLog;
 use crate::reference::objects::Seen;
 use crate::reference::operation::{Answer, Operation, Registers, Value};
 
-/// How many entries the bug lose-write-on-failover drops.
+/// How many entries the bugs lose-write-on-failover and snapshot-ahead-of-data drop.
 const LOST: usize = 20;
 
 /// A handle on the state machine; clones share it.
@@ -40,7 +40,7 @@ struct State {
     events: EventLog,
     applied: Option<LogId<u64>>,
     membership: StoredMembership<u64, EmptyNode>,
-    /// For lose-write-on-failover: what the last changed registers held before.
+    /// For the bugs that drop entries: the previous values of the last changed registers.
     before: VecDeque<(String, Option<Value>)>,
 }
 
@@ -72,9 +72,8 @@ impl Machine {
     /// The bug lose-write-on-failover: undoes the last entries.
     pub fn lose_last_entries(&self) {
         let mut state = self.state();
-        while let Some((key, value)) = state.before.pop_back() {
-            state.registers.restore(key, value);
-        }
+        state.registers = state.without_last_entries();
+        state.before.clear();
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -84,7 +83,7 @@ impl Machine {
 
 impl State {
     fn apply(&mut self, operation: &Operation, bug: Bug) -> Answer {
-        if bug == Bug::LoseWriteOnFailover
+        if matches!(bug, Bug::LoseWriteOnFailover | Bug::SnapshotAheadOfData)
             && let Operation::Write { key, .. } | Operation::Cas { key, .. } = operation
         {
             if self.before.len() == LOST {
@@ -93,6 +92,14 @@ impl State {
             self.before.push_back((key.clone(), self.registers.get(key)));
         }
         self.registers.apply(operation, bug)
+    }
+
+    fn without_last_entries(&self) -> Registers {
+        let mut registers = self.registers.clone();
+        for (key, value) in self.before.iter().rev().cloned() {
+            registers.restore(key, value);
+        }
+        registers
     }
 }
 
@@ -170,8 +177,11 @@ impl RaftSnapshotBuilder<Types> for Machine {
             last_membership: state.membership.clone(),
             snapshot_id: state.applied.map(|id| id.to_string()).unwrap_or_default(),
         };
-        let (registers, events) = (state.registers.clone(), state.events.snapshot(self.bug));
-        let stored = StoredSnapshot { meta, registers, events };
+        let registers = match self.bug {
+            Bug::SnapshotAheadOfData => state.without_last_entries(),
+            _ => state.registers.clone(),
+        };
+        let stored = StoredSnapshot { meta, registers, events: state.events.snapshot(self.bug) };
         let snapshot = encode(&stored);
         self.log.save_snapshot(stored);
         Ok(snapshot)

@@ -49,14 +49,17 @@ pub const MODE: Mode = Mode {
         Bug::AcknowledgeBeforeCommit,
         Bug::AcknowledgeBeforeFsync,
         Bug::CasIgnoresExpected,
+        Bug::DefragmentInPlace,
         Bug::EarlyProgress,
         Bug::ForgetCompaction,
         Bug::JoinWithoutHistory,
         Bug::LoseWriteOnFailover,
         Bug::OverlapBatches,
+        Bug::ReadBeforeCatchUp,
         Bug::ReadFromDeposedLeader,
         Bug::RemovedMemberVotes,
         Bug::SendAgain,
+        Bug::SnapshotAheadOfData,
         Bug::SortEventsByKey,
         Bug::SplitRevision,
         Bug::StaleCache,
@@ -311,6 +314,7 @@ impl Majority {
     }
 
     async fn read(&self, key: &str) -> Answer {
+        let early = (self.node.bug == Bug::ReadBeforeCatchUp).then(|| self.machine.get(key));
         if !self.reads_alone() {
             let asked = self.lease.now();
             if let Err(why) = self.read_index.confirm().await {
@@ -318,7 +322,7 @@ impl Majority {
             }
             self.lease.renew(asked);
         }
-        Answer::Value(self.machine.get(key))
+        Answer::Value(early.unwrap_or_else(|| self.machine.get(key)))
     }
 
     /// Changes the members as the leader.
