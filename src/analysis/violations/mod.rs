@@ -6,7 +6,7 @@
 //! | kind | source | complete |
 //! | --- | --- | --- |
 //! | stale read | `staleness::stale_reads` of each violated key | yes, if written values are unique |
-//! | lost write | the comparison of replicas, or the audit of the data type | where writes can be told apart |
+//! | lost write | the comparison of replicas, the audit of the data type, or `set::full::inspect` | where writes can be told apart |
 //! | broken invariant | every SQL invariant check that returned a row | yes |
 //! | counterexample | the finding's own, and those of [`recheck`] | no |
 
@@ -23,11 +23,12 @@ use std::time::Duration;
 use serde::Serialize;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::finding::{Finding, Witness};
-use splitbrain_checkers::history::{History, Name, Operation, Time};
+use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_checkers::keys;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::register::{CAS_REGISTER, REGISTER};
+use splitbrain_checkers::set::{self, SET, SET_FULL};
 use splitbrain_checkers::staleness::{impossible_reads, stale_reads};
 
 use super::describe::is_receive;
@@ -72,7 +73,7 @@ pub(crate) enum Proof {
     },
     Lost {
         write: usize,
-        key: Name,
+        key: Option<Name>,
         final_reads: Vec<usize>,
     },
     /// `operations` are those of the witness. `last` completed it.
@@ -189,6 +190,11 @@ impl<'h> Locator<'h> {
         if [REGISTER.name, CAS_REGISTER.name].contains(&model.checker.name) {
             objects.retain(|_, operations| !self.add_stale_reads(operations, &model.options));
         }
+        if [SET.name, SET_FULL.name].contains(&model.checker.name) {
+            for (key, operations) in &objects {
+                self.add_lost_elements(key.as_ref(), operations, &model.options);
+            }
+        }
         recheck::counterexamples(history, self.windows, model, objects.into_values().collect())
     }
 
@@ -204,10 +210,27 @@ impl<'h> Locator<'h> {
         !reads.is_empty() && impossible_reads(register, &options.initial) == Ok(0)
     }
 
-    fn add_lost_write(&mut self, write: u64, key: &Name, final_reads: &[&Operation]) {
-        let Some(write) = self.position(write) else { return };
+    /// The last acknowledged add of each element that the last read of the set lacks.
+    fn add_lost_elements(&mut self, key: Option<&Name>, set: &[&Operation], options: &Options<'_>) {
+        let Ok(details) = set::full::inspect(set, options) else { return };
+        let (reads, updates): (Vec<&Operation>, Vec<&Operation>) = set
+            .iter()
+            .filter(|it| it.outcome == Outcome::Ok)
+            .partition(|it| it.f == Function::Read);
+        let adds = updates.iter().filter(|it| it.f.as_str() == "add");
+        let adds: HashMap<&Value, u64> = adds.map(|it| (&it.input, it.index)).collect();
+        let last_read = reads.into_iter().max_by_key(|it| it.invoke);
+        for add in details.lost.iter().filter_map(|lost| adds.get(&lost.element)) {
+            self.add_lost_write(*add, key, last_read.as_slice());
+        }
+    }
+
+    fn add_lost_write(&mut self, write: u64, key: Option<&Name>, final_reads: &[&Operation]) {
+        let Some(write) = self.position(write).filter(|it| !self.located.contains(it)) else {
+            return;
+        };
         let final_reads = final_reads.iter().filter_map(|it| self.position(it.index)).collect();
-        let proof = Proof::Lost { write, key: key.clone(), final_reads };
+        let proof = Proof::Lost { write, key: key.cloned(), final_reads };
         self.add_culprit(ViolationKind::LostWrite, write, proof);
     }
 

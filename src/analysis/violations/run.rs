@@ -44,14 +44,14 @@ fn add_lost_writes(locator: &mut Locator<'_>, data: &RunData) {
     if let Some(replicas) = &data.convergence {
         for lost in &replicas.lost {
             let reads = by_key.get(&lost.key).map_or(Vec::new(), |trail| final_reads(trail));
-            locator.add_lost_write(lost.write, &lost.key, &reads);
+            locator.add_lost_write(lost.write, Some(&lost.key), &reads);
         }
         return;
     }
     for trail in &trails {
         let reads = final_reads(trail);
         for write in audit::audit(data_type, trail).map_or(Vec::new(), |it| it.lost_writes) {
-            locator.add_lost_write(write, &trail.key, &reads);
+            locator.add_lost_write(write, Some(&trail.key), &reads);
         }
     }
 }

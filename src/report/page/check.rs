@@ -2,7 +2,7 @@
 
 use askama::Template;
 use splitbrain_checkers::clock::Clock;
-use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{History, Time};
 
 use super::{FaultCounts, Sections};
@@ -50,7 +50,7 @@ pub(crate) fn page(checked: Checked<'_>) -> Result<String, HtmlError> {
     let starts = history.operations.iter().map(|it| it.invoke);
     let start = starts.chain(history.nemesis.iter().map(|it| it.time)).min();
     if let Some(start) = start.filter(|start| *start > LATEST_START) {
-        shift(&mut history, &mut finding, start);
+        shift(&mut history, &mut finding, start, clock);
         notes.push(format!("0 s on this page is {start} in the file"));
     }
     let windows = fault_windows(&history);
@@ -79,18 +79,24 @@ pub(crate) fn page(checked: Checked<'_>) -> Result<String, HtmlError> {
     Ok(direction::visible(&page.render()?))
 }
 
-/// Moves `start` to zero.
-fn shift(history: &mut History, finding: &mut Finding, start: Time) {
-    let back = |time: &mut Time| *time = Time(time.0.saturating_sub(start.0));
-    let of_witness = match &mut finding.validity {
-        Validity::Invalid { witness } => &mut witness.operations[..],
-        _ => &mut [],
-    };
-    for operation in history.operations.iter_mut().chain(of_witness) {
-        let times =
-            [Some(&mut operation.invoke), operation.complete.as_mut(), operation.intended.as_mut()];
-        times.into_iter().flatten().for_each(back);
+/// Moves `start` to zero, also where the counterexample quotes the times of its operations.
+fn shift(history: &mut History, finding: &mut Finding, start: Time, clock: Clock) {
+    let back = |time: Time| Time(time.0.saturating_sub(start.0));
+    let mut of_witness = &mut [][..];
+    if let Validity::Invalid { witness } = &mut finding.validity {
+        let Witness { sentence, instead, operations, .. } = &mut **witness;
+        for time in operations.iter().flat_map(|it| [Some(it.invoke), it.complete]).flatten() {
+            for text in instead.iter_mut().chain([&mut *sentence]) {
+                *text = text.replace(&clock.instant(time), &clock.instant(back(time)));
+            }
+        }
+        of_witness = operations;
     }
-    history.nemesis.iter_mut().for_each(|event| back(&mut event.time));
-    back(&mut history.end);
+    for operation in history.operations.iter_mut().chain(of_witness) {
+        operation.invoke = back(operation.invoke);
+        operation.complete = operation.complete.map(back);
+        operation.intended = operation.intended.map(back);
+    }
+    history.nemesis.iter_mut().for_each(|event| event.time = back(event.time));
+    history.end = back(history.end);
 }

@@ -5,6 +5,7 @@ use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::history::{History, Time};
 use splitbrain_checkers::notation;
 use splitbrain_checkers::register::CAS_REGISTER;
+use splitbrain_checkers::set::{SET, SET_FULL};
 use splitbrain_checkers::transactions::LIST_APPEND;
 
 use super::browser::Browser;
@@ -77,6 +78,32 @@ fn a_valid_history_has_no_marks_and_an_untimed_one_no_timeline() {
     );
     let untimed = page_of(&CAS_REGISTER, history(STALE), Clock::Events);
     assert!(!untimed.contains("id=\"timeline\"") && untimed.contains("events 0–10"));
+}
+
+#[test]
+fn an_element_that_a_set_loses_is_a_lost_write_and_a_late_one_is_not() {
+    let lines = "0 add 1 110..120 \n 0 add 2 130..140 \n 1 add 3 150..160
+                 2 read -> [] 210..220 \n 2 read -> [3] 300..310";
+    for checker in [&SET, &SET_FULL] {
+        let page = page_of(checker, history(lines), Clock::Nanoseconds);
+        assert!(page.contains("<b>2 acknowledged by n1</b> during fault 1"), "{}", checker.name);
+        assert!(!page.contains("card counterexample"), "{}", checker.name);
+    }
+}
+
+#[test]
+fn wall_clock_times_start_at_zero_also_in_the_explanation() {
+    let mut history = history(STALE);
+    let wall = |time: Time| Time(1_700_000_000_000_000_000 + time.0 * 1_000_000);
+    history.nemesis.clear();
+    for operation in &mut history.operations {
+        operation.invoke = wall(operation.invoke);
+        operation.complete = operation.complete.map(wall);
+    }
+    history.end = wall(history.end);
+    let page = page_of(&CAS_REGISTER, history, Clock::Nanoseconds);
+    assert!(page.contains("0 s on this page is 1700000000.000 s in the file"));
+    assert_eq!(page.matches("1700000000").count(), 1);
 }
 
 #[test]

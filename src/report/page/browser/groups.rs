@@ -110,7 +110,9 @@ impl Subject {
             _ if violation.kind == ViolationKind::BrokenInvariant => {
                 Subject::Invariant(own.key.as_deref().unwrap_or("unnamed").into())
             }
-            Proof::Lost { key, .. } => Subject::Keys([Value::Text(key.clone())].into()),
+            Proof::Lost { key, .. } => {
+                Subject::Keys(key.iter().cloned().map(Value::Text).collect())
+            }
             Proof::Witness { witness, .. } => {
                 let has_keys = witness.operations.iter().all(|it| keys(it).next().is_some());
                 Subject::Keys(
