@@ -23,7 +23,7 @@ pub enum Bug {
     CasIgnoresExpected,
     /// The coordinator commits a transaction regardless of the participants' votes.
     CommitWithoutAllVotes,
-    /// Defragmentation truncates the journal before it writes the new one.
+    /// Defragmentation overwrites the journal, and then truncates it to the new length.
     DefragmentInPlace,
     /// Replicas serve uncommitted writes.
     DirtyRead,

@@ -90,7 +90,8 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         let mut line = serde_json::to_vec(records)?;
         line.push(b'\n');
         if self.bug == Bug::DefragmentInPlace {
-            overwrite(&mut self.file, &line)?;
+            OpenOptions::new().write(true).open(&self.path)?.write_all(&line)?;
+            self.file.set_len(line.len() as u64)?;
             return self.file.sync_all();
         }
         let temporary = self.path.with_extension("new");
