@@ -1,9 +1,10 @@
-//! Conditions on an answer: status, text in the body, JSON pointers.
+//! Conditions on a response: status, text in the body, JSON pointers, regular expressions and negation.
 
 use std::ops::RangeInclusive;
 
 use hyper::StatusCode;
 use hyper::header::HeaderMap;
+use regex_lite::Regex;
 use serde_json::Value as Json;
 
 use super::pointer::Pointer;
@@ -46,11 +47,41 @@ pub struct Condition {
     absent: Vec<Pointer>,
     present: Vec<Pointer>,
     equals: Option<(Pointer, Json)>,
+    matches: Vec<Pattern>,
+    /// None of them may hold.
+    not: Vec<Condition>,
+}
+
+/// A regular expression that is searched in the body, or in the value at a pointer.
+#[derive(Debug, Clone)]
+struct Pattern {
+    regex: Regex,
+    pointer: Option<Pointer>,
+}
+
+impl PartialEq for Pattern {
+    fn eq(&self, other: &Pattern) -> bool {
+        self.regex.as_str() == other.regex.as_str() && self.pointer == other.pointer
+    }
+}
+
+impl Pattern {
+    fn is_in(&self, answer: &Answer) -> bool {
+        let Some(pointer) = &self.pointer else {
+            // So that `$` matches at the end of a line of text.
+            return self.regex.is_match(answer.body.trim_end_matches(['\r', '\n']));
+        };
+        match pointer.find(answer) {
+            Some(Json::String(text)) => self.regex.is_match(text),
+            Some(other) => self.regex.is_match(&other.to_string()),
+            None => false,
+        }
+    }
 }
 
 /// What a condition looks like, for messages.
-const ACCEPTED: &str = "a status (404), a range (500-599), a map of status, contains, absent, \
-                        present, pointer and equals, or a list of alternatives";
+const ACCEPTED: &str = "a status (404), a range (500-599), a map of status, contains, matches, \
+                        absent, present, pointer, equals and not, or a list of alternatives";
 
 impl Condition {
     /// 2xx.
@@ -60,10 +91,10 @@ impl Condition {
 
     /// Whether it holds. A condition on a pointer holds for no answer that is not JSON.
     pub fn holds(&self, answer: &Answer) -> bool {
-        let asks_json =
-            !self.absent.is_empty() || !self.present.is_empty() || self.equals.is_some();
-        (self.status.is_empty() || self.status.iter().any(|range| range.contains(&answer.status)))
-            && (!asks_json || answer.json.is_some())
+        self.allows(answer.status)
+            && (answer.json.is_some() || !self.has_pointer())
+            && self.matches.iter().all(|pattern| pattern.is_in(answer))
+            && !self.not.iter().any(|negated| negated.holds(answer))
             && self.contains.iter().all(|text| answer.body.contains(text))
             && self.absent.iter().all(|pointer| pointer.find(answer).is_none())
             && self.present.iter().all(|pointer| pointer.find(answer).is_some())
@@ -73,24 +104,45 @@ impl Condition {
                 .is_none_or(|(pointer, value)| pointer.find(answer) == Some(value))
     }
 
+    fn allows(&self, status: u16) -> bool {
+        self.status.is_empty() || self.status.iter().any(|range| range.contains(&status))
+    }
+
+    /// Also inside `not`, or a proxy's error page would match a negated pointer.
+    fn has_pointer(&self) -> bool {
+        !self.absent.is_empty()
+            || !self.present.is_empty()
+            || self.equals.is_some()
+            || self.matches.iter().any(|pattern| pattern.pointer.is_some())
+            || self.not.iter().any(Condition::has_pointer)
+    }
+
+    /// Whether `not` excludes every status that it allows.
+    fn negates_its_statuses(&self) -> bool {
+        let is_excluded = |status: u16| {
+            let any_body = Condition { status: vec![status..=status], ..Condition::default() };
+            self.not.iter().any(|negated| negated.covers(&any_body))
+        };
+        (100..600).filter(|status| self.allows(*status)).all(is_excluded)
+    }
+
     /// Whether it holds for every response for which `other` does.
     pub fn covers(&self, other: &Condition) -> bool {
-        let allows = |condition: &Condition, status: u16| {
-            condition.status.is_empty() || condition.status.iter().any(|it| it.contains(&status))
-        };
         let is_present = |pointer: &Pointer| {
             other.present.contains(pointer) || other.equals.iter().any(|(it, _)| it == pointer)
         };
-        (100..600).all(|status| allows(self, status) || !allows(other, status))
+        (100..600).all(|status| self.allows(status) || !other.allows(status))
+            && self.matches.iter().all(|pattern| other.matches.contains(pattern))
+            && self.not.iter().all(|negated| other.not.contains(negated))
             && self.contains.iter().all(|text| other.contains.iter().any(|it| it.contains(text)))
             && self.absent.iter().all(|pointer| other.absent.contains(pointer))
             && self.present.iter().all(is_present)
             && (self.equals.is_none() || self.equals == other.equals)
     }
 
-    /// Whether it relies on an absent field, which most error responses lack too.
+    /// Whether it relies on the absence of something, which most error responses lack too.
     pub fn has_absent(&self) -> bool {
-        !self.absent.is_empty()
+        !self.absent.is_empty() || !self.not.is_empty()
     }
 }
 
@@ -120,9 +172,21 @@ pub fn read(
     let mut conditions = Vec::new();
     for (index, source) in sources {
         let place = path.iter().cloned().chain(index.map(|i| i.to_string())).collect::<Vec<_>>();
-        let Some(mut condition) = read_one(source, place, scope, mistakes) else { continue };
+        let Some(mut condition) = read_one(source, place.clone(), scope, mistakes) else {
+            continue;
+        };
         if condition.status.is_empty() && unsaid == Unsaid::SuccessOnly {
             condition.status = vec![200..=299];
+        }
+        if condition.negates_its_statuses() {
+            mistakes.push(Mistake {
+                path: place,
+                message: "the condition never matches, because `not` excludes all its statuses"
+                    .to_string(),
+                accepted: "add `status` with the statuses to match; without it, only `fail` and \
+                           `info` match others than 2xx"
+                    .to_string(),
+            });
         }
         conditions.push(condition);
     }
@@ -154,20 +218,47 @@ fn read_one(
     condition.absent = Pointer::take_all(&mut section, "absent", scope, mistakes);
     condition.present = Pointer::take_all(&mut section, "present", scope, mistakes);
     let pointer = Pointer::take(&mut section, "pointer", scope, mistakes);
+    let has_pattern = section.has("matches");
+    condition.matches = read_patterns(&mut section, pointer.as_ref(), mistakes);
     condition.equals = match (pointer, section.take("equals")) {
         (Some(pointer), Some(value)) => Some((pointer, value.clone())),
         (None, None) => None,
+        (Some(_), None) if has_pattern => None,
         _ => {
-            mistakes
-                .push(mistake(&path, "`pointer` and `equals` must be given together".to_string()));
+            let message = "`pointer` must be given together with `equals` or `matches`";
+            mistakes.push(mistake(&path, message.to_string()));
             None
         }
     };
+    if let Some(negated) = section.take("not") {
+        condition.not = read(negated, &section.path("not"), Unsaid::AnyStatus, scope, mistakes);
+    }
     section.finish(mistakes);
     if json.as_object().is_some_and(serde_json::Map::is_empty) {
         mistakes.push(mistake(&path, "an empty condition would match every response".to_string()));
     }
     Some(condition)
+}
+
+fn read_patterns(
+    section: &mut Section,
+    pointer: Option<&Pointer>,
+    mistakes: &mut Vec<Mistake>,
+) -> Vec<Pattern> {
+    let mut patterns = Vec::new();
+    for text in read_texts(section, "matches", "a regular expression, in single quotes", mistakes) {
+        match Regex::new(&text) {
+            Ok(regex) => patterns.push(Pattern { regex, pointer: pointer.cloned() }),
+            Err(error) => mistakes.push(Mistake {
+                path: section.path("matches"),
+                message: format!("invalid regular expression `{text}`: {error}"),
+                accepted: "use RE2 syntax, with a backslash before a literal `(`, `[` or `{`, or \
+                           use `contains` for plain text"
+                    .to_string(),
+            }),
+        }
+    }
+    patterns
 }
 
 /// `404`, `500-599`, or a list of these.
@@ -268,11 +359,40 @@ mod tests {
     }
 
     #[test]
+    fn a_regular_expression_is_searched_in_the_body_or_at_a_pointer() {
+        let body = json!({"matches": r"^(OK|DONE) \d+$"});
+        assert!(holds(body.clone(), Unsaid::SuccessOnly, 200, "DONE 12\r\n"));
+        assert!(!holds(body.clone(), Unsaid::SuccessOnly, 200, "NOT DONE 12"));
+        assert!(!holds(body, Unsaid::SuccessOnly, 500, "DONE 12"));
+        let code = json!({"pointer": "/code", "matches": "^4"});
+        assert!(holds(code.clone(), Unsaid::AnyStatus, 200, r#"{"code":"40"}"#));
+        assert!(holds(code.clone(), Unsaid::AnyStatus, 200, r#"{"code":40}"#));
+        assert!(!holds(code.clone(), Unsaid::AnyStatus, 200, r#"{"code":14}"#));
+        assert!(!holds(code, Unsaid::AnyStatus, 200, "4"));
+    }
+
+    #[test]
+    fn a_negation_keeps_the_default_status_and_the_need_for_json() {
+        let text = json!({"not": [{"contains": "error"}, 202]});
+        assert!(holds(text.clone(), Unsaid::SuccessOnly, 200, "stored"));
+        assert!(!holds(text.clone(), Unsaid::SuccessOnly, 200, "an error"));
+        assert!(!holds(text.clone(), Unsaid::SuccessOnly, 202, "queued"));
+        assert!(!holds(text, Unsaid::SuccessOnly, 504, "timeout"));
+        let pointer = json!({"not": {"present": "/value"}});
+        assert!(holds(pointer.clone(), Unsaid::SuccessOnly, 200, "{}"));
+        assert!(!holds(pointer.clone(), Unsaid::SuccessOnly, 200, r#"{"value":1}"#));
+        assert!(!holds(pointer, Unsaid::SuccessOnly, 200, "upstream gone"));
+    }
+
+    #[test]
     fn a_condition_covers_those_that_are_stricter_in_every_respect() {
         for (wide, narrow, expected) in [
             (json!({"contains": "Error:"}), json!({"contains": "Error: no such key"}), true),
             (json!({"contains": "Error: busy"}), json!({"contains": "Error:"}), false),
             (json!("400-599"), json!(404), true),
+            (json!({"matches": "a"}), json!({"matches": "a", "contains": "b"}), true),
+            (json!({"matches": "a"}), json!({"matches": "b"}), false),
+            (json!({"not": {"contains": "a"}}), json!(404), false),
             (json!(404), json!("404-405"), false),
             (json!({"present": "/error"}), json!({"pointer": "/error", "equals": 1}), true),
             (json!({"present": "/error"}), json!({"absent": "/value"}), false),
@@ -295,6 +415,10 @@ mod tests {
             json!({"pointer": "/a"}),
             json!({"state": 404}),
             json!({"contains": 1}),
+            json!({"matches": "(a"}),
+            json!({"matches": "a", "equals": 1}),
+            json!({"not": {}}),
+            json!({"status": 404, "not": "400-499"}),
         ] {
             let mut mistakes = Vec::new();
             read(&wrong, &[], Unsaid::AnyStatus, &NO_PLACEHOLDERS, &mut mistakes);

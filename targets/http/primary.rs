@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use splitbrain_checkers::history::{Name, Value};
 
 use super::call::{Call, Link};
-use super::condition::Answer;
+use super::condition::{self, Answer, Condition, Unsaid};
 use super::pointer::Pointer;
 use super::pool::NoAnswer;
 use super::template::{Arguments, Scope, Slot, address_of};
@@ -26,8 +26,8 @@ pub struct Primary {
 enum Sign {
     /// The node that answered leads if these two places hold the same value.
     Equal(Pointer, Pointer),
-    /// The node that answered leads if its answer contains this text.
-    Contains(String),
+    /// The node that answered leads if its response matches one of these.
+    Matches(Vec<Condition>),
     /// This place holds the leader's name or IP, with or without a port.
     Named(Pointer),
 }
@@ -44,11 +44,18 @@ impl Primary {
     ) -> Option<Primary> {
         let call = Call::read(&mut section, scope, mistakes);
         let equal = section_equal(&mut section, scope, mistakes);
-        let contains = section.take_text("contains", "a string in the leader's response", mistakes);
+        let condition: serde_json::Map<String, Json> = ["contains", "matches", "not"]
+            .into_iter()
+            .filter_map(|field| Some((field.to_string(), section.take(field)?.clone())))
+            .collect();
         let named = Pointer::take(&mut section, "pointer", scope, mistakes);
         let mut signs: Vec<Sign> = Vec::new();
         signs.extend(equal);
-        signs.extend(contains.map(|text| Sign::Contains(text.to_string())));
+        if !condition.is_empty() {
+            let (condition, path) = (Json::Object(condition), section.own_path());
+            let read = condition::read(&condition, path, Unsaid::SuccessOnly, scope, mistakes);
+            signs.push(Sign::Matches(read));
+        }
         signs.extend(named.map(Sign::Named));
         if signs.len() != 1 {
             mistakes.push(Mistake {
@@ -57,8 +64,9 @@ impl Primary {
                     "`primary` needs exactly one way to identify the leader, found {}",
                     signs.len()
                 ),
-                accepted: "one of `equal: [pointer, pointer]`, `contains: text` (both match \
-                           on the leader itself) and `pointer: /leader` (the leader's name or IP)"
+                accepted: "one of `equal: [pointer, pointer]`, a condition with `contains`, \
+                           `matches` or `not` (both match on the leader itself) and `pointer: \
+                           /leader` (the leader's name or IP)"
                     .to_string(),
             });
         }
@@ -95,7 +103,9 @@ impl Primary {
                 }
                 _ => None,
             },
-            Sign::Contains(text) => answer.body.contains(text.as_str()).then(|| node.name.clone()),
+            Sign::Matches(conditions) => {
+                conditions.iter().any(|it| it.holds(answer)).then(|| node.name.clone())
+            }
             Sign::Named(pointer) => {
                 let text = place(pointer)?.as_str()?;
                 let host = text.split(':').next()?;
