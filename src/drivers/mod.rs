@@ -1,6 +1,7 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
 mod following;
+mod leader_command;
 mod null;
 pub mod password;
 mod tables;
@@ -16,6 +17,7 @@ pub use self::tables::NewTables;
 use crate::spec::{NodeSpec, TargetSpec};
 use crate::support::moves::{AddressBook, Moves};
 use following::Following;
+use leader_command::LeaderByCommand;
 
 /// The target's driver, made for its settings. A target without one gets a null driver.
 ///
@@ -26,7 +28,12 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
     let section = password::recall(name, &target.driver_config)?;
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
-    splitbrain_targets::make_driver(name, &section, &settings).map_err(|error| error.to_string())
+    let driver = splitbrain_targets::make_driver(name, &section, &settings);
+    let driver = driver.map_err(|error| error.to_string())?;
+    if target.hooks.leader.is_empty() {
+        return Ok(driver);
+    }
+    Ok(Arc::new(LeaderByCommand::new(driver, target)))
 }
 
 /// As [`driver`], but it connects to containers at their current addresses in `book`.

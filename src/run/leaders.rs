@@ -65,9 +65,10 @@ impl LeaderSampler {
         let target = &plan.target;
         let nodes = target.nodes.database_names();
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
+        let has_command = !target.hooks.leader.is_empty();
         // An external driver need not implement `primary` unless the workload uses it.
         let driver = drivers::following(target, addresses).ok().filter(|driver| {
-            driver.knows_primary() && (has_primary || !target.has_driver("external"))
+            driver.knows_primary() && (has_primary || has_command || !target.has_driver("external"))
         });
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
         let mut cluster = drivers::cluster(target);
@@ -83,7 +84,8 @@ impl LeaderSampler {
             true => ATTACHED,
             false => SANDBOX,
         };
-        let (singly, folder) = (ASK_SINGLY.contains(&target.driver_name()), folder.clone());
+        let singly = has_command || ASK_SINGLY.contains(&target.driver_name());
+        let folder = folder.clone();
         let (stop, stopped) = oneshot::channel();
         let work = move || {
             let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {

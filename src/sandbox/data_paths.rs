@@ -3,6 +3,10 @@
 use std::path::{Path, PathBuf};
 
 pub const DATA_ROOT: &str = "/run/splitbrain";
+/// `{shared}` in a recipe. Containers mount it at the same path.
+pub const SHARED: &str = "/run/splitbrain-shared";
+/// `{data}` in a container, relative to its root.
+pub const CONTAINER_DATA: &str = "splitbrain";
 const BACKING_ROOT: &str = "/run/splitbrain-disks";
 
 /// A node's data directory, `{data}` in a recipe.

@@ -39,6 +39,13 @@ impl HostPath {
         HostPath { name: "target-dir", path: path.to_path_buf() }
     }
 
+    /// Fills in `{self}` and `{tools}`, for use in the sandbox.
+    pub(crate) fn fill_in(text: &str) -> io::Result<String> {
+        Ok(text
+            .replace("{self}", &HostPath::program()?.plain())
+            .replace("{tools}", &HostPath::tools().plain()))
+    }
+
     /// Whether the path has no character that needs quoting.
     pub fn is_plain(&self) -> bool {
         self.split().is_none()

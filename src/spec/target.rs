@@ -46,6 +46,7 @@ pub(crate) struct TargetSpec {
     pub types: NativeTypes,
     /// The admin operations that the workload uses.
     pub admin: admin::Commands,
+    pub hooks: admin::hooks::Hooks,
     /// A shell command that prints the version, run once.
     pub version: Option<String>,
     /// Whether each node starts only when the previous one is ready.

@@ -1,10 +1,12 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: Apache CouchDB cluster with three copies; read and write quorums give way in a partition
-nodes: 3
+nodes: "{n}"
 operations: [read, write]
 primary: false
 failover-allowance: 6s
+settings:
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"
@@ -68,12 +70,12 @@ prepare: |
     until curl -sf -X PUT -d '{{}}' "$api/_node/_local/_nodes/couchdb@$ip"; do sleep 0.2; done
   done
   for ip in {addresses}; do
-    until [ "$(curl -s http://admin:splitbrain@$ip:5984/_membership | grep -o couchdb@ | wc -l)" = 6 ]; do
+    until [ "$(curl -s http://admin:splitbrain@$ip:5984/_membership | grep -o couchdb@ | wc -l)" = $((2 * {nodes})) ]; do
       sleep 0.2
     done
   done
-  curl -sSf -X PUT "$api/registers?n=3&q=1"
-ready: { http: "http://{ip}:5984/registers", contains: '"n":3', within: 60s }
+  curl -sSf -X PUT "$api/registers?n={nodes}&q=1"
+ready: { http: "http://{ip}:5984/registers", contains: '"n":{nodes}', within: 60s }
 admin:
   compact: >
     curl -sS --fail-with-body -u admin:splitbrain -X POST -H 'Content-Type: application/json'

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: Consul's Raft key-value store; default, consistent or stale reads
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 6s
 max-value-size: 512KiB  # kv_max_value_size
 settings:
   read: [default, consistent, stale]   # default: served by the leader without a quorum check
+  n: [3, 4, 5, 7]                      # nodes
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -43,7 +44,7 @@ sysctl:
 # minute. Without a leader, requests hold their connections for 7 s, so the limit of 200 connections
 # per client is lifted.
 start: >
-  exec consul agent -server -bootstrap-expect=3 -node={node} -datacenter=dc1
+  exec consul agent -server -bootstrap-expect={nodes} -node={node} -datacenter=dc1
   -bind={ip} -advertise={ip} -client={ip} -data-dir={data}/consul
   {join} -retry-interval=1s
   -hcl='disable_update_check=true' -hcl='leave_on_terminate=false'
@@ -62,10 +63,10 @@ admin:
   transfer-leader: consul operator raft transfer-leader -http-addr=http://{ip}:8500
   snapshot: >
     consul snapshot save -http-addr=http://{ip}:8500 {data}/backup.snap && rm {data}/backup.snap
-# A failure tolerance of 1 means that all three servers vote.
+# This failure tolerance means that the servers vote.
 ready:
   http: "http://{ip}:8500/v1/operator/autopilot/health"
-  contains: '"FailureTolerance":1'
+  contains: '"FailureTolerance":{minority}'
   within: 60s
 version: consul version | sed 's/^Consul v//; q'
 

@@ -1,12 +1,14 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: CouchDB API with multi-master replication; every node accepts writes and keeps conflicts
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 primary: false
 keeps-data: false                    # in memory, for speed
 failover-allowance: 1s
 warm-up: 3s                          # JIT warm-up
+settings:
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"

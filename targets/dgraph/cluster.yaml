@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: Raft-replicated graph database with transactions; linearizable or best-effort reads
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 10s
 settings:
   read: [linearizable, best-effort]   # best-effort: served from the local replica
+  n: [3, 5, 7]                        # nodes; Zero requires an odd number of replicas
 claim:
   verdict: CP
   says: "CP: Raft, with linearizable reads"
@@ -32,7 +33,7 @@ sysctl:
 # Zero assigns timestamps and decides which transactions commit. Alpha stores the data.
 beside:
   zero: >
-    exec dgraph zero --my={ip}:5080 --replicas=3 --raft="idx={index}"
+    exec dgraph zero --my={ip}:5080 --replicas={nodes} --raft="idx={index}"
     $([ {index} = 1 ] || echo --peer=n1:5080)
     --telemetry="reports=false; sentry=false" --wal={data}/zero
 # The first node bootstraps both Raft groups, so it leads both at the first partition. A zero that
@@ -54,7 +55,7 @@ prepare: >
 # A zero has no vote until it has joined, so an early partition could leave no majority.
 ready:
   command: curl -s -m 5 http://{ip}:6080/state | sed 's/.*"zeros"//' | grep -o ':5080"' | wc -l
-  contains: "3"
+  contains: "{nodes}"
   within: 90s
 admin:
   # An export, which runs in the background. Its task is polled until it ends.

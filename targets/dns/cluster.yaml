@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../schema.json
 driver: dns
 about: BIND zone with dynamic updates; one primary and two secondaries
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 0s
 max-value-size: 255B  # one string of a TXT record
 keeps-data: false                    # in memory, for speed
 settings:
   read: [own, primary]          # own: query the client's node; primary: query the zone's primary
+  n: [3, 4, 5, 7]               # nodes
 claim:
   verdict: AP
   says: "AP, eventual: an old address is better than none"
@@ -79,7 +80,7 @@ start: >
   set -- {addresses}; echo "primaries first {{ $1 port 5300; }};" > first.conf;
   [ {index} = 1 ] && role=primary || role=secondary;
   mkdir memory; exec unshare --mount sh -c "mount -t tmpfs memory memory && cp zone memory &&
-  install -D /usr/sbin/named memory/named && exec memory/named -g -n 1 -c {data}/$role.conf"
+  install -D /usr/sbin/named memory/named && exec memory/named -g -n 1 -c {data}/$role.conf{flags}"
 errors:
   - ": REQUIRE("
   - ": ENSURE("

@@ -2,7 +2,7 @@
 # The requests are those of targets/etcd. This file only starts the newer server.
 driver: etcd
 about: etcd 3.6, built from its Go module
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
@@ -12,6 +12,7 @@ settings:
   catch-up-entries: ["5000", "10"]           # a follower that lags further receives a snapshot
   compaction-batch: ["1000", "10"]           # revisions that a compaction deletes at a time
   election-timeout: ["1000", "500"]          # milliseconds
+  n: [3, 4, 5, 7]                            # nodes
 when:
   - setting: { snapshot-count: ["1000", "100"] }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: Raft key-value store, through its JSON gateway; linearizable or serializable reads
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
@@ -15,9 +15,6 @@ settings:
 when:
   - setting: { snapshot-count: ["1000", "100"] }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
-  - { setting: { n: 5 }, nodes: 5 }
-  - { setting: { n: 2 }, nodes: 2 }
-  - { setting: { n: 1 }, nodes: 1 }
 claim:
   verdict: CP
   says: "CP: linearizable reads, refuses without a majority"
@@ -51,11 +48,10 @@ members:
   remove: >
     id=$(etcdctl --endpoints {at}:2379 member list | sed -n 's/, .*, {node}, .*//p') &&
     if [ "$id" ]; then etcdctl --endpoints {at}:2379 member remove $id; fi
-  add: >
-    etcdctl --endpoints {at}:2379 member add {node} --peer-urls http://{ip}:2380 > {data}/added
+  add: etcdctl --endpoints {at}:2379 member add {node} --peer-urls http://{ip}:2380
   start: >
     rm -r {data}/etcd; STATE=existing;
-    MEMBERS=$(sed -n 's/^ETCD_INITIAL_CLUSTER="\(.*\)"/\1/p' {data}/added);
+    MEMBERS=$(echo {added} | sed -n 's/^ETCD_INITIAL_CLUSTER="\(.*\)"/\1/p');
     {start}
 admin:
   transfer-leader: >

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
 about: MariaDB Galera; all three nodes accept writes, and conflicts are detected at commit
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 primary: false
 failover-allowance: 7s
@@ -10,6 +10,7 @@ settings:
   wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait until earlier commits are applied
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   flush: ["1", "0"]              # innodb-flush-log-at-trx-commit; 0: once a second
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: CP
   says: "replicated synchronously CP (PC/EC)"
@@ -109,7 +110,7 @@ ready:
     mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e
     "SELECT GROUP_CONCAT(variable_value ORDER BY variable_name) FROM information_schema.global_status
     WHERE variable_name IN ('wsrep_cluster_size', 'wsrep_local_state_comment')"
-  contains: 3,Synced
+  contains: "{nodes},Synced"
   within: 90s
 admin:
   # The client exits with code 0 even if the table reports an error.

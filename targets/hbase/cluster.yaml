@@ -1,11 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: HBase on HDFS, through its REST gateway; each region has one server at a time
-nodes: 3
+nodes: "{n}"
 names: true
 operations: [read, write, cas]
 failover-allowance: 30s
 warm-up: 15s                         # JIT warm-up
+settings:
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: CP
   says: "CP: one region server for each region, unavailable while it is down"
@@ -48,13 +50,13 @@ files:
     </configuration>
   hdfs-site.xml: |
     <configuration>
-      <property><name>dfs.replication</name><value>2</value></property>
+      <property><name>dfs.replication</name><value>{majority}</value></property>
       <property><name>dfs.permissions.enabled</name><value>false</value></property>
       <property><name>dfs.namenode.name.dir</name><value>file://{data}/name</value></property>
       <property><name>dfs.namenode.rpc-address</name><value>n1:8020</value></property>
       <property><name>dfs.namenode.http-address</name><value>n1:9870</value></property>
       <property><name>dfs.namenode.safemode.extension</name><value>0</value></property>
-      <property><name>dfs.namenode.safemode.min.datanodes</name><value>3</value></property>
+      <property><name>dfs.namenode.safemode.min.datanodes</name><value>{nodes}</value></property>
       <property><name>dfs.namenode.heartbeat.recheck-interval</name><value>2000</value></property>
       <property><name>dfs.namenode.stale.datanode.interval</name><value>3000</value></property>
       <property><name>dfs.namenode.avoid.read.stale.datanode</name><value>true</value></property>
@@ -84,7 +86,7 @@ files:
       <property><name>zookeeper.recovery.retry</name><value>1</value></property>
       <property><name>hbase.master.hostname</name><value>{node}</value></property>
       <property><name>hbase.master.info.port</name><value>-1</value></property>
-      <property><name>hbase.master.wait.on.regionservers.mintostart</name><value>2</value></property>
+      <property><name>hbase.master.wait.on.regionservers.mintostart</name><value>{followers}</value></property>
       <property><name>hbase.regionserver.hostname</name><value>{node}</value></property>
       <property><name>hbase.regionserver.info.port</name><value>-1</value></property>
       <property><name>hbase.regionserver.msginterval</name><value>1000</value></property>
@@ -164,7 +166,7 @@ beside:
 start: RETRIES=0 exec sh {data}/program 512 org.apache.hadoop.hbase.rest.RESTServer start
 # Not `ABORTING`: a region server aborts by design when its ZooKeeper session expires.
 errors: ["A fatal error has been detected by the Java Runtime", "java.lang.AssertionError"]
-# The table can be created once both region servers have registered.
+# The table can be created once all region servers have registered.
 prepare: >
   set -- {addresses};
   for attempt in $(seq 90); do

@@ -11,7 +11,7 @@ use kafka_protocol::messages::{BrokerId, MetadataResponse};
 use super::PORT;
 use crate::driver::{Cluster, Node};
 
-/// The replication factor of our topics, if the cluster has that many brokers.
+/// The replication factor of our topics, if the cluster has that many brokers and `replicas` is not `all`.
 const REPLICAS: usize = 3;
 
 /// What all clients have learned about the brokers.
@@ -24,8 +24,9 @@ pub struct Brokers {
 }
 
 impl Brokers {
-    pub fn replication_factor(&self) -> i16 {
-        self.most.load(Ordering::Relaxed).clamp(1, REPLICAS) as i16
+    pub fn replication_factor(&self, cluster: &Cluster) -> i16 {
+        let wanted = if cluster.setting("replicas") == "all" { usize::MAX } else { REPLICAS };
+        self.most.load(Ordering::Relaxed).clamp(1, wanted) as i16
     }
 
     /// The node of each broker that has one.

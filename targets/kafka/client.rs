@@ -226,7 +226,7 @@ impl KafkaClient {
         metadata: &MetadataResponse,
     ) -> Result<Route, String> {
         let controllers = self.controllers(broker, metadata).await;
-        let replicas = self.driver.brokers.replication_factor();
+        let replicas = self.driver.brokers.replication_factor(&self.cluster);
         let request = requests::create(topics, replicas, self.timeout_ms());
         for node in controllers {
             let answer = self.ask(&node, &request, requests::CREATE_VERSION).await?;

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../schema.json
 driver: kafka
 about: replicated logs; configurable acks, min.insync.replicas and unclean leader election
-# n4 is the controller and stores no messages, so it can elect leaders while brokers are partitioned
-# from each other.
-nodes: 4
+# The last node is the controller and stores no messages, so it can elect leaders while brokers are
+# partitioned from each other.
+nodes: "{n}"
 failover-allowance: 15s               # a broker's session expires after 9 s
 max-value-size: 1MB  # message.max.bytes
 warm-up: 10s                          # JIT warm-up
@@ -11,6 +11,10 @@ settings:
   acks: [all, "1"]                    # all: all in-sync replicas acknowledge; 1: only the leader
   min-insync-replicas: ["1", "2", "3"]           # with fewer, `acks=all` writes are rejected
   unclean-leader-election: ["false", "true"]     # true: an out-of-sync replica may become leader
+  n: [4, 5, 6]                        # nodes: the brokers and the controller
+  replicas: [all, "3"]                # brokers that store each topic
+when:
+  - { setting: { replicas: "3" }, requires: { n: [5, 6] } }
 claim:
   verdict: [CP, AP]
   says: "messages on all in-sync replicas are never lost; with acks=1 they may be"
@@ -38,7 +42,7 @@ files:
   broker.properties: |
     process.roles=broker
     listeners=PLAINTEXT://{ip}:9092
-    default.replication.factor=3
+    default.replication.factor={followers}
     replica.lag.time.max.ms=4000
     replica.socket.timeout.ms=2000
   common.properties: |
@@ -56,10 +60,10 @@ files:
 start: >
   [ -e {data}/log ] || {{ mkdir {data}/log &&
   printf 'version=1\ncluster.id=splitbrain\nnode.id={index}\n' > {data}/log/meta.properties; }};
-  set -- {addresses}; controller=$4;
-  [ {index} = 4 ] && role=controller || role=broker;
+  set -- {addresses}; controller=${nodes};
+  [ {index} = {nodes} ] && role=controller || role=broker;
   cat {data}/$role.properties {data}/common.properties > {data}/server.properties;
-  echo controller.quorum.voters=4@$controller:9093 >> {data}/server.properties;
+  echo controller.quorum.voters={nodes}@$controller:9093 >> {data}/server.properties;
   exec java @{data}/jvm.options -cp '{tools}/lib/kafka-3.9.1/*' kafka.Kafka {data}/server.properties
 errors:
   - "A fatal error has been detected by the Java Runtime"

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
 about: one primary and two read-only replicas; asynchronous or semi-synchronous replication
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 3s
 max-value-size: 16kB  # the column `value`
@@ -12,6 +12,7 @@ settings:
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   queue: [skip-locked, compare-and-set]  # skip-locked: dequeue with SELECT ... SKIP LOCKED
   snapshot-isolation: ["OFF", "ON"]      # innodb_snapshot_isolation; on by default from 11.6.2
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: [AP, CP]
   says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)"

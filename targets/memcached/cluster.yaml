@@ -1,12 +1,14 @@
 # yaml-language-server: $schema=../schema.json
 driver: memcached
 about: cache on three servers; keys are distributed by hash, without replication
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 0s
 max-value-size: 1MB  # item_size_max
 keeps-data: false               # in memory only
 primary: false                  # the servers are independent
+settings:
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: AP
   says: "availability, as a cache"

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: mongodb
 about: replica set; configurable write concern, read concern and read preference
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 25s              # election timeout 10 s; majority writes can take 21 s
 max-value-size: 8MB  # a command has at most 16 MiB, and a cas has two values
@@ -11,6 +11,7 @@ settings:
   read-preference: [primary, nearest]      # nearest: read from the client's node
   cas: [command, transaction]              # transaction: read, compare and write in one transaction
   isolation: [local, snapshot]             # read concern of multi-statement transactions
+  n: [3, 4, 5, 7]                          # nodes
 when:
   - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command } }
 claim:

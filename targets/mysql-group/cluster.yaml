@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: mysql
 about: MySQL group replication; an elected primary, and a majority orders every write
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 12s              # 5 s of suspicion, then the expulsion
 max-value-size: 16kB  # the column `value`
@@ -9,6 +9,7 @@ settings:
   read: [primary, local]         # local: read from the client's node, which may be a secondary
   consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
   isolation: [repeatable-read, read-committed]
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: CP
   says: "CP: a majority orders every transaction"
@@ -111,7 +112,7 @@ ready:
     PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
     mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SELECT CONCAT('members: ', SUM(member_state
     = 'ONLINE')) FROM performance_schema.replication_group_members"
-  contains: "members: 3"
+  contains: "members: {nodes}"
   within: 120s
 version: >
   PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH

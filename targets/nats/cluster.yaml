@@ -1,13 +1,14 @@
 # yaml-language-server: $schema=../schema.json
 driver: nats
 about: JetStream key-value bucket and streams; reads from any replica or from the leader
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 12s         # the election timeout is 4 to 9 s
 max-value-size: 1MB  # max_payload
 settings:
   read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
   sync-interval: ["2m", always] # fsync interval; 2m is the default
+  n: [3, 4, 5]                  # nodes; a stream has at most five replicas
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -45,7 +46,7 @@ prepare: >
   for attempt in $(seq 60); do
   for ip in {addresses}; do
   timeout 5 bash -c '
-  common="\"num_replicas\":3,\"storage\":\"file\",\"allow_direct\":true";
+  common="\"num_replicas\":{nodes},\"storage\":\"file\",\"allow_direct\":true";
   bucket="{{\"name\":\"KV_registers\",\"subjects\":[\"\$KV.registers.>\"],$common,
   \"max_msgs_per_subject\":1,\"discard\":\"new\",\"allow_rollup_hdrs\":true,\"deny_delete\":true}}";
   logs="{{\"name\":\"logs\",\"subjects\":[\"logs.>\"],$common}}";

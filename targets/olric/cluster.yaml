@@ -1,14 +1,17 @@
 # yaml-language-server: $schema=../schema.json
 driver: olric
 about: distributed in-memory hash table; each key has one owner and two replicas
-nodes: 3
+nodes: "{n}"
 operations: [read, write]
 failover-allowance: 20s         # the sides of a partition recover after 12 to 16 s
 max-value-size: 500KiB  # tableSize
 keeps-data: false               # in memory only
 primary: false                  # each member owns some of the keys
 settings:
-  quorum: ["1", "2"]            # read and write quorum
+  quorum: ["1", "2", "3", "4"]  # read and write quorum
+  n: [3, 4, 5, 7]               # nodes
+when:
+  - { setting: { quorum: "4" }, requires: { n: [4, 5, 7] } }
 claim:
   verdict: AP
   says: "AP: a cache shared by its members; the last write wins"
@@ -37,7 +40,7 @@ files:
       keepAlivePeriod: 300s
       bootstrapTimeout: 5s
       partitionCount: 271
-      replicaCount: 3
+      replicaCount: {nodes}
       writeQuorum: {quorum}
       readQuorum: {quorum}
       readRepair: true
@@ -76,7 +79,7 @@ start: >
 errors: ["^panic: ", "^fatal error: "]
 ready:
   command: redis-cli -h {ip} -p 3320 cluster.members | grep -c :3320
-  contains: "3"
+  contains: "{nodes}"
   within: 60s
 # The binary reports an older version than its module has.
 version: grep -ao -m 1 'buraksezer/olric.v[0-9.]*' "$(command -v olricd)" | sed 's/.*v//; q'

@@ -1,12 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 driver: postgres
 about: PostgreSQL with automatic failover by Patroni and etcd
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every 10 s
 settings:
   synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
   isolation: [read-committed, repeatable-read, serializable]
+  n: [3, 4, 5, 7]                        # nodes
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -68,7 +69,7 @@ files:
   start.sh: |
     # Debian has a directory for each major version. Use the newest.
     PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
-    exec patroni {data}/patroni.yml
+    exec patroni{flags} {data}/patroni.yml
 beside:
   etcd: >
     exec etcd --name {node} --data-dir {data}/etcd
@@ -86,12 +87,12 @@ errors:
   - "^*] LOG:  *(PID *) was terminated by signal 6:"
   - "^panic: "
   - "^fatal error: "
-# Ready when both standbys are streaming and, in synchronous mode, the primary has chosen its
+# Ready when all standbys are streaming and, in synchronous mode, the primary has chosen its
 # synchronous standby.
 ready:
   command: >
     psql --host {ip} --username postgres --no-align --tuples-only --command
-    "SELECT 'streams' WHERE 2 = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
+    "SELECT 'streams' WHERE {followers} = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
     AND {synchronous-mode} = EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams

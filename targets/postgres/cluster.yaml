@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: postgres
 about: PostgreSQL primary streaming to two standbys; no failover
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 4s
 settings:
@@ -10,6 +10,7 @@ settings:
   isolation: [read-committed, repeatable-read, serializable]
   queue: [skip-locked, compare-and-set]      # how clients dequeue
   waits: [all, half]             # half: half of the clients commit without waiting for standbys
+  n: [3, 4, 5, 7]                                                      # nodes
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -31,6 +32,7 @@ matrix:
 needs:
   - { program: /usr/lib/postgresql/*/bin/postgres, or: postgres, debian: postgresql }
 lists:
+  standbys: { each: "{node}", join: ", ", except: first }
   addresses: { each: "{ip}", join: " " }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
@@ -40,18 +42,18 @@ files:
   # Commits do not wait for standbys.
   async.conf: |
     synchronous_standby_names = ''
-  # Commits wait until both standbys have written or applied them.
+  # Commits wait until all standbys have written or applied them.
   remote-write.conf: |
-    synchronous_standby_names = 'FIRST 2 (n2, n3)'
+    synchronous_standby_names = 'FIRST {followers} ({standbys})'
     synchronous_commit = remote_write
   remote-apply.conf: |
-    synchronous_standby_names = 'FIRST 2 (n2, n3)'
+    synchronous_standby_names = 'FIRST {followers} ({standbys})'
     synchronous_commit = remote_apply
   # Commits wait until any standby, or the first connected one, has flushed them.
   any-1.conf: |
-    synchronous_standby_names = 'ANY 1 (n2, n3)'
+    synchronous_standby_names = 'ANY 1 ({standbys})'
   first-1.conf: |
-    synchronous_standby_names = 'FIRST 1 (n2, n3)'
+    synchronous_standby_names = 'FIRST 1 ({standbys})'
   postgresql.conf: |
     include '{replication}.conf'
     cluster_name = '{node}'      # the standby's name at the primary
@@ -81,7 +83,7 @@ files:
         --write-recovery-conf --pgdata database
       do sleep 0.2; done
     fi
-    exec postgres -D database -c config_file={data}/postgresql.conf
+    exec postgres -D database -c config_file={data}/postgresql.conf{flags}
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
 # The postmaster survives a crashed backend, so only the log shows it. Signal 9 comes from faults.
@@ -96,11 +98,11 @@ members:
     if [ {index} = 1 ]; then echo "the primary cannot be removed: this target has no failover" >&2; exit 1; fi;
     kill -INT $(head -n 1 {data}/database/postmaster.pid)
   start: rm -r {data}/database; {start}
-# Ready when both standbys are streaming.
+# Ready when all standbys are streaming.
 ready:
   command: >
     psql --host {ip} --username postgres --no-align --tuples-only --command
-    "SELECT 'streams' WHERE 2 = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
+    "SELECT 'streams' WHERE {followers} = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
   within: 60s

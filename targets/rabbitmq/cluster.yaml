@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: rabbitmq
 about: message queues; quorum or mirrored queues, publisher confirms, partition handling
-nodes: 3
+nodes: "{n}"
 names: true
 failover-allowance: 15s               # failure detection takes net_ticktime, 5 s here
 warm-up: 3s
@@ -9,6 +9,7 @@ settings:
   queue: [quorum, mirrored, classic]  # classic: not replicated; mirrored: RabbitMQ 3 only
   confirms: ["true", "false"]         # publisher confirms
   partition-handling: [ignore, pause_minority, autoheal]   # cluster_partition_handling
+  n: [3, 4, 5, 7]                     # nodes
 when:
   - setting: { queue: quorum }
     admin:
@@ -16,6 +17,9 @@ when:
       transfer-leader: >
         /usr/lib/rabbitmq/bin/rabbitmqctl -n rabbit@{node} eval
         "[rabbit_quorum_queue:transfer_leadership(Q, 'rabbit@{to}') || Q <- rabbit_amqqueue:list()]."
+  # By default a quorum queue has three replicas.
+  - setting: { n: [4, 5, 7] }
+    environment: { RABBITMQ_SERVER_START_ARGS: "-rabbit quorum_cluster_size {nodes}" }
   - setting: { queue: mirrored }
     needs:
       - program: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
@@ -40,7 +44,7 @@ needs:
   - { program: /usr/lib/rabbitmq/bin/rabbitmq-server, debian: rabbitmq-server }
   - { program: curl, debian: curl }
 lists:
-  nodes: { each: "cluster_formation.classic_config.nodes.{index} = rabbit@{node}", join: "\n    " }
+  peers: { each: "cluster_formation.classic_config.nodes.{index} = rabbit@{node}", join: "\n    " }
   addresses: { each: "{ip}", join: " " }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
@@ -54,7 +58,7 @@ files:
     management.tcp.ip = {ip}
     loopback_users = none
     cluster_formation.peer_discovery_backend = classic_config
-    {nodes}
+    {peers}
     cluster_partition_handling = {partition-handling}
     net_ticktime = 5
     log.console = true

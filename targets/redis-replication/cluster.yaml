@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis-replication
 about: Redis with one primary and two replicas; no failover
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 1s
 settings:
@@ -10,6 +10,7 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: AP
   says: "availability, as a cache"

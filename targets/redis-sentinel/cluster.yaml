@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis-sentinel
 about: Redis with one primary and two replicas; Sentinel handles failover
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 6s
 settings:
@@ -10,6 +10,7 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: AP
   says: "availability, as a cache"
@@ -70,16 +71,16 @@ prepare: >
   until redis-cli -h $ip ping 2>&1 | grep -q PONG; do sleep 0.1; done;
   [ $ip = $primary ] || redis-cli -h $ip replicaof $primary 6379;
   done;
-  until [ $(redis-cli -h $primary info replication | grep -c state=online) = 2 ]; do sleep 0.1; done;
+  until [ $(redis-cli -h $primary info replication | grep -c state=online) = {followers} ]; do sleep 0.1; done;
   for ip in {addresses}; do
-  redis-cli -h $ip -p 26379 sentinel monitor main $primary 6379 2;
+  redis-cli -h $ip -p 26379 sentinel monitor main $primary 6379 {majority};
   redis-cli -h $ip -p 26379 sentinel set main down-after-milliseconds 2000 failover-timeout 2000;
   done
-# Ready when every sentinel knows both replicas and both other sentinels. A failover needs them as
+# Ready when every sentinel knows all replicas and all other sentinels. A failover needs them as
 # candidates and voters.
 ready:
   command: redis-cli -h {ip} -p 26379 info sentinel
-  contains: "slaves=2,sentinels=3"
+  contains: "slaves={followers},sentinels={nodes}"
   within: 60s
 admin:
   transfer-leader: redis-cli -e -h {ip} -p 26379 sentinel failover main

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis
 about: Redis Cluster with three primaries and one replica each; asynchronous replication
-nodes: 6
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 6s
 settings:
@@ -12,6 +12,7 @@ settings:
   appendfsync: [everysec, always]  # fsync policy of the AOF
   aof-rewrite-size: [64mb, 16kb]   # the least size at which the AOF is rewritten
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
+  n: [6, 8, 10]                  # nodes; half of them are primaries
 claim:
   verdict: [CP, AP]
   says: "CP: stops writes without a majority; elsewhere AP, as a cache"

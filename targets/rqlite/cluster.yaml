@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: http
 about: SQLite replicated with Raft; read levels none, weak, linearizable and strong
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 5s
 settings:
@@ -9,6 +9,7 @@ settings:
   snapshot-entries: ["8192", "50"]           # log entries that trigger a snapshot
   snapshot-interval: [10s, 500ms]            # how often that is checked
   election-timeout: [1s, 500ms]
+  n: [3, 4, 5, 7]                            # nodes
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -51,7 +52,7 @@ start: >
   exec rqlited -node-id {node} -http-addr {ip}:4001 -raft-addr {ip}:4002
   -raft-snap {snapshot-entries} -raft-snap-int {snapshot-interval}
   $heartbeat {election-timeout} -raft-election-timeout {election-timeout}
-  -bootstrap-expect 3 -join {join} {data}/rqlite
+  -bootstrap-expect {nodes} -join {join}{flags} {data}/rqlite
 errors: ["^panic: ", "^fatal error: "]
 admin:
   transfer-leader: >

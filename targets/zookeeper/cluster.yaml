@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 driver: zookeeper
 about: ZAB; writes need a majority, and reads are served by the client's node
-nodes: 3
+nodes: "{n}"
 operations: [read, write, cas]
 failover-allowance: 7s                # allows two failed elections; see README.md
 max-value-size: 1MB  # jute.maxbuffer
@@ -10,6 +10,7 @@ settings:
   read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority
   snap-count: ["100000", "100"]  # transactions between two snapshots, and per log file
   preallocation: ["65536", "64"] # KiB by which a log file grows
+  n: [3, 4, 5, 7]                # nodes
 claim:
   verdict: CP
   says: "CP: linearizable, one leader"
@@ -60,7 +61,7 @@ start: >
   -Dorg.slf4j.simpleLogger.showDateTime=true
   -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS
   -Dzookeeper.cnxTimeout=1000
-  -Dzookeeper.fastleader.maxNotificationInterval=1000
+  -Dzookeeper.fastleader.maxNotificationInterval=1000{flags}
   -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
   org.apache.zookeeper.server.quorum.QuorumPeerMain {data}/zoo.cfg
 # Not `Severe unrecoverable error`: a server can log it when it loses its leader, and then recover.

@@ -5,6 +5,7 @@
 mod admin;
 mod advice;
 mod audit;
+mod bootstrap;
 mod brokers;
 mod browser;
 mod bugs;

@@ -178,6 +178,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             operations: vec![Function::Read, Function::Write, Function::Cas],
             types: Default::default(),
             admin: BTreeMap::new(),
+            hooks: Default::default(),
             no_primary: false,
             version: None,
             second_ip: false,

@@ -11,9 +11,7 @@ use crate::sandbox::{HostPath, NodeEntry};
 /// Fills in `{self}`, the splitbrain binary, and `{tools}`, the directory of installed tools. Neither
 /// needs quoting. The result is for use in the sandbox.
 pub fn fill(text: &str) -> io::Result<String> {
-    Ok(text
-        .replace("{self}", &HostPath::program()?.plain())
-        .replace("{tools}", &HostPath::tools().plain()))
+    HostPath::fill_in(text)
 }
 
 /// `sh -c` of a command that has been filled in. It finds the installed tools, reads nothing, and has

@@ -1,5 +1,7 @@
 //! Starts each node when its dependencies allow it, and waits until all are ready.
 
+mod bootstrap;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,6 +53,7 @@ impl<'a> Startup<'a> {
         &self,
         start: &dyn Fn(&NodeSpec) -> Result<RunningNode, HarnessFault>,
     ) -> Result<Vec<Arc<RunningNode>>, HarnessFault> {
+        bootstrap::set_up(&self.target.hooks).await?;
         let each = self.slots.iter().enumerate().map(async |(position, slot)| {
             for (dependency, awaited) in self.dependencies(position) {
                 match awaited {
@@ -60,6 +63,9 @@ impl<'a> Startup<'a> {
             }
             let node = Arc::new(start(slot.spec)?);
             tracing::info!("{} started", slot.spec.name);
+            if let Some(command) = self.target.hooks.after_start.get(&slot.spec.name) {
+                bootstrap::after_start(command, &node).await?;
+            }
             slot.started.send_replace(Some((Arc::clone(&node), Instant::now())));
             if self.target.in_turn {
                 self.ready(slot).await?;

@@ -18,7 +18,7 @@ use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 /// How long a shell command may take.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// The shell's exit codes for a program that is not executable or not found.
-const NOT_RUN: [i32; 2] = [126, 127];
+pub(super) const NOT_RUN: [i32; 2] = [126, 127];
 
 #[async_trait]
 impl Server for RunningNode {

@@ -14,7 +14,7 @@ use super::volumes::{self, Member, Origin, Placed, Placement};
 use crate::faults::Needs;
 use crate::image::{self, Config, Graft, Image, Tree, User};
 use crate::sandbox::container::{Blanks, Container, Layer, MountPoint, name_files};
-use crate::sandbox::data_paths::{backing_of, data_of};
+use crate::sandbox::data_paths::{SHARED, backing_of, data_of};
 use crate::sandbox::ids::Ids;
 use crate::sandbox::{Network, NodeDisk, SharedDisk};
 use crate::spec::{ContainerSpec, Mount, MountSource, NodeRole, NodeSpec};
@@ -104,10 +104,13 @@ impl Storage {
         {
             let Member { name, user, working_dir, .. } = member;
             let entry = network.entry(&name);
+            let mut mounts: Vec<MountPoint> =
+                mounts.into_iter().map(|placed| mount_point(placed, &names)).collect();
+            mounts.extend(shared_directory(spec));
             let initial = Container {
                 root: layer.root(),
                 read_only: spec.read_only,
-                mounts: mounts.into_iter().map(|placed| mount_point(placed, &names)).collect(),
+                mounts,
                 environment: config.environment(&user.home, entry.host_name()),
                 user,
                 working_dir: Path::new("/").join(working_dir),
@@ -135,6 +138,9 @@ fn member(
     let user = user(&node.name, spec, config, &tree, blanks)?;
     let data = Graft::owned_by(blanks.directory.source().into(), user.uid, user.gid);
     tree.graft(Path::new(DATA), data, &blanks.directory);
+    if let Some(shared) = shared_directory(spec) {
+        tree.graft(&shared.target, blanks.directory.clone(), &blanks.directory);
+    }
     let mut mounts = spec.mounts.clone();
     for mount in &mut mounts {
         if let MountSource::Bind(path) = &mut mount.source {
@@ -154,6 +160,20 @@ fn member(
         working_dir: spec.working_dir.clone().unwrap_or_else(|| config.working_dir.clone()),
         mounts,
         files: name_files(&node.name, &network.entry(&node.name))?,
+    })
+}
+
+/// The mount of `{shared}`. A Compose service has no placeholders, and a volume on /run would hide the
+/// mount point.
+fn shared_directory(spec: &ContainerSpec) -> Option<MountPoint> {
+    let covers = |mount: &Mount| {
+        mount.source != MountSource::Tmpfs && Path::new(SHARED).starts_with(&mount.target)
+    };
+    (spec.references.is_none() && !spec.mounts.iter().any(covers)).then(|| MountPoint {
+        source: Some(SHARED.into()),
+        target: SHARED.trim_start_matches('/').into(),
+        read_only: false,
+        is_file: false,
     })
 }
 

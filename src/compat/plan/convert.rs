@@ -24,6 +24,7 @@ impl From<&Plan> for RunSpec {
             containers: _,
             stack: _,
             errors: _,
+            hooks: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
             request: request.into(),
@@ -136,7 +137,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
 
 impl From<&Target> for TargetSpec {
     fn from(target: &Target) -> TargetSpec {
-        let Extras { admin, no_primary, services, containers, stack, errors, .. } =
+        let Extras { admin, no_primary, services, containers, stack, errors, hooks, .. } =
             Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
@@ -187,6 +188,7 @@ impl From<&Target> for TargetSpec {
             nodes: nodes.iter().map(node).collect(),
             stack,
             errors,
+            hooks,
             types: decode_types(&types),
             needs: needs.iter().map(Into::into).collect(),
             admin,
@@ -225,6 +227,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         no_primary,
         stack,
         errors,
+        hooks,
     } = spec.clone();
     let services = nodes.all().iter().filter_map(node_extras).collect();
     let container = |node: &NodeSpec| Some((node.name.clone(), node.site.container()?.clone()));
@@ -244,8 +247,17 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         failover_allowance,
         warm_up,
         sysctl,
-        driver_config: Extras { admin, no_primary, services, containers, stack, errors, ..extras }
-            .stored_with(driver_config),
+        driver_config: Extras {
+            admin,
+            no_primary,
+            services,
+            containers,
+            stack,
+            errors,
+            hooks,
+            ..extras
+        }
+        .stored_with(driver_config),
         nodes: nodes.all().iter().map(Into::into).collect(),
         types: encode_types(&types),
         needs: needs.iter().map(Into::into).collect(),

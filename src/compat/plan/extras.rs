@@ -10,6 +10,7 @@ use splitbrain_checkers::history::Name;
 use super::Target;
 use super::model::is_default;
 use crate::spec::admin::Commands;
+use crate::spec::admin::hooks::Hooks;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
 use crate::spec::{ContainerSpec, LogErrors, NodeRole, Service, Stack};
@@ -45,6 +46,8 @@ pub(super) struct Extras {
     pub stack: Stack,
     #[serde(skip_serializing_if = "is_default")]
     pub errors: LogErrors,
+    #[serde(skip_serializing_if = "is_default")]
+    pub hooks: Hooks,
 }
 
 /// The role and service of a node.

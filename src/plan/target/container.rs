@@ -1,9 +1,8 @@
 //! The fields of a target file that make a node run an image.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::template::{Scope, TARGET_DIR, Template};
+use super::template::{Scope, TARGET_DIR, Template, Values};
 use crate::document::{Entry, Kind, Node};
 use crate::image::{is_reference, signal_number};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
@@ -78,6 +77,11 @@ impl Settings {
         self.image.is_some()
     }
 
+    /// Whether it says what the image runs.
+    pub fn has_command(&self) -> bool {
+        self.entrypoint.is_some() || self.command.is_some()
+    }
+
     pub fn uses(&self, placeholder: &str) -> bool {
         self.entrypoint.iter().chain(&self.command).flatten().any(|word| word.uses(placeholder))
     }
@@ -98,15 +102,11 @@ impl Settings {
     }
 
     /// `None` without an image. Relative paths start in `folder`.
-    pub(crate) fn resolve(
-        &self,
-        folder: Option<&Path>,
-        values: &BTreeMap<String, String>,
-    ) -> Option<ContainerSpec> {
+    pub(crate) fn resolve(&self, folder: Option<&Path>, values: &Values) -> Option<ContainerSpec> {
         let folder = folder.unwrap_or(Path::new(""));
         // The usual value of `{target-dir}` may be an alias that exists only in the sandbox.
         let mut host_values = values.clone();
-        host_values.insert(TARGET_DIR.into(), folder.to_string_lossy().into_owned());
+        host_values.named.insert(TARGET_DIR.into(), folder.to_string_lossy().into_owned());
         let fill = |template: &Template| template.fill(values);
         let words =
             |words: &Option<Vec<Template>>| Some(words.as_ref()?.iter().map(fill).collect());
@@ -182,7 +182,7 @@ pub(super) fn source(folder: &Path, text: &str) -> ImageSource {
 }
 
 /// A list of arguments, or a string that is split as a shell would.
-fn words(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<Template>> {
+pub fn words(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<Template>> {
     let (node, what) = (&entry.value, &entry.key);
     let word = |node: &Node| match &node.kind {
         Kind::Text(text) if text.is_empty() => Some(Template::default()),
@@ -202,7 +202,7 @@ fn words(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<Templat
         reader.refuse(&node.bytes, message, "close it, or write a list of arguments");
         return None;
     };
-    words.iter().map(|word| Template::parse(word)).collect()
+    words.iter().map(|word| Template::parse(word, names)).collect()
 }
 
 fn container_path(reader: &Reader, node: &Node, names: &[String]) -> Option<Template> {
@@ -238,7 +238,8 @@ fn volume(reader: &Reader, node: &Node, names: &[String]) -> Option<Volume> {
         reader.refuse(&node.bytes, format!("invalid volume `{text}`"), accepted);
         return None;
     }
-    let (source, target) = (source.and_then(Template::parse), Template::parse(target)?);
+    let (source, target) =
+        (source.and_then(|it| Template::parse(it, names)), Template::parse(target, names)?);
     Some(Volume { source, target, read_only: mode == "ro" })
 }
 

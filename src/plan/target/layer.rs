@@ -1,6 +1,10 @@
 //! The part of a target file that settings may change: at the top level and in each entry of
 //! `when`.
 
+mod extend;
+mod leader;
+mod node_count;
+
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
 use std::time::Duration;
@@ -8,15 +12,17 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 
 use super::recipe::texts;
-use super::template::{Scope, Template};
+use super::template::{ADDED, Scope, Template};
 use super::{admin, container};
 use crate::document::{Entry, Kind, Node};
-use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values;
 use crate::plan::yaml::values::boolean;
 use crate::support::names::instead_of;
+pub use extend::INHERITED;
+pub use leader::{LeaderCommand, PRIMARY};
+pub use node_count::NodeCount;
 
 /// How long a cluster may take to be ready if the recipe does not say.
 const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
@@ -25,12 +31,12 @@ pub const MAX_VALUE_SIZE: Field = ("max-value-size", "512KiB", Shape::Text);
 pub const ERRORS: Field = ("errors", "[\"panic:\"]", Shape::List(&Shape::Text));
 
 /// Fields that a setting may change, with an example of each.
-pub const LAYER: [Field; 31] = [
-    ("nodes", "3", Shape::Count),
+pub const LAYER: [Field; 34] = [
+    ("nodes", "3", Shape::Either(&[Shape::Count, Shape::Text])),
     ("operations", "[read, write, cas]", Shape::List(&Shape::Word(|| FUNCTIONS.to_vec()))),
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
-    ("primary", "false", Shape::Boolean),
+    PRIMARY,
     ("keeps-data", "false", Shape::Boolean),
     MAX_VALUE_SIZE,
     ("names", "true", Shape::Boolean),
@@ -38,6 +44,9 @@ pub const LAYER: [Field; 31] = [
     ("sysctl", "{ net.ipv4.tcp_retries2: 4 }", Shape::Named(&Shape::Text)),
     ("files", "{ server.conf: \"port 80\" }", Shape::Named(&Shape::Text)),
     ("start", "exec server --data {data} --listen {ip}", Shape::Text),
+    ("flags", "--log-level debug", Shape::List(&Shape::Text)),
+    ("setup", "openssl rand -hex 16 > {shared}/secret", Shape::Text),
+    ("after-start", "storectl --at {ip} join {first-ip}", Shape::Text),
     (
         "recover",
         "command to run on the first node before a restart after all nodes have stopped",
@@ -91,12 +100,14 @@ const FUNCTIONS: [&str; 4] = ["read", "write", "cas", "replica-read"];
 /// What a setting can change.
 #[derive(Debug, Default, Clone)]
 pub struct Layer {
-    pub nodes: Option<usize>,
+    pub nodes: Option<NodeCount>,
     pub operations: Option<Vec<Function>>,
     pub failover_allowance: Option<Duration>,
     pub warm_up: Option<Duration>,
     /// Whether there is a node that leads; there is if the recipe does not say.
     pub primary: Option<bool>,
+    /// Finds the leader in place of the driver.
+    pub leader: Option<LeaderCommand>,
     /// Whether a node that is started again has its data; it has if the recipe does not say.
     pub keeps_data: Option<bool>,
     /// In bytes.
@@ -107,6 +118,10 @@ pub struct Layer {
     pub sysctl: Option<BTreeMap<String, Template>>,
     pub files: Option<BTreeMap<String, Template>>,
     pub start: Option<Template>,
+    /// Further arguments of the server.
+    pub flags: Option<Vec<Template>>,
+    pub setup: Option<Template>,
+    pub after_start: Option<Template>,
     /// Run at the first node before any is started again, when all have ended.
     pub recover: Option<Template>,
     /// What else runs at each node, started before the server: name and command.
@@ -148,13 +163,19 @@ pub struct Probe {
 impl Layer {
     /// Whether anything of what starts a node depends on that placeholder.
     pub fn start_needs(&self, name: &str) -> bool {
+        self.start_templates().any(|template| template.uses(name))
+            || self.container.uses(name)
+            || self.nodes == Some(NodeCount::Setting(name.into()))
+    }
+
+    pub fn start_templates(&self) -> impl Iterator<Item = &Template> {
         let maps = [&self.environment, &self.sysctl, &self.files];
         let of_maps = maps.into_iter().flatten().flat_map(BTreeMap::values);
         let probe = self.ready.iter().map(|probe| &probe.target);
         let beside = self.beside.iter().flatten().map(|(_, start)| start);
-        let alone = self.start.iter().chain(&self.prepare).chain(beside);
-        of_maps.chain(probe).chain(alone).any(|template| template.uses(name))
-            || self.container.uses(name)
+        let commands = [&self.start, &self.setup, &self.after_start, &self.prepare];
+        let flags = self.flags.iter().flatten();
+        of_maps.chain(probe).chain(beside).chain(commands.into_iter().flatten()).chain(flags)
     }
 
     /// This layer where it says something, else the one below.
@@ -165,6 +186,7 @@ impl Layer {
             failover_allowance: self.failover_allowance.or(below.failover_allowance),
             warm_up: self.warm_up.or(below.warm_up),
             primary: self.primary.or(below.primary),
+            leader: self.leader.or(below.leader).filter(|_| self.primary != Some(false)),
             keeps_data: self.keeps_data.or(below.keeps_data),
             max_value_size: self.max_value_size.or(below.max_value_size),
             names: self.names.or(below.names),
@@ -172,6 +194,9 @@ impl Layer {
             sysctl: self.sysctl.or(below.sysctl),
             files: self.files.or(below.files),
             start: self.start.or(below.start),
+            flags: self.flags.or(below.flags),
+            setup: self.setup.or(below.setup),
+            after_start: self.after_start.or(below.after_start),
             recover: self.recover.or(below.recover),
             beside: self.beside.or(below.beside),
             restart: self.restart.or(below.restart),
@@ -210,12 +235,14 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
     if let Some(entry) = fields.get("files") {
         file_names(reader, entry);
     }
+    let (primary, leader) = leader::read(reader, fields, Scope::Node, names);
     Layer {
-        nodes: fields.get("nodes").and_then(|entry| nodes(reader, &entry.value)),
+        nodes: fields.get("nodes").and_then(|entry| NodeCount::read(reader, &entry.value)),
         operations: fields.get("operations").and_then(|entry| operations(reader, &entry.value)),
         failover_allowance: duration(reader, fields, "failover-allowance", "3s"),
         warm_up: duration(reader, fields, "warm-up", "1s"),
-        primary: boolean(reader, fields, "primary"),
+        primary,
+        leader,
         keeps_data: boolean(reader, fields, "keeps-data"),
         max_value_size: max_value_size(reader, fields),
         names: boolean(reader, fields, "names"),
@@ -223,6 +250,9 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
         sysctl: map("sysctl", Scope::Cluster),
         files: map("files", Scope::Node),
         start: template("start", Scope::Node),
+        flags: fields.get("flags").and_then(|entry| container::words(reader, entry, names)),
+        setup: template("setup", Scope::Cluster),
+        after_start: template("after-start", Scope::Node),
         recover: template("recover", Scope::Node),
         beside: fields.get("beside").and_then(|entry| beside(reader, entry, names)),
         restart: boolean(reader, fields, "restart"),
@@ -243,11 +273,13 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Layer {
 
 /// Reads what the file of a cluster that runs already can say of a layer.
 pub fn of_an_attached_cluster(reader: &Reader, fields: &Fields) -> Layer {
+    let (primary, leader) = leader::read(reader, fields, Scope::Attached, &[]);
     Layer {
         operations: fields.get("operations").and_then(|entry| operations(reader, &entry.value)),
         failover_allowance: duration(reader, fields, "failover-allowance", "3s"),
         warm_up: duration(reader, fields, "warm-up", "1s"),
-        primary: boolean(reader, fields, "primary"),
+        primary,
+        leader,
         max_value_size: max_value_size(reader, fields),
         container_errors: errors(reader, fields),
         ..Layer::default()
@@ -284,15 +316,6 @@ fn beside(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<(Strin
         Some((process.key.clone(), start))
     };
     processes.iter().map(read).collect()
-}
-
-fn nodes(reader: &Reader, node: &Node) -> Option<usize> {
-    let nodes = reader.count(node, "the number of nodes", MOST_NODES, "3")?;
-    if nodes == 0 {
-        reader.refuse(&node.bytes, "a cluster needs at least one node", "at least `1`");
-        return None;
-    }
-    Some(nodes as usize)
 }
 
 fn operations(reader: &Reader, node: &Node) -> Option<Vec<Function>> {
@@ -332,7 +355,14 @@ fn members(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Members> 
     fields.require("remove")?;
     let remove = read("remove", Scope::OtherNode, names);
     let add = read("add", Scope::OtherNode, names);
-    let start = read("start", Scope::Node, &with_start);
+    let start = read("start", Scope::NewMember, &with_start);
+    if let (Some(Some(template)), Some(entry), None) =
+        (&start, fields.get("start"), fields.get("add"))
+        && template.derives(ADDED)
+    {
+        let message = "`{added}` is the output of `members.add`, which is missing";
+        reader.refuse(&entry.value.bytes, message, "add `add`, or remove the placeholder");
+    }
     Some(Members { remove: remove??, add: add?, start: start? })
 }
 

@@ -49,6 +49,9 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
     else {
         return;
     };
+    // A built-in recipe's password is no secret, and is not in the file.
+    let is_inherited =
+        entries.iter().any(|it| it.key == "password" && it.key_bytes == recipe.driver_bytes);
     for entry in entries.iter_mut().filter(|entry| FIELDS.iter().any(|f| f.0 == entry.key)) {
         match &mut entry.value.kind {
             Kind::Map(places) => {
@@ -65,7 +68,8 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
             _ => {}
         }
     }
-    recipe.file = Some(folder.join(Path::new(&source.name).file_name().unwrap_or_default()));
+    let file = folder.join(Path::new(&source.name).file_name().unwrap_or_default());
+    recipe.file = (!is_inherited).then_some(file);
 }
 
 fn is_path(field: &str) -> bool {

@@ -4,7 +4,10 @@
 //! `targets/README.md`.
 
 mod driver;
+mod extends;
 mod hunt;
+mod lists;
+mod programs;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -12,20 +15,20 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use super::attached::Attached;
-use super::layer::{LAYER, Layer};
+use super::layer::{LAYER, Layer, NodeCount};
 use super::matrix::{Claim, Labels, Row};
 use super::services::Services;
 use super::template::{Scope, Template};
 use super::{attached, compose, container, layer, login, matrix, needs, services};
 use crate::document;
 use crate::document::source::Source;
-use crate::document::{Entry, Kind, Node};
+use crate::document::{Entry, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::{NativeTypes, Need};
 pub use driver::{does_without_settings, inherited};
-use settings::may_name;
+pub use lists::{List, Omitted};
 pub use settings::{Condition, condition, texts};
 
 const NEEDS: Field = (
@@ -34,7 +37,9 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 19] = [
+pub const OTHERS: [Field; 21] = [
+    extends::FIELD,
+    programs::FIELD,
     ("driver", "http", Shape::Text),
     ("about", "one-line description of the target", Shape::Text),
     ("access", "sandbox", Shape::Text),
@@ -52,7 +57,7 @@ pub const OTHERS: [Field; 19] = [
     (
         "lists",
         "{ members: { each: \"{node}=http://{ip}:2380\", join: \",\" } }",
-        Shape::Named(&Shape::Fields(&LIST)),
+        Shape::Named(&Shape::Fields(&lists::LIST)),
     ),
     ("version", "etcd --version", Shape::Text),
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
@@ -78,11 +83,6 @@ const CONDITIONS: [Field; 3] = [
     ("requires", "{ n: [5] }", Shape::Named(&Shape::List(&Shape::Text))),
     NEEDS,
 ];
-
-const LIST: Schema = Schema {
-    what: "a list",
-    fields: &[("each", "\"{node}=http://{ip}:2380\"", Shape::Text), ("join", "\",\"", Shape::Text)],
-};
 
 /// A target file as far as it could be read. It is complete if its reader has no mistakes.
 #[derive(Debug, Clone, Default)]
@@ -121,7 +121,7 @@ pub struct Recipe {
 }
 
 /// An entry of `when`.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct When {
     /// The values of each setting with which the entry counts.
     pub settings: Condition,
@@ -130,19 +130,9 @@ pub struct When {
     /// Programs that these settings need in addition to the recipe's.
     pub(crate) needs: Vec<Need>,
     pub layer: Layer,
-}
-
-/// A placeholder that is made of one piece per node.
-#[derive(Debug, Clone)]
-pub struct List {
-    pub each: Template,
-    pub join: String,
-}
-
-/// Names that templates may use.
-struct Names {
-    settings: Vec<String>,
-    all: Vec<String>,
+    /// Whether it is from a file with `extends`, and so [extends](Layer::extend) what is below it. The top
+    /// level of that file is an entry without settings.
+    pub is_extension: bool,
 }
 
 /// The names of the fields beside the sections of the drivers.
@@ -170,18 +160,22 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let Some(fields) = reader.fields(root, &head, &schema) else {
         return recipe;
     };
-    let has_image = fields.get(container::IMAGE.0).is_some();
-    if !has_services {
-        fields.require("nodes");
-        if !has_image {
-            fields.require("start");
-        }
-        container::reject_unused(reader, &fields, has_image);
-    }
-    services::refuse_unused(reader, &fields);
     if let Some(entry) = fields.get("about") {
         reader.text(&entry.value, "about", "one-line description of the target");
     }
+    if let Some(entry) = fields.get(extends::FIELD.0) {
+        return extends::read(reader, &fields, entry, registry);
+    }
+    let has_image = fields.get(container::IMAGE.0).is_some();
+    if !has_services {
+        require_nodes(reader, &fields, registry, has_image);
+        container::reject_unused(reader, &fields, has_image);
+    }
+    if let Some(entry) = fields.get(programs::FIELD.0) {
+        let accepted = "add `extends` with a built-in target, or remove it";
+        reader.refuse(&entry.key_bytes, "`programs` requires `extends`", accepted);
+    }
+    services::refuse_unused(reader, &fields);
     if let Some(entry) = fields.get("settings") {
         recipe.settings = settings::read(reader, entry);
     }
@@ -190,32 +184,51 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         driver::read(reader, &fields, registry, &mut recipe);
     }
     login::join(reader, &fields, registry, &mut recipe);
-    let names = lists(reader, &fields, &mut recipe);
+    let names = lists::read(reader, &fields, &mut recipe);
     if has_services {
         driver::inherit_limits(&fields, registry, &mut recipe);
-        recipe.services = services::read(reader, &fields, &names.all);
+        recipe.services = services::read(reader, &fields, &names);
     }
-    recipe.base = layer::read(reader, &fields, &names.all).over(recipe.base);
-    if let (Some(entry), None, Some(true)) =
-        (fields.get("in-turn"), fields.get("ready"), recipe.base.in_turn)
+    recipe.base = layer::read(reader, &fields, &names).over(recipe.base);
+    NodeCount::validate(reader, &fields, &recipe.settings);
+    require_ready(reader, &fields, &recipe.base);
+    if let (Some(entry), Some(_), false) = (fields.get("primary"), &recipe.base.leader, has_driver)
     {
+        let message = "a command in `primary` requires a driver";
+        reader.refuse(&entry.key_bytes, message, "add `driver`, or remove `primary`");
+    }
+    recipe.when = when(reader, &fields, &recipe.settings, &names, has_image, has_services);
+    recipe.read_rest(reader, &fields, &names);
+    recipe
+}
+
+/// Requires `nodes`, and `start` or an image. A file with neither, whose driver is a built-in target,
+/// was meant to extend that.
+fn require_nodes(reader: &Reader, fields: &Fields, registry: &Registry, has_image: bool) {
+    let is_built_in = |entry: &&Entry| {
+        registry.targets.iter().any(|(name, _)| entry.value.as_text() == Some(*name))
+    };
+    if let Some(entry) = fields.get("driver").filter(is_built_in)
+        && !has_image
+        && ["nodes", "start"].iter().all(|name| fields.get(name).is_none())
+    {
+        let name = entry.value.as_text().unwrap_or_default();
+        let message = format!("`driver: {name}` does not inherit the recipe that starts the nodes");
+        let accepted = format!("use `extends: {name}` instead, or add `nodes` and `start`");
+        return reader.refuse(&entry.key_bytes, message, accepted);
+    }
+    fields.require("nodes");
+    if !has_image {
+        fields.require("start");
+    }
+}
+
+fn require_ready(reader: &Reader, fields: &Fields, layer: &Layer) {
+    let has_ready = fields.get("ready").is_some() || layer.ready.is_some();
+    if let (Some(entry), false, Some(true)) = (fields.get("in-turn"), has_ready, layer.in_turn) {
         let accepted = "add a `ready` probe, so that each node can wait for the previous one";
         reader.refuse(&entry.key_bytes, "`in-turn` requires `ready`", accepted);
     }
-    if let Some(entry) = fields.get("when") {
-        recipe.when = when(reader, entry, &recipe.settings, &names, has_image, has_services);
-    }
-    if let Some(entry) = fields.get("needs") {
-        recipe.needs = needs::read(reader, entry);
-    }
-    recipe.version = fields.get("version").and_then(|entry| {
-        Template::read(reader, &entry.value, "version", Scope::Cluster, &names.all)
-    });
-    if let Some(entry) = fields.get("hunt") {
-        recipe.hunt = hunt::read(reader, entry, &recipe.settings);
-    }
-    recipe.read_measured(reader, &fields);
-    recipe
 }
 
 /// A target that is built in.
@@ -226,6 +239,20 @@ pub fn built_in(name: &str, text: &str, registry: &Registry) -> Recipe {
 }
 
 impl Recipe {
+    /// Reads the fields that settings cannot change.
+    fn read_rest(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {
+        if let Some(entry) = fields.get("needs") {
+            self.needs = needs::read(reader, entry);
+        }
+        if let Some(entry) = fields.get("version") {
+            self.version = Template::read(reader, &entry.value, "version", Scope::Cluster, names);
+        }
+        if let Some(entry) = fields.get("hunt") {
+            self.hunt = hunt::read(reader, entry, &self.settings);
+        }
+        self.read_measured(reader, fields);
+    }
+
     /// Reads `claim` and `matrix`, whose rows choose among the settings that are known by now.
     pub fn read_measured(&mut self, reader: &Reader, fields: &Fields) {
         if let Some(entry) = fields.get("claim") {
@@ -237,43 +264,15 @@ impl Recipe {
     }
 }
 
-fn lists(reader: &Reader, fields: &Fields, recipe: &mut Recipe) -> Names {
-    let settings: Vec<String> = recipe.settings.keys().cloned().collect();
-    let mut names = Names { all: settings.clone(), settings };
-    let Some(entry) = fields.get("lists") else { return names };
-    for list in reader.entries(&entry.value, "lists", &["NAME: { each, join }"]).unwrap_or(&[]) {
-        if !may_name(reader, list) {
-            continue;
-        }
-        if names.settings.contains(&list.key) {
-            let message = format!("`{}` is already the name of a setting", list.key);
-            reader.refuse(&list.key_bytes, message, "choose another name");
-            continue;
-        }
-        names.all.push(list.key.clone());
-        let Some(fields) = reader.fields(&list.value, &list.key_bytes, &LIST) else { continue };
-        let each = fields.require("each").and_then(|entry| {
-            Template::read(reader, &entry.value, "each", Scope::Piece, &names.settings)
-        });
-        let join = fields.require("join").and_then(|entry| match &entry.value.kind {
-            Kind::Text(text) if text.is_empty() => Some(String::new()),
-            _ => reader.text(&entry.value, "join", "\",\""),
-        });
-        if let (Some(each), Some(join)) = (each, join) {
-            recipe.lists.insert(list.key.clone(), List { each, join });
-        }
-    }
-    names
-}
-
 fn when(
     reader: &Reader,
-    entry: &Entry,
+    fields: &Fields,
     settings: &BTreeMap<String, Vec<String>>,
-    names: &Names,
+    names: &[String],
     has_image: bool,
     has_services: bool,
 ) -> Vec<When> {
+    let Some(entry) = fields.get("when") else { return Vec::new() };
     let known: Vec<Field> = CONDITIONS.into_iter().chain(LAYER).collect();
     let schema = Schema { what: "an entry of `when`", fields: &known };
     let example = "[{ setting: { mode: single }, nodes: 1 }]";
@@ -288,7 +287,8 @@ fn when(
             let accepted = format!("add one of: {}", names.join(", "));
             reader.refuse(&item.bytes, "this entry of `when` changes nothing", accepted);
         }
-        let layer = layer::read(reader, &fields, &names.all);
+        let layer = layer::read(reader, &fields, names);
+        NodeCount::validate(reader, &fields, settings);
         match has_services {
             true => services::refuse_fields_of_nodes(reader, &fields, false),
             false => {
@@ -297,7 +297,13 @@ fn when(
         }
         let requires = requires.unwrap_or_default();
         let needs = fields.get("needs").map(|entry| needs::read(reader, entry)).unwrap_or_default();
-        entries.extend(setting.map(|settings| When { settings, requires, needs, layer }));
+        entries.extend(setting.map(|settings| When {
+            settings,
+            requires,
+            needs,
+            layer,
+            is_extension: false,
+        }));
     }
     entries
 }

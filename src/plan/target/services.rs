@@ -40,7 +40,7 @@ pub const FIELDS: [Field; 5] = [
 ];
 
 /// Top-level fields that only a target of identical nodes has.
-const OF_IDENTICAL_NODES: [&str; 5] = ["nodes", "beside", "recover", "members", "names"];
+const OF_IDENTICAL_NODES: [&str; 6] = ["nodes", "flags", "beside", "recover", "members", "names"];
 
 /// The services of a target. Empty if it has identical nodes instead.
 #[derive(Debug, Clone, Default)]

@@ -1,5 +1,7 @@
 //! Placeholders in a recipe's commands, files and probes: `{ip}`, `{NAME}`, `{{` and `}}`.
 
+mod quoting;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -23,6 +25,34 @@ pub const TARGET_DIR: &str = "target-dir";
 /// The address of the node at which a command about another one is run; the run fills it in.
 const AT: &str = "at";
 
+/// The client port of a node of an existing cluster; the run fills it in.
+const PORT: &str = "port";
+
+// Derived placeholders are not reserved: a setting or list of the same name takes precedence.
+pub const NODES: &str = "nodes";
+pub const MAJORITY: &str = "majority";
+pub const MINORITY: &str = "minority";
+pub const FOLLOWERS: &str = "followers";
+pub const FIRST_IP: &str = "first-ip";
+pub const FIRST_NODE: &str = "first-node";
+pub const SHARED: &str = "shared";
+/// The field `flags`, each after a space.
+pub const FLAGS: &str = "flags";
+/// The output of `members.add`.
+pub const ADDED: &str = "added";
+/// The derived placeholders that are the same on all nodes.
+const OF_A_CLUSTER: [&str; 7] =
+    [NODES, MAJORITY, MINORITY, FOLLOWERS, FIRST_IP, FIRST_NODE, SHARED];
+
+/// The values of the placeholders that are known before the run.
+#[derive(Debug, Clone, Default)]
+pub struct Values {
+    /// Settings, lists, and the node's name, number and addresses.
+    pub named: BTreeMap<String, String>,
+    /// Separate, so that a user's setting of the same name does not change an inherited command.
+    pub derived: BTreeMap<&'static str, String>,
+}
+
 /// Whether a setting or a list cannot have that name.
 pub fn is_reserved(name: &str) -> bool {
     OF_A_NODE.contains(&name) || [DATA, SELF, TOOLS].contains(&name)
@@ -39,17 +69,32 @@ pub enum Scope {
     Piece,
     /// What is run once for the whole cluster: `{tools}`, `{self}`, `{target-dir}`, settings and lists.
     Cluster,
+    /// The first start of a new member: also the output of `members.add`.
+    NewMember,
+    /// A command about a node of an existing cluster.
+    Attached,
 }
 
 impl Scope {
     fn built_in(self) -> Vec<&'static str> {
         let node = OF_A_NODE.to_vec();
         match self {
-            Scope::Node => [node, vec![DATA, TOOLS, SELF, TARGET_DIR]].concat(),
+            Scope::Node | Scope::NewMember => [node, vec![DATA, TOOLS, SELF, TARGET_DIR]].concat(),
             Scope::OtherNode => [node, vec![DATA, TOOLS, SELF, TARGET_DIR, AT]].concat(),
             Scope::Piece => [node, vec![TOOLS, SELF, TARGET_DIR]].concat(),
             Scope::Cluster => vec![TOOLS, SELF, TARGET_DIR],
+            Scope::Attached => vec!["node", "index", "ip", PORT],
         }
+    }
+
+    fn derived(self) -> Vec<&'static str> {
+        let own: &[&'static str] = match self {
+            Scope::Attached => return Vec::new(),
+            Scope::Piece | Scope::Cluster | Scope::OtherNode => &[],
+            Scope::Node => &[FLAGS],
+            Scope::NewMember => &[FLAGS, ADDED],
+        };
+        [&OF_A_CLUSTER[..], own].concat()
     }
 }
 
@@ -57,6 +102,7 @@ impl Scope {
 enum Piece {
     Text(String),
     Placeholder(String),
+    Derived(&'static str),
 }
 
 /// A text whose placeholders are all known.
@@ -86,6 +132,7 @@ impl Template {
         };
         let mut known = scope.built_in();
         known.extend(names.iter().map(String::as_str));
+        known.extend(scope.derived());
         let mut complete = true;
         for piece in &pieces {
             if let Piece::Placeholder(name) = piece
@@ -100,12 +147,64 @@ impl Template {
                 complete = false;
             }
         }
-        complete.then_some(Template(pieces))
+        complete.then(|| Template::new(pieces, names))
     }
 
     /// A part of a text that [`read`](Self::read) has accepted.
-    pub fn parse(text: &str) -> Option<Template> {
-        split(text).ok().map(Template)
+    pub fn parse(text: &str, names: &[String]) -> Option<Template> {
+        split(text).ok().map(|pieces| Template::new(pieces, names))
+    }
+
+    /// Marks the derived placeholders that none of `names` hides.
+    fn new(mut pieces: Vec<Piece>, names: &[String]) -> Template {
+        for name in Scope::NewMember.derived() {
+            if names.iter().all(|own| own != name) {
+                let written = Piece::Placeholder(name.into());
+                let uses = pieces.iter_mut().filter(|piece| **piece == written);
+                uses.for_each(|piece| *piece = Piece::Derived(name));
+            }
+        }
+        Template(pieces)
+    }
+
+    /// Whether it has that derived placeholder.
+    pub fn derives(&self, name: &'static str) -> bool {
+        self.0.contains(&Piece::Derived(name))
+    }
+
+    /// Whether it has only the placeholders of `scope` and `names`.
+    pub fn fits(&self, scope: Scope, names: &[String]) -> bool {
+        self.0.iter().all(|piece| match piece {
+            Piece::Text(_) => true,
+            Piece::Placeholder(name) => names.contains(name) || scope.built_in().contains(&&**name),
+            Piece::Derived(name) => scope.derived().contains(name),
+        })
+    }
+
+    /// Replaces a placeholder with another template, without its final line break.
+    pub fn splice(self, name: &str, other: &Template) -> Template {
+        let mut inserted = other.0.clone();
+        if let Some(Piece::Text(last)) = inserted.last_mut() {
+            last.truncate(last.trim_end().len());
+        }
+        let replace = |piece: Piece| match &piece {
+            Piece::Placeholder(used) if used == name => inserted.clone(),
+            _ => vec![piece],
+        };
+        Template(self.0.into_iter().flat_map(replace).collect())
+    }
+
+    /// Replaces a derived placeholder in a shell command with the value of a shell variable.
+    pub fn with_variable(&self, name: &'static str, variable: &str) -> Template {
+        let mut done = Template::default();
+        for piece in &self.0 {
+            let piece = match *piece == Piece::Derived(name) {
+                true => Piece::Text(quoting::reference(&done.fill(&Values::default()), variable)),
+                false => piece.clone(),
+            };
+            done.0.push(piece);
+        }
+        done
     }
 
     /// Whether it has that placeholder.
@@ -114,14 +213,15 @@ impl Template {
     }
 
     /// The text with every value filled in; `{data}`, `{tools}` and `{self}` stay for the run.
-    pub fn fill(&self, values: &BTreeMap<String, String>) -> String {
+    pub fn fill(&self, values: &Values) -> String {
         self.0
             .iter()
             .map(|piece| match piece {
                 Piece::Text(text) => text.clone(),
                 Piece::Placeholder(name) => {
-                    values.get(name).cloned().unwrap_or_else(|| format!("{{{name}}}"))
+                    values.named.get(name).cloned().unwrap_or_else(|| format!("{{{name}}}"))
                 }
+                Piece::Derived(name) => values.derived.get(name).cloned().unwrap_or_default(),
             })
             .collect()
     }
@@ -177,8 +277,8 @@ mod tests {
 
     fn fill(text: &str) -> String {
         let values = [("ip", "10.77.0.1"), ("read", "serializable")];
-        let values = values.map(|(name, value)| (name.to_string(), value.to_string())).into();
-        Template(split(text).expect("splits")).fill(&values)
+        let named = values.map(|(name, value)| (name.to_string(), value.to_string())).into();
+        Template(split(text).expect("splits")).fill(&Values { named, ..Values::default() })
     }
 
     #[test]

@@ -3,9 +3,11 @@
 mod adapt;
 mod admin;
 mod attached;
+mod bootstrap;
 mod command;
 mod data;
 mod enough;
+mod extends;
 mod flags;
 mod good;
 mod newcomer;

@@ -12,6 +12,7 @@ use super::values::address_of;
 use super::{Access, Attached, FIELDS, clients, read_nodes};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
+use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::yaml::fields::{Reader, Schema};
 use crate::spec::{Clients, NodeSpec};
@@ -84,7 +85,7 @@ impl Flag<'_> {
         };
         match discovered {
             Ok((project, nodes)) => {
-                recipe.base.nodes = Some(nodes.len());
+                recipe.base.nodes = Some(NodeCount::Fixed(nodes.len()));
                 recipe.attached = Some(Attached { nodes, clients });
                 Some(project)
             }

@@ -34,7 +34,7 @@ pub const FIELDS: [Field; 18] = [
     ("operations", "[read, write, cas]", Shape::List(&Shape::Text)),
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
-    ("primary", "false", Shape::Boolean),
+    layer::PRIMARY,
     layer::MAX_VALUE_SIZE,
     layer::ERRORS,
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
@@ -83,7 +83,7 @@ pub fn is_attached(root: &Node) -> bool {
     let Kind::Map(entries) = &root.kind else { return false };
     entries.iter().any(|entry| match &*entry.key {
         "access" => !matches!(&entry.value.kind, Kind::Text(text) if text == "sandbox"),
-        "nodes" => matches!(entry.value.kind, Kind::Map(_)),
+        "nodes" => matches!(entry.value.kind, Kind::Map(_)) && entry.value.placeholder().is_none(),
         _ => false,
     })
 }
@@ -97,7 +97,7 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
 
 /// Reads the client side of any target file, for nodes that a [`Flag`] supplies.
 pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
-    if root.entry("start").is_none() {
+    if root.entry("start").or(root.entry("extends")).is_none() {
         return read_fields(reader, root, registry, |_, _| {});
     }
     let mut recipe = recipe::read(reader, root, registry);
@@ -156,7 +156,7 @@ fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mu
     if let Some(access) = access {
         recipe.attached = attached(reader, fields, access, registry);
     }
-    recipe.base.nodes = recipe.attached.as_ref().map(|attached| attached.nodes.len());
+    recipe.base.nodes = recipe.attached.as_ref().map(|it| layer::NodeCount::Fixed(it.nodes.len()));
 }
 
 /// The recipe of the built-in target that `driver:` names, without what starts it; or one that

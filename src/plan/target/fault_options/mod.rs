@@ -10,7 +10,7 @@ mod shell;
 use std::collections::BTreeMap;
 
 use super::recipe::Recipe;
-use super::template::SECOND_IP;
+use super::template::{SECOND_IP, Values};
 use crate::faults::process::{self, PROCESS};
 use crate::faults::recipe::Rendered;
 use crate::faults::run::{COMMAND, Commands, RUN, UNDO};
@@ -67,8 +67,8 @@ fn commands(fault: &mut FaultSpec, recipe: &Recipe, target: &TargetSpec) -> Vec<
     let (mut invalid, mut rendered) = (Vec::new(), Commands::new());
     for option in [COMMAND, UNDO].into_iter().filter(|_| fault.fault == RUN.name) {
         let Some(written) = fault.options.text(option) else { continue };
-        let fill = |(node, mut values): (&NodeSpec, BTreeMap<String, String>)| {
-            values.retain(|name, _| name != SECOND_IP || target.second_ip);
+        let fill = |(node, mut values): (&NodeSpec, Values)| {
+            values.named.retain(|name, _| name != SECOND_IP || target.second_ip);
             Ok((node.name.clone(), shell::fill(&written, option, &values)?))
         };
         let filled: Result<BTreeMap<_, _>, Vec<InvalidOption>> =

@@ -3,9 +3,8 @@
 //! Unlike a recipe, a command does not double its literal braces. So only `{word}` can be a placeholder,
 //! and only where neither the shell nor the program that gets it has a use for it.
 
-use std::collections::BTreeMap;
-
 use crate::faults::InvalidOption;
+use crate::plan::target::template::Values;
 use crate::support::names::{instead_of, nearest};
 
 /// Filled in when the command runs.
@@ -26,27 +25,27 @@ const AWK_STATEMENTS: [&str; 3] = ["print", "next", "exit"];
 pub fn fill(
     command: &str,
     option: &'static str,
-    values: &BTreeMap<String, String>,
+    Values { named: values, derived }: &Values,
 ) -> Result<String, Vec<InvalidOption>> {
     let known = || values.keys().map(String::as_str).chain(AT_RUN_TIME);
     let (mut filled, mut copied, mut invalid) = (String::new(), 0, Vec::new());
     for Braces { start, word, quote, before } in braces(command) {
         let calls = |programs: &[&str]| before.split(ends_word).any(|it| programs.contains(&it));
         let is_script = calls(INTERPRETERS) && (quote.is_some() || before.contains("<<"));
-        let alias = values.get("node").filter(|_| word == NAME && !is_script);
-        if let Some(value) = values.get(word).or(alias) {
-            filled.extend([&command[copied..start], value.as_str()]);
-            copied = start + word.len() + 2;
-            continue;
-        }
         let is_typo = before.ends_with(" -h ") || nearest(word, known()).is_some();
         let is_literal = is_script
             || AWK_STATEMENTS.contains(&word)
             || !word.starts_with(|first: char| first.is_ascii_alphabetic())
             || (calls(&TEMPLATE_USERS) && !is_typo);
-        if !is_literal && !AT_RUN_TIME.contains(&word) {
+        let alias = values.get("node").filter(|_| word == NAME && !is_script);
+        // Derived placeholders are common words, as in `jq '{nodes}'`.
+        let fallback = derived.get(word).filter(|_| !is_literal);
+        if let Some(value) = values.get(word).or(alias).or(fallback) {
+            filled.extend([&command[copied..start], value.as_str()]);
+            copied = start + word.len() + 2;
+        } else if !is_literal && !AT_RUN_TIME.contains(&word) {
             let quote = quote.unwrap_or('\'');
-            let accepted = instead_of(word, known());
+            let accepted = instead_of(word, known().chain(derived.keys().map(|name| &**name)));
             invalid.push(InvalidOption {
                 option,
                 message: format!("unknown placeholder `{{{word}}}` in `{option}`"),
@@ -102,7 +101,9 @@ mod tests {
 
     fn filled(command: &str) -> Result<String, Vec<InvalidOption>> {
         let values = [("ip", "10.0.0.2"), ("node", "n2"), ("pre-vote", "true")];
-        fill(command, "command", &values.map(|(name, value)| (name.into(), value.into())).into())
+        let named = values.map(|(name, value)| (name.into(), value.into())).into();
+        let derived = [("shared", "/s".into()), ("pre-vote", "hidden".into())].into();
+        fill(command, "command", &Values { named, derived })
     }
 
     #[test]
@@ -110,6 +111,7 @@ mod tests {
         for (command, expected) in [
             ("ctl {ip}:1 '{node}' \"{pre-vote}\" {name}", "ctl 10.0.0.2:1 'n2' \"true\" n2"),
             ("curl -d '{\"é\":{pre-vote}}' {at} {data}", "curl -d '{\"é\":true}' {at} {data}"),
+            ("cat {shared}/a | jq '{shared}'", "cat /s/a | jq '{shared}'"),
             ("awk '/{ip}/ {print}'", "awk '/10.0.0.2/ {print}'"),
         ] {
             assert_eq!(filled(command).unwrap(), expected);
@@ -125,7 +127,7 @@ mod tests {
             "psql -c \"select '{a}'::text[]\"; mongosh --eval 'db.x.find({id})'",
             "program='{print}'; awk \"$program\"",
             "curl -w '%{http_code}'; inspect --format '{{end}} {{ip}}'",
-            "ls | xargs -I{file} rm {file}; redis-cli get {account}:1",
+            "ls | xargs -I{file} rm {file}; redis-cli get {account}:1 {shared}:1",
             "python3 <<END\nprint(f'{x}', {y})\nEND",
         ] {
             assert_eq!(filled(command).unwrap(), command);

@@ -8,6 +8,7 @@ use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
 use crate::plan::registry::{Registry, SectionMistake};
 use crate::plan::target::layer::Layer;
+use crate::plan::target::template::Scope;
 use crate::plan::yaml::fields::{Fields, Reader};
 
 /// The driver and its section, which the driver itself checks when settings are chosen. A
@@ -19,15 +20,7 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
     let known: Vec<(&str, &str)> =
         registry.drivers.iter().chain(targets).map(|name| (*name, *name)).collect();
     let Some(driver) = reader.word(&entry.value, "driver", &known) else { return };
-    for other in registry.drivers.iter().filter(|name| **name != driver) {
-        if let Some(section) = fields.get(other) {
-            reader.refuse(
-                &section.key_bytes,
-                format!("the section `{other}:` does not match `driver: {driver}`"),
-                format!("remove the section, or use `driver: {other}`"),
-            );
-        }
-    }
+    reject_other_sections(reader, fields, registry, driver);
     recipe.driver_bytes = entry.value.bytes.clone();
     let is_driver = registry.drivers.contains(&driver);
     recipe.driver = driver.to_string();
@@ -44,6 +37,18 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
         other.settings.append(&mut recipe.settings);
         (recipe.driver, recipe.settings) = (other.driver, other.settings);
         recipe.section = recipe.section.take().or(other.section);
+    }
+}
+
+pub fn reject_other_sections(reader: &Reader, fields: &Fields, registry: &Registry, driver: &str) {
+    for other in registry.drivers.iter().filter(|name| **name != driver) {
+        if let Some(section) = fields.get(other) {
+            reader.refuse(
+                &section.key_bytes,
+                format!("the section `{other}:` does not match `driver: {driver}`"),
+                format!("remove the section, or use `driver: {other}`"),
+            );
+        }
     }
 }
 
@@ -69,10 +74,7 @@ pub fn does_without_settings(driver: &str, registry: &Registry) -> bool {
 pub fn inherited(name: &str, bytes: &Range<usize>, registry: &Registry) -> Option<Recipe> {
     let (target, text) = registry.targets.iter().find(|(target, _)| *target == name)?;
     let mut recipe = built_in(target, text, registry);
-    recipe.driver_bytes = bytes.clone();
-    if let Some(section) = &mut recipe.section {
-        section.place_at(bytes);
-    }
+    recipe.place_driver_at(bytes);
     recipe.leave_out_start();
     Some(recipe)
 }
@@ -82,6 +84,14 @@ impl Recipe {
     pub fn without_driver() -> Recipe {
         let base = Layer { operations: Some(Vec::new()), primary: Some(false), ..Layer::default() };
         Recipe { base, ..Recipe::default() }
+    }
+
+    /// Reports errors in the driver's section of a built-in recipe where the user's file names it.
+    pub(super) fn place_driver_at(&mut self, bytes: &Range<usize>) {
+        self.driver_bytes = bytes.clone();
+        if let Some(section) = &mut self.section {
+            section.place_at(bytes);
+        }
     }
 
     /// Whether the driver requires a setting that only `other` has. A file that has them all inherits no
@@ -105,6 +115,9 @@ impl Recipe {
     pub fn leave_out_start(&mut self) {
         let when = std::mem::take(&mut self.when);
         let lists = std::mem::take(&mut self.lists);
+        for entry in when.iter().filter(|entry| entry.is_extension && entry.settings.is_empty()) {
+            self.base = entry.layer.clone().extend(std::mem::take(&mut self.base));
+        }
         let decided = |name: &str| {
             self.base.start_needs(name)
                 || lists.values().any(|list| list.each.uses(name))
@@ -115,7 +128,10 @@ impl Recipe {
         let names: Vec<String> = self.settings.keys().cloned().collect();
         self.decided_at_start = names.into_iter().filter(|name| decided(name)).collect();
         self.settings.retain(|name, _| !self.decided_at_start.contains(name));
+        let names: Vec<String> = self.settings.keys().cloned().collect();
+        let leader = self.base.leader.take();
         self.base = Layer {
+            leader: leader.filter(|it| it.templates().all(|it| it.fits(Scope::Attached, &names))),
             operations: self.base.operations.take(),
             errors: self.base.errors.take(),
             failover_allowance: self.base.failover_allowance,
@@ -147,7 +163,7 @@ impl Recipe {
             Ok(able) => {
                 self.base.operations.get_or_insert(able.operations);
                 self.types = decode_types(&able.types);
-                if !able.primary {
+                if !able.primary && self.base.leader.is_none() {
                     self.base.primary = Some(false);
                 }
             }

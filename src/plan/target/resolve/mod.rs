@@ -2,6 +2,7 @@
 //! before the run.
 
 mod choice;
+mod hooks;
 mod nodes;
 mod placeholders;
 
@@ -17,6 +18,7 @@ use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
 use crate::sandbox::HostPath;
 use crate::spec::admin::Commands;
+use crate::spec::admin::hooks::Hooks;
 use crate::spec::{Clients, LogErrors, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
 use crate::support::text::assignments;
 pub use choice::holds;
@@ -46,7 +48,10 @@ impl Recipe {
         self.when
             .iter()
             .filter(|entry| holds(&entry.settings, settings))
-            .fold(self.base.clone(), |below, entry| entry.layer.clone().over(below))
+            .fold(self.base.clone(), |below, entry| match entry.is_extension {
+                true => entry.layer.clone().extend(below),
+                false => entry.layer.clone().over(below),
+            })
             .over(Layer {
                 failover_allowance: Some(DEFAULT_FAILOVER_ALLOWANCE),
                 warm_up: Some(DEFAULT_WARM_UP),
@@ -70,7 +75,7 @@ impl Recipe {
         let layer = self.effective(settings);
         let nodes = match &self.attached {
             Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
-            None => self.members(&layer).map(|members| {
+            None => self.members(&layer, settings).map(|members| {
                 Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
             }),
         };
@@ -110,6 +115,7 @@ impl Recipe {
             driver_config: self.driver_config(),
             no_primary: self.driver == "external" && layer.primary == Some(false),
             admin: Commands::new(),
+            hooks: Hooks::default(),
             nodes: Nodes::new(Vec::new()),
             stack: Stack::default(),
             second_ip: false,
@@ -128,6 +134,10 @@ impl Recipe {
         };
         let Some(attached) = &self.attached else { return self.with_start(target, &layer) };
         (target.nodes, target.clients) = (Nodes::new(attached.nodes.clone()), attached.clients);
+        if let Some(command) = &layer.leader {
+            target.hooks.leader =
+                hooks::attached_probes(command, &target.settings, target.nodes.database());
+        }
         if let Some(patterns) = layer.container_errors.clone().or(layer.errors.clone())
             && attached.has_containers()
         {
@@ -138,11 +148,11 @@ impl Recipe {
 
     /// Adds what starts the cluster in the sandbox.
     fn with_start(&self, target: TargetSpec, layer: &Layer) -> Option<TargetSpec> {
-        let members = self.members(layer)?;
+        let members = self.members(layer, &target.settings)?;
         let (nodes, stack) = self.nodes(layer, &target.settings, &members)?;
         let listed =
             members.iter().filter(|it| it.role == NodeRole::Database || target.driver.is_none());
-        let values = self.shared_values(&target.settings, listed);
+        let values = self.shared_values(&target.settings, listed, None);
         let fill = |template: &Option<Template>| template.as_ref().map(|it| it.fill(&values));
         let of_services = self.services.all.iter().filter_map(|service| match &service.launch {
             Launch::Layer(layer) => Some(&**layer),
@@ -151,6 +161,7 @@ impl Recipe {
         Some(TargetSpec {
             nodes: Nodes::new(nodes),
             stack,
+            hooks: self.hooks(layer, &target.settings, &members, &values),
             second_ip: of_services.chain([layer]).any(|layer| layer.start_needs(SECOND_IP))
                 || self.lists.values().any(|list| list.each.uses(SECOND_IP)),
             version: fill(&self.version),

@@ -2,22 +2,22 @@
 
 use std::net::Ipv4Addr;
 
-use super::placeholders::{Member, Values, fill_all};
-use crate::faults::Membership;
+use super::hooks::membership;
+use super::placeholders::{Member, fill_all};
 use crate::faults::restart::Settings;
 use crate::plan::rules::MOST_NODES;
-use crate::plan::target::layer::{Layer, Members, Probe, START};
+use crate::plan::target::layer::{Layer, Probe};
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::services::{Launch, ServiceRecipe};
-use crate::plan::target::template::Template;
+use crate::plan::target::template::{FLAGS, Template, Values};
 use crate::spec::{
     Deployment, NodeRole, NodeSpec, Process, Ready, ReadyProbe, ServerSpec, Service, Site, Stack,
-    node_names,
+    node_names, quoted,
 };
 
 impl Recipe {
     /// In the order of their roles. `None` if the recipe does not say how many there are.
-    pub(super) fn members(&self, layer: &Layer) -> Option<Vec<Member>> {
+    pub(super) fn members(&self, layer: &Layer, settings: &Settings) -> Option<Vec<Member>> {
         let address = |last| Ipv4Addr::new(10, 77, 0, last);
         if self.services.all.is_empty() {
             let role = if self.is_driverless { NodeRole::Supporting } else { NodeRole::Database };
@@ -25,7 +25,11 @@ impl Recipe {
                 let name = format!("n{last}").into();
                 Member { name, ip: address(last), role, service: None }
             };
-            return Some((1..=u8::try_from(layer.nodes?).ok()?).map(member).collect());
+            return Some(
+                (1..=u8::try_from(layer.nodes.as_ref()?.with(settings)?).ok()?)
+                    .map(member)
+                    .collect(),
+            );
         }
         let replicas = self.services.all.iter().flat_map(|recipe| {
             let mut ports: Vec<u16> = Vec::new();
@@ -64,8 +68,7 @@ impl Recipe {
         let (mut nodes, mut stack) =
             (Vec::new(), Stack { compose_files, warnings, ..Stack::default() });
         for (member, values) in members.iter().zip(self.node_values(settings, members)) {
-            let recipe =
-                self.services.all.iter().find(|it| Some(&it.name) == member.service_name());
+            let recipe = self.service_of(member);
             let server = match recipe.map(|recipe| &recipe.launch) {
                 None => self.server(layer, &values)?,
                 Some(Launch::Layer(own)) => self.server(own, &values)?,
@@ -85,17 +88,41 @@ impl Recipe {
         Some((nodes, stack))
     }
 
+    pub(super) fn service_of(&self, member: &Member) -> Option<&ServiceRecipe> {
+        self.services.all.iter().find(|service| Some(&service.name) == member.service_name())
+    }
+
     fn server(&self, layer: &Layer, values: &Values) -> Option<ServerSpec> {
-        let entry_point = layer.container.has_image().then(Template::default);
-        let start = layer.start.as_ref().or(entry_point.as_ref())?;
+        let flags: Vec<String> = layer.flags.iter().flatten().map(|it| it.fill(values)).collect();
+        let mut values = values.clone();
+        values
+            .derived
+            .insert(FLAGS, flags.iter().flat_map(|it| [" ".into(), quoted(it)]).collect());
+        let values = &values;
+        let mut container = layer.container.resolve(self.folder.as_deref(), values);
+        let appends_flags =
+            !flags.is_empty() && !layer.start_templates().any(|it| it.derives(FLAGS));
+        let start = match layer.start.as_ref().map(|start| start.fill(values)) {
+            Some(start) if appends_flags => {
+                format!("{}{}", start.trim_end(), values.derived[FLAGS])
+            }
+            Some(start) => start,
+            None => {
+                let container = container.as_mut()?;
+                if !flags.is_empty() {
+                    container.command.get_or_insert_default().extend(flags);
+                }
+                String::new()
+            }
+        };
         let process = |(name, start): &(String, Template)| Process {
             name: name.clone(),
             start: start.fill(values),
         };
         Some(ServerSpec {
-            members: layer.members.as_ref().map(|members| membership(members, start, values)),
-            start: start.fill(values),
-            container: layer.container.resolve(self.folder.as_deref(), values),
+            members: layer.members.as_ref().map(|members| membership(members, &start, values)),
+            start,
+            container,
             recover: layer.recover.as_ref().map(|recover| recover.fill(values)),
             beside: layer.beside.iter().flatten().map(process).collect(),
             restart: layer.restart == Some(true),
@@ -152,18 +179,6 @@ impl Recipe {
             deployment.sysctl = fill_all(&layer.sysctl, values);
         }
         deployment
-    }
-}
-
-fn membership(members: &Members, start: &Template, values: &Values) -> Membership {
-    // What may follow it belongs to the same line.
-    let start = start.fill(values).trim_end().to_string();
-    let mut values = values.clone();
-    values.insert(START.into(), start.clone());
-    Membership {
-        remove: members.remove.fill(&values),
-        add: members.add.as_ref().map(|add| add.fill(&values)),
-        start: members.start.as_ref().map_or(start, |start| start.fill(&values)),
     }
 }
 

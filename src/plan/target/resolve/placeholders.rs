@@ -6,14 +6,11 @@ use std::net::Ipv4Addr;
 use splitbrain_checkers::history::Name;
 
 use crate::faults::restart::Settings;
-use crate::plan::target::recipe::Recipe;
-use crate::plan::target::template::{SECOND_IP, TARGET_DIR, Template};
-use crate::sandbox::{HostPath, second_ip_of};
+use crate::plan::target::recipe::{Omitted, Recipe};
+use crate::plan::target::template::{self, SECOND_IP, TARGET_DIR, Template, Values};
+use crate::sandbox::{HostPath, data_paths, second_ip_of};
 use crate::spec::admin::Commands;
 use crate::spec::{NodeRole, NodeSpec, Service, TargetSpec};
-
-/// By name.
-pub type Values = BTreeMap<String, String>;
 
 /// A node before its server is rendered.
 #[derive(Clone)]
@@ -38,29 +35,38 @@ impl Member {
     fn values(&self, shared: &Values) -> Values {
         let index = self.service.as_ref().map_or(self.ip.octets()[3].into(), |it| it.replica);
         let mut values = shared.clone();
-        values.insert("node".to_string(), self.name.to_string());
-        values.insert("index".to_string(), index.to_string());
-        values.insert("ip".to_string(), self.ip.to_string());
-        values.insert(SECOND_IP.to_string(), second_ip_of(self.ip).to_string());
+        values.named.insert("node".to_string(), self.name.to_string());
+        values.named.insert("index".to_string(), index.to_string());
+        values.named.insert("ip".to_string(), self.ip.to_string());
+        values.named.insert(SECOND_IP.to_string(), second_ip_of(self.ip).to_string());
         values
     }
 }
 
 impl Recipe {
-    /// The placeholders that are the same on all nodes. A list has a piece for each of `listed`.
+    /// The placeholders that describe the `listed` nodes as a whole, as `own` sees them.
     pub(super) fn shared_values<'m>(
         &self,
         settings: &Settings,
         listed: impl Iterator<Item = &'m Member> + Clone,
+        own: Option<&Member>,
     ) -> Values {
-        let mut common = settings.clone();
+        let mut common = Values { named: settings.clone(), derived: derived(listed.clone()) };
         if let Some(folder) = &self.folder {
-            common.entry(TARGET_DIR.into()).or_insert_with(|| HostPath::target_dir(folder).plain());
+            common
+                .named
+                .entry(TARGET_DIR.into())
+                .or_insert_with(|| HostPath::target_dir(folder).plain());
         }
         let mut values = common.clone();
         for (name, list) in &self.lists {
-            let pieces = listed.clone().map(|member| list.each.fill(&member.values(&common)));
-            values.insert(name.clone(), pieces.collect::<Vec<_>>().join(&list.join));
+            let omitted = list.except.and_then(|omitted| match omitted {
+                Omitted::First => listed.clone().next().map(|first| first.ip),
+                Omitted::Own => own.map(|own| own.ip),
+            });
+            let members = listed.clone().filter(|member| Some(member.ip) != omitted);
+            let pieces = members.map(|member| list.each.fill(&member.values(&common)));
+            values.named.insert(name.clone(), pieces.collect::<Vec<_>>().join(&list.join));
         }
         values
     }
@@ -68,8 +74,10 @@ impl Recipe {
     /// The placeholders of each member. Its lists cover the replicas of its service.
     pub(super) fn node_values(&self, settings: &Settings, members: &[Member]) -> Vec<Values> {
         let of_service = |replicas: &[Member]| {
-            let shared = self.shared_values(settings, replicas.iter());
-            replicas.iter().map(|member| member.values(&shared)).collect::<Vec<_>>()
+            let values = |member: &Member| {
+                member.values(&self.shared_values(settings, replicas.iter(), Some(member)))
+            };
+            replicas.iter().map(values).collect::<Vec<_>>()
         };
         members.chunk_by(|a, b| a.service_name() == b.service_name()).flat_map(of_service).collect()
     }
@@ -94,7 +102,28 @@ impl Recipe {
     }
 }
 
-pub fn fill_all(templates: &Option<BTreeMap<String, Template>>, values: &Values) -> Values {
+fn derived<'m>(
+    mut members: impl Iterator<Item = &'m Member> + Clone,
+) -> BTreeMap<&'static str, String> {
+    let count = members.clone().count();
+    let mut values = BTreeMap::from([(template::SHARED, data_paths::SHARED.to_string())]);
+    if let Some(first) = members.next() {
+        values.extend([
+            (template::NODES, count.to_string()),
+            (template::MAJORITY, (count / 2 + 1).to_string()),
+            (template::MINORITY, ((count - 1) / 2).to_string()),
+            (template::FOLLOWERS, (count - 1).to_string()),
+            (template::FIRST_IP, first.ip.to_string()),
+            (template::FIRST_NODE, first.name.to_string()),
+        ]);
+    }
+    values
+}
+
+pub fn fill_all(
+    templates: &Option<BTreeMap<String, Template>>,
+    values: &Values,
+) -> BTreeMap<String, String> {
     let filled = |(name, template): (&String, &Template)| (name.clone(), template.fill(values));
     templates.iter().flatten().map(filled).collect()
 }

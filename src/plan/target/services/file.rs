@@ -34,6 +34,7 @@ pub const SERVICE: Schema = Schema {
         of_layer("environment"),
         of_layer("files"),
         of_layer("sysctl"),
+        of_layer("after-start"),
         of_layer("ready"),
         of_layer("restart"),
         of_layer("errors"),
@@ -87,9 +88,9 @@ fn service(reader: &Reader, entry: &Entry, names: &[String]) -> ServiceRecipe {
     }
     if boolean(reader, &fields, "job") == Some(true) {
         service.role = NodeRole::Job;
-        if let Some(entry) = fields.get("ready") {
+        for entry in ["ready", "after-start"].into_iter().filter_map(|name| fields.get(name)) {
             let message = "a setup job is ready when it has exited with 0";
-            reader.refuse(&entry.key_bytes, message, "remove `ready` or `job`");
+            reader.refuse(&entry.key_bytes, message, format!("remove `{}` or `job`", entry.key));
         }
     }
     for (text, bytes) in list("ports") {

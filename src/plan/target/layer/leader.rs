@@ -1,0 +1,65 @@
+//! The field `primary`: whether the cluster has a leader, or the command that finds it.
+
+use crate::document::Kind;
+use crate::plan::target::template::{Scope, Template, Values};
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::Shape;
+use crate::plan::yaml::values::boolean;
+use crate::spec::admin::hooks::LeaderProbe;
+
+pub const PRIMARY: Field =
+    ("primary", "false", Shape::Either(&[Shape::Boolean, Shape::Fields(&COMMAND)]));
+
+const COMMAND: Schema = Schema {
+    what: "`primary`",
+    fields: &[
+        ("command", "redis-cli -h {ip} role", Shape::Text),
+        ("contains", "master", Shape::Text),
+    ],
+};
+
+#[derive(Debug, Clone)]
+pub struct LeaderCommand {
+    command: Template,
+    contains: Option<Template>,
+}
+
+/// Whether there is a leader, and the command if it is given.
+pub fn read(
+    reader: &Reader,
+    fields: &Fields,
+    scope: Scope,
+    names: &[String],
+) -> (Option<bool>, Option<LeaderCommand>) {
+    let Some(entry) = fields.get(PRIMARY.0) else { return (None, None) };
+    match entry.value.kind {
+        Kind::Map(_) => {}
+        Kind::Text(ref text) if text.contains(' ') => {
+            let message = "`primary` must be `true`, `false` or a map";
+            reader.refuse(&entry.value.bytes, message, "use `primary: { command: COMMAND }`");
+            return (None, None);
+        }
+        _ => return (boolean(reader, fields, PRIMARY.0), None),
+    }
+    let command = reader.fields(&entry.value, &entry.key_bytes, &COMMAND).and_then(|fields| {
+        let template =
+            |name: &str| Template::read(reader, &fields.get(name)?.value, name, scope, names);
+        let contains = template("contains");
+        fields.require("command")?;
+        Some(LeaderCommand { command: template("command")?, contains })
+    });
+    (Some(true), command)
+}
+
+impl LeaderCommand {
+    pub fn templates(&self) -> impl Iterator<Item = &Template> {
+        [&self.command].into_iter().chain(&self.contains)
+    }
+
+    pub(crate) fn fill(&self, values: &Values) -> LeaderProbe {
+        LeaderProbe {
+            command: self.command.fill(values),
+            contains: self.contains.as_ref().map(|text| text.fill(values)),
+        }
+    }
+}

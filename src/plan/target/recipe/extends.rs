@@ -1,0 +1,193 @@
+//! A target file with `extends`: a built-in recipe, and the file's changes to it.
+
+use super::programs::{self, calls, without_version};
+use super::{Recipe, When, driver, lists, settings};
+use crate::document::source::Source;
+use crate::document::{self, Entry, Kind, Node};
+use crate::plan::registry::Registry;
+use crate::plan::target::layer::{self, INHERITED, Layer, NodeCount};
+use crate::plan::target::template::{Template, Values};
+use crate::plan::target::{attached, container, login, services};
+use crate::plan::yaml::fields::{Field, Fields, Reader};
+use crate::plan::yaml::shape::Shape;
+use crate::support::names::instead_of;
+
+pub const FIELD: Field = ("extends", "etcd", Shape::Text);
+
+/// Reads the file whose field `extends` is `entry`.
+pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) -> Recipe {
+    let Some(mut recipe) = parent(reader, fields, entry, registry) else {
+        return Recipe::default();
+    };
+    for entry in services::FIELDS.iter().filter_map(|(name, ..)| fields.get(name)) {
+        let message = format!("`{}` cannot be combined with `extends`", entry.key);
+        let accepted = "remove it, or use `driver` instead of `extends`";
+        reader.refuse(&entry.key_bytes, message, accepted);
+    }
+    merge_settings(reader, fields, &mut recipe);
+    merge_driver(reader, fields, registry, &mut recipe);
+    login::join(reader, fields, registry, &mut recipe);
+    let mut names = lists::read(reader, fields, &mut recipe);
+    for section in ["settings", "lists"].into_iter().filter_map(|name| fields.get(name)) {
+        if let Some(entry) = section.value.entry(INHERITED) {
+            let message = format!("`{INHERITED}` is a built-in placeholder with `extends`");
+            reader.refuse(&entry.key_bytes, message, "choose another name");
+        }
+    }
+    names.push(INHERITED.into());
+
+    let mut own = layer::read(reader, fields, &names);
+    let has_image = own.container.has_image();
+    container::reject_unused(reader, fields, has_image);
+    NodeCount::validate(reader, fields, &recipe.settings);
+    if let (Some(NodeCount::Fixed(count)), Some(NodeCount::Setting(name))) =
+        (&own.nodes, &recipe.base.nodes)
+    {
+        // Through the setting, on which `when` entries and the driver may depend.
+        recipe.settings.insert(name.clone(), vec![count.to_string()]);
+        own.nodes = None;
+    }
+    let merged = own.clone().extend(recipe.base.clone());
+    super::require_ready(reader, fields, &merged);
+    reject_uninherited(reader, fields.all(), &recipe.base, &merged);
+    let mut entries = vec![When { layer: own, ..When::default() }];
+    entries.extend(super::when(reader, fields, &recipe.settings, &names, has_image, false));
+    if entries.iter().any(|entry| entry.layer.container.has_image()) {
+        // It would report the version on the host.
+        recipe.version = None;
+    }
+    if has_image {
+        keep_host_needs(&mut recipe, &merged);
+    }
+    recipe.when.extend(entries.into_iter().map(|entry| When { is_extension: true, ..entry }));
+
+    let Recipe { hunt, settings, .. } = &mut recipe;
+    hunt.stress.retain(|name, values| {
+        values.retain(|value| settings[name].contains(value));
+        !values.is_empty()
+    });
+    // These describe the unchanged system.
+    (recipe.claim, recipe.matrix, recipe.labels) = Default::default();
+    let inherited = std::mem::take(&mut recipe.needs);
+    recipe.read_rest(reader, fields, &names);
+    let own = std::mem::replace(&mut recipe.needs, inherited);
+    recipe.needs.retain(|need| own.iter().all(|other| other.program != need.program));
+    recipe.needs.extend(own);
+    recipe
+}
+
+/// The built-in recipe, with the file's `programs`.
+fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) -> Option<Recipe> {
+    let (name, bytes) = (reader.text(&entry.value, FIELD.0, FIELD.1)?, &entry.value.bytes);
+    let Some((_, text)) = registry.targets.iter().find(|(target, _)| *target == name) else {
+        let accepted = instead_of(&name, registry.targets.iter().map(|(name, _)| *name));
+        reader.refuse(bytes, format!("`{name}` is not a built-in target"), accepted);
+        return None;
+    };
+    let source = Source::new(format!("built-in target {name}"), *text);
+    let mut root = document::parse(&source).expect("a built-in target is YAML");
+    if attached::is_attached(&root) {
+        let message = format!("cannot extend `{name}`: it describes an existing cluster");
+        reader.refuse(bytes, message, format!("use `driver: {name}` and your own `nodes`"));
+        return None;
+    }
+    let replacements =
+        fields.get(programs::FIELD.0).map(|entry| programs::replace(reader, entry, &mut root));
+    let mut recipe = super::read(&Reader::new(&source), &root, registry);
+    replacements.iter().flatten().for_each(|replacement| replacement.apply(reader, &mut recipe));
+    recipe.place_driver_at(bytes);
+    Some(recipe)
+}
+
+fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
+    let Some(entry) = fields.get("settings") else { return };
+    for (name, values) in settings::read(reader, entry) {
+        let bytes = entry.value.entry(&name).map_or(&entry.key_bytes, |it| &it.key_bytes);
+        if recipe.lists.contains_key(&name) {
+            let message = format!("`{name}` is already the name of an inherited list");
+            reader.refuse(bytes, message, "choose another name");
+        }
+        if recipe.base.nodes == Some(NodeCount::Setting(name.clone())) {
+            NodeCount::validate_values(reader, bytes, &name, &values);
+            if let Some(nodes) = fields.get("nodes").filter(|it| it.value.as_text().is_none()) {
+                let message = format!("`nodes` cannot be combined with the setting `{name}`");
+                reader.refuse(&nodes.key_bytes, message, "remove one of them");
+            }
+        }
+        let counts_nodes = |it: &When| it.settings.contains_key(&name) && it.layer.nodes.is_some();
+        if let Some(known) =
+            recipe.settings.get(&name).filter(|_| recipe.when.iter().any(counts_nodes))
+            && let Some(value) = values.iter().find(|value| !known.contains(value))
+            && fields.get("nodes").is_none()
+        {
+            let message = format!("the inherited recipe has no number of nodes for {name}={value}");
+            reader.refuse(bytes, message, format!("add `nodes: \"{{{name}}}\"`"));
+        }
+        recipe.settings.insert(name, values);
+    }
+}
+
+/// Another `driver` replaces the inherited one. Otherwise the file's section replaces single fields.
+fn merge_driver(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
+    if fields.get("driver").is_some_and(|entry| entry.value.as_text() != Some(&*recipe.driver)) {
+        recipe.base.operations = None;
+        return driver::read(reader, fields, registry, recipe);
+    }
+    driver::reject_other_sections(reader, fields, registry, &recipe.driver);
+    let is_known = registry.drivers.contains(&&*recipe.driver);
+    let Some(own) = is_known.then(|| fields.get(&recipe.driver)).flatten() else { return };
+    let mut section = own.clone();
+    if let (Kind::Map(entries), Some(Kind::Map(inherited))) =
+        (&mut section.value.kind, recipe.section.take().map(|section| section.value.kind))
+    {
+        entries.extend(inherited.into_iter().filter(|entry| own.value.entry(&entry.key).is_none()));
+    }
+    recipe.section = Some(section);
+}
+
+/// Rejects `{inherited}` where it has no value. An entry of `when` inherits from `merged`.
+fn reject_uninherited(reader: &Reader, fields: &[Entry], below: &Layer, merged: &Layer) {
+    for Entry { key: field, value, .. } in fields {
+        match &value.kind {
+            Kind::List(items) if field == "when" => {
+                for item in items {
+                    let Kind::Map(fields) = &item.kind else { continue };
+                    reject_uninherited(reader, fields, merged, merged);
+                }
+            }
+            Kind::Map(entries) => {
+                let uninherited = |entry: &&Entry| !below.passes_on(field, Some(&entry.key));
+                entries
+                    .iter()
+                    .filter(uninherited)
+                    .for_each(|entry| reject_in(reader, &entry.value));
+            }
+            _ if below.passes_on(field, None) => {}
+            _ => reject_in(reader, value),
+        }
+    }
+}
+
+fn reject_in(reader: &Reader, node: &Node) {
+    match &node.kind {
+        Kind::Text(text) if Template::parse(text, &[]).is_some_and(|it| it.uses(INHERITED)) => {
+            let message = format!("`{{{INHERITED}}}` has no value here");
+            let accepted = "write the whole text. It is available in `start`, `setup`, \
+                            `after-start`, `prepare`, `recover` and entries of `files`, \
+                            `environment`, `sysctl` and `beside` that the built-in recipe has";
+            reader.refuse(&node.bytes, message, accepted);
+        }
+        Kind::List(items) => items.iter().for_each(|item| reject_in(reader, item)),
+        Kind::Map(entries) => entries.iter().for_each(|entry| reject_in(reader, &entry.value)),
+        _ => {}
+    }
+}
+
+/// An image brings its own programs. Only `setup` and `prepare` must run on the host.
+fn keep_host_needs(recipe: &mut Recipe, layer: &Layer) {
+    let on_host = layer.setup.iter().chain(&layer.prepare);
+    let scripts: Vec<String> = on_host.map(|command| command.fill(&Values::default())).collect();
+    recipe.needs.retain(|need| {
+        scripts.iter().any(|script| !calls(script, without_version(&need.program)).is_empty())
+    });
+}
