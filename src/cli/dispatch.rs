@@ -22,6 +22,7 @@ pub(super) fn with_output_error(exit: Exit) -> Exit {
 fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
     match command {
         CommandArgs::Demo(arguments) => commands::demo::demo(&arguments),
+        CommandArgs::Init(arguments) => commands::init::execute(&arguments),
         CommandArgs::Run(WithTarget { target, arguments }) => {
             commands::run::execute(&target, &arguments.run, &arguments.options, verbose)
         }
@@ -47,9 +48,10 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {
-            commands::plan::execute(&target, &arguments.plan, &arguments.options)
+            commands::plan::execute(&target, &arguments.plan, &arguments.options, arguments.rules)
         }
         CommandArgs::List(arguments) => commands::list::execute(&arguments),
+        CommandArgs::Show(arguments) => commands::show::execute(&arguments),
         CommandArgs::Schema { kind } => commands::schema::schema(kind),
         CommandArgs::Targets { command: TargetsArgs::Install(install) } => {
             commands::targets::execute(&install.target, &install.arguments)

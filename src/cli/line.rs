@@ -3,18 +3,19 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 use splitbrain_targets::{maelstrom, reference};
 
 use super::check::CheckArgs;
+use super::commands::init::InitArgs;
 use super::commands::list::ListArgs;
 use super::commands::report::ReportArgs;
+use super::commands::show::ShowArgs;
 use super::{
     AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArguments,
     DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
     PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArguments,
-    WithTarget,
+    WithTarget, tips,
 };
 use crate::plan::Kind;
 use crate::support::screen::COLUMNS;
@@ -42,6 +43,11 @@ pub(crate) enum CommandArgs {
     /// Runs the built-in reference cluster in eight of its modes (all with `--all`), prints a table
     /// of their CAP verdicts and writes an HTML report.
     Demo(DemoArguments),
+    /// Write a target file and a workload to start from
+    ///
+    /// They are commented, linked to their JSON schemas, and run as they are with the example program
+    /// that is written beside them. No file is overwritten.
+    Init(InitArgs),
     /// Run a workload against a target, inject faults and check the results
     ///
     /// To reproduce an earlier run, pass its directory instead of a workload.
@@ -93,10 +99,12 @@ pub(crate) enum CommandArgs {
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
     /// modified.
     Compare(CompareArguments),
-    /// Print the timeline and firewall rules of a run without starting it
+    /// Validate a run and print its timeline without starting it
     Plan(WithTarget<PlanArgs>),
     /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
     List(ListArgs),
+    /// Print a built-in workload or target file
+    Show(ShowArgs),
     /// Print the JSON schema of workload or target files
     Schema {
         /// Kind of file
@@ -178,22 +186,8 @@ pub(crate) enum TargetsArgs {
 pub(crate) fn parse<P: Parser>(
     arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
 ) -> Result<P, clap::Error> {
-    P::try_parse_from(arguments).map_err(|mut error| {
-        let written = |kind| match error.get(kind) {
-            Some(ContextValue::String(word)) => Some(word.clone()),
-            _ => None,
-        };
-        let target = written(ContextKind::InvalidArg)
-            .filter(|word| splitbrain_targets::target(word).is_some());
-        let tip = match (written(ContextKind::InvalidSubcommand).as_deref(), target) {
-            (Some("install"), _) => "use `splitbrain targets install NAME`".to_string(),
-            (None, Some(name)) => format!("to choose a target, use `--target {name}`"),
-            _ => return error,
-        };
-        error.remove(ContextKind::SuggestedSubcommand);
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-        error
-    })
+    let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
+    P::try_parse_from(&arguments).map_err(|error| tips::improve(error, P::command(), &arguments))
 }
 
 pub(crate) const AFTER_HELP: &str = "\
@@ -201,7 +195,8 @@ Examples:
   splitbrain demo
   splitbrain run register --target etcd --expect CP
   splitbrain audit --target etcd
-  splitbrain run kill --target my-store.yaml
+  splitbrain init http my-store
+  splitbrain run kill --target my-store/cluster.yaml
   splitbrain run failover --target postgres -- pytest tests/
   splitbrain hunt --compose shop -- pytest tests/
 
@@ -215,19 +210,6 @@ Exit codes:
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_stands_in_the_wrong_place_leads_to_the_right_one() {
-        for (line, meant) in [
-            ("splitbrain run register etcd", "tip: to choose a target, use `--target etcd`"),
-            ("splitbrain install etcd", "tip: use `splitbrain targets install NAME`"),
-            ("splitbrain chek x", "'check'"),
-        ] {
-            let error = parse::<Invocation>(line.split(' ')).expect_err(line).to_string();
-            assert!(error.contains(meant), "{line}: {error}");
-            assert_eq!(error.matches("tip:").count(), 1, "{error}");
-        }
-    }
 
     #[test]
     fn the_definition_is_consistent() {

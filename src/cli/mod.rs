@@ -6,6 +6,7 @@ mod dispatch;
 mod line;
 mod options;
 mod target;
+mod tips;
 
 use std::env;
 use std::time::Duration;

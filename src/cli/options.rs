@@ -24,6 +24,9 @@ pub(crate) struct RunArgs {
 pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub plan: PlanArguments,
+    /// Also print the firewall rules, and the commands that run as root on an existing cluster
+    #[arg(long)]
+    pub rules: bool,
     #[command(flatten)]
     pub options: RunOptions,
 }

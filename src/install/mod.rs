@@ -58,11 +58,21 @@ impl Error {
 
 /// Refuses what is not exactly what the recipe wants.
 fn check(name: &str, found: &str, wanted: &str) -> Result<(), Error> {
+    if !Origin::is_pinned(wanted) {
+        return Err(unpinned(name, found));
+    }
     if found == wanted {
         return Ok(());
     }
     let [name, found, wanted] = [name, found, wanted].map(str::to_string);
     Err(Error::Checksum { name, found, wanted })
+}
+
+fn unpinned(name: &str, found: &str) -> Error {
+    Error::Refused(format!(
+        "{name} has no checksum. To accept this download, add the line below to its source in \
+         `needs`, and install again:\nchecksum: \"{found}\""
+    ))
 }
 
 /// The SHA-256 in hexadecimal digits.
@@ -429,5 +439,7 @@ mod tests {
         assert!(check("store", "h1:a", "h1:a").is_ok());
         let error = check("store", "h1:a", "h1:b").expect_err("another checksum").to_string();
         assert!(error.contains("checksum mismatch for store: got h1:a, expected h1:b"), "{error}");
+        let error = check("store", "h1:a", "h1:...").expect_err("unpinned").to_string();
+        assert!(error.ends_with("\nchecksum: \"h1:a\""), "{error}");
     }
 }

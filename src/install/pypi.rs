@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use super::Error;
 use super::work::Work;
-use crate::spec::PypiPackage;
+use super::{Error, unpinned};
+use crate::spec::{Origin, PypiPackage};
 
 pub const CLIENT: &str = "pip3";
 
@@ -14,8 +14,22 @@ pub fn install(work: &Work, place: &str, wanted: &PypiPackage) -> Result<PathBuf
     if !place.starts_with("{tools}/") || place.contains("..") {
         return Err(Error::Refused(format!("`{place}` is not a directory under `{{tools}}`")));
     }
-    work.write("requirements.txt", &wanted.requirement())?;
+    let name = format!("{}=={}", wanted.package, wanted.version);
+    let is_pinned = Origin::is_pinned(&wanted.checksum);
+    work.write("requirements.txt", &if is_pinned { wanted.requirement() } else { name.clone() })?;
     let pinned = ["--no-deps", "--require-hashes", "--requirement", "requirements.txt"];
-    work.run(CLIENT, &[&["install", "--no-input", "--target", "site"], &pinned[..]].concat())?;
-    Ok(work.folder().join("site"))
+    match work.run(CLIENT, &[&["install", "--no-input", "--target", "site"], &pinned[..]].concat())
+    {
+        Ok(_) => Ok(work.folder().join("site")),
+        Err(error) if is_pinned => Err(error),
+        Err(error) => {
+            Err(reported_hash(&error).map(|found| unpinned(&name, found)).unwrap_or(error))
+        }
+    }
+}
+
+/// pip rejects a requirement without a hash, and prints the one to add.
+fn reported_hash(error: &Error) -> Option<&str> {
+    let Error::Failed { said, .. } = error else { return None };
+    said.split_whitespace().find_map(|word| word.strip_prefix("--hash="))
 }

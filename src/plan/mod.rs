@@ -44,17 +44,21 @@ pub use crate::spec::{
 };
 pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
+pub(crate) use load::settings::{Setting, load_settings};
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
     load_admin_operations, load_for_session, load_labelled_matrix, load_recipe_needs, load_spec,
     load_target_spec, load_with_command, search_space,
 };
 pub use output::schema::schema;
+#[cfg(test)]
+pub(crate) use output::schema::validator::violations;
 pub use output::workload_file::in_yaml;
 pub(crate) use output::workload_file::{name_drawn_nodes, workload_yaml};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
 pub(crate) use target::attached::{project_containers, stopped_containers};
+pub(crate) use target::compose::default_file as default_compose_file;
 pub(crate) use target::matrix::RowLabels;
 pub use target::matrix::{Claim, Promise, Row};
 pub(crate) use target::{login as login_fields, program};

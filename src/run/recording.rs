@@ -4,6 +4,8 @@
 //! needed, and only records: what it means is concluded afterwards, when the sandbox is gone or the
 //! cluster released.
 
+pub(crate) mod start_hint;
+
 use std::io;
 
 use indicatif::ProgressBar;
@@ -17,12 +19,12 @@ use crate::backend::cluster::references::Expanded;
 use crate::sandbox::{Inside, Running};
 use crate::spec::RunSpec;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
-use crate::support::error::HarnessFault;
 use crate::support::exit::Exit;
 use crate::support::logging;
 use crate::support::progress::Progress;
 use crate::support::screen::say;
 use crate::{drivers, run};
+use start_hint::with_hint;
 
 /// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
 /// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
@@ -100,23 +102,14 @@ async fn play(
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
     let variables = Expanded::of(&plan.target).map_err(io::Error::other)?;
     let result = run::run_with(inside, plan, folder, progress, stopped, console).await;
-    let result = result.map_err(|fault| (variables.mask(&message(&fault, plan)), fault.log()));
+    let result =
+        result.map_err(|fault| (variables.mask(&with_hint(&fault, &plan.target)), fault.log()));
     let ending = result.clone().unwrap_or_else(|(message, log)| Ending::Fault { message, log });
     progress.finish();
     tracing::info!(?ending, "run ended");
     record.ending = Some(ending);
     folder.write_record(&record)?;
     Ok(result.map(drop).map_err(|(message, _)| message))
-}
-
-/// The error's text, with the target's hint in the first line, which becomes the headline.
-fn message(fault: &HarnessFault, plan: &RunSpec) -> String {
-    let hint = match fault {
-        HarnessFault::NodeDied { last_words, .. } => plan.target.first_id_hint(&last_words.node),
-        _ => None,
-    };
-    let text = fault.to_string();
-    hint.map_or(text.clone(), |hint| text.replacen('\n', &format!(". {hint}\n"), 1))
 }
 
 /// The first interrupt asks the run to heal and end; the second ends at once, and the kernel

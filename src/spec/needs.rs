@@ -104,6 +104,11 @@ impl PypiPackage {
 }
 
 impl Origin {
+    /// Whether a recipe has the checksum of a download. Without it, the installer only reports the checksum.
+    pub fn is_pinned(checksum: &str) -> bool {
+        !checksum.ends_with("...")
+    }
+
     /// Whether the user has to install it.
     pub fn is_manual(&self) -> bool {
         matches!(self, Origin::Install(_))

@@ -46,7 +46,7 @@ impl Call {
         let url = read_url(section, scope, mistakes);
         let headers = read_headers("headers", section, scope, mistakes);
         let body = read_body(section, scope, mistakes);
-        Some(Call { method: method?, url: url?, headers, body })
+        Some(Call { method: method?, url: url?, headers, body: body? })
     }
 
     /// Reads `url` and `headers` of a GET request.
@@ -210,17 +210,31 @@ pub fn render_headers(
 }
 
 /// A string is sent as it is; anything else is sent as JSON, with its content type.
-fn read_body(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Body {
+fn read_body(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Body> {
     match section.take("body") {
-        None => Body::Empty,
-        Some(Json::String(text)) => {
-            match read_template(text, Place::Text, section.path("body"), scope, mistakes) {
-                Some(template) => Body::Text(template),
-                None => Body::Empty,
-            }
+        None => Some(Body::Empty),
+        Some(Json::String(text)) if has_json_object(text, scope) => {
+            mistakes.push(Mistake {
+                path: section.path("body"),
+                message: "the body is a string, in which the braces of JSON start placeholders"
+                    .to_string(),
+                accepted: "use a map, which is sent as JSON: `body: { value: \"{value}\" }`. In a \
+                           string, literal braces are `{{` and `}}`"
+                    .to_string(),
+            });
+            None
         }
-        Some(tree) => Body::Json(Tree::read(tree, &section.path("body"), scope, mistakes)),
+        Some(Json::String(text)) => {
+            read_template(text, Place::Text, section.path("body"), scope, mistakes).map(Body::Text)
+        }
+        Some(tree) => Some(Body::Json(Tree::read(tree, &section.path("body"), scope, mistakes))),
     }
+}
+
+/// Whether the text is no template because a single brace opens a JSON object.
+fn has_json_object(text: &str, scope: &Scope) -> bool {
+    text.replace("{{", "").split('{').skip(1).any(|rest| rest.trim_start().starts_with('"'))
+        && Template::new(text, Place::Text, scope).is_err()
 }
 
 fn read_template(

@@ -11,7 +11,7 @@ use super::{AccessError, Output, program};
 use crate::sandbox::system_program;
 
 const SUDO: [&str; 2] = ["sudo", "-n"];
-const MEND: &str = "run `sudo -v` first, or run splitbrain with sudo. `splitbrain plan` shows the commands \
+const MEND: &str = "run `sudo -v` first, or run splitbrain with sudo. `splitbrain plan --rules` shows the commands \
      that run as root";
 /// What an ordinary user's PATH often lacks. Root runs nothing that was installed in a user's home,
 /// where recipes find their programs.

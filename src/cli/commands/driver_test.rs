@@ -16,6 +16,7 @@ pub use crate::compat::cli::commands::driver_test;
 use crate::drivers::{self, NewTables};
 use crate::faults::Needs;
 use crate::run::driver_test::{Subject, failed};
+use crate::run::recording::start_hint::with_hint;
 use crate::sandbox::{self, Inside, Network, Side};
 use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
@@ -122,14 +123,14 @@ async fn checks(
         let nodes = folder.join("nodes");
         let running =
             RunningCluster::start(target, Needs::default(), &network, &nodes, &reporting).await;
-        let running = running.map_err(|fault| fault.to_string())?;
+        let running = running.map_err(|fault| with_hint(&fault, target))?;
         let checks = subject.test().await;
         running.stop().await;
         Ok(checks)
     };
     tokio::select! {
         biased;
-        Some(fault) = faulted.recv() => Err(fault.to_string()),
+        Some(fault) = faulted.recv() => Err(with_hint(&fault, target)),
         checks = tested => checks,
     }
 }

@@ -1,6 +1,8 @@
 //! `splitbrain list`: targets, workloads, data types, faults, checkers, metrics and earlier runs.
 
 mod runs;
+mod settings;
+mod workloads;
 
 use std::path::PathBuf;
 
@@ -10,7 +12,7 @@ use serde::Serialize;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 
-use super::{fault, loading};
+use super::{fault, loading, refuse};
 use crate::cli::Listing;
 pub use crate::compat::cli::commands::list;
 use crate::faults::partition::PARTITION;
@@ -28,6 +30,9 @@ pub(crate) struct ListArgs {
     /// What to list
     #[arg(value_enum)]
     pub what: Topic,
+    /// With `targets`: list the settings of this built-in target or target file
+    #[arg(value_name = "TARGET")]
+    pub name: Option<String>,
     /// Print as JSON
     #[arg(long)]
     pub json: bool,
@@ -58,6 +63,10 @@ impl ValueEnum for Topic {
     fn to_possible_value(&self) -> Option<PossibleValue> {
         let about = "Earlier runs, audits and hunts with their outcomes; also writes index.html";
         match self {
+            Topic::BuiltIn(Listing::Figures) => {
+                let about = "Metrics that `--expect` can limit, such as latency percentiles";
+                Some(PossibleValue::new("metrics").alias("figures").help(about))
+            }
             Topic::BuiltIn(listing) => listing.to_possible_value(),
             Topic::Runs => Some(PossibleValue::new("runs").help(about)),
         }
@@ -102,19 +111,13 @@ const LEFT_OUT: Kind = Kind {
     heading: "not in this build (use `cargo build --release --features all-drivers`)",
 };
 
-/// Kinds of workloads.
-const ANY_TARGET: Kind = Kind {
-    value: "at any target that fits, by `--target NAME`",
-    heading: "general workloads (choose a target with `--target NAME`)",
-};
+/// Kinds of workloads, in JSON. The text output has finer groups.
+const ANY_TARGET: Kind = Kind { value: "at any target that fits, by `--target NAME`", heading: "" };
 const OWN_TARGET: Kind = Kind {
     value: "published findings, each at its own target; `--control` runs what passes",
-    heading: "reproductions of published bugs (`--control` runs the passing configuration)",
+    heading: "",
 };
-const AUDIT_SCHEDULE: Kind = Kind {
-    value: "schedules of `splitbrain audit`",
-    heading: "schedules of `splitbrain audit` (each also runs alone, with `--target NAME`)",
-};
+const AUDIT_SCHEDULE: Kind = Kind { value: "schedules of `splitbrain audit`", heading: "" };
 
 /// Kinds of checkers.
 const WORKLOAD_CHECK: Kind = Kind {
@@ -168,8 +171,22 @@ const TIMING: [(&str, &str); 7] = [
 ];
 
 pub(crate) fn execute(arguments: &ListArgs) -> Exit {
-    let Topic::BuiltIn(listing) = arguments.what else {
-        return runs::list(&arguments.results, arguments.json);
+    let columns = Screen::stdout().columns;
+    let listing = match (arguments.what, &arguments.name) {
+        (Topic::Runs, None) => return runs::list(&arguments.results, arguments.json),
+        (Topic::BuiltIn(listing), None) => listing,
+        (Topic::BuiltIn(Listing::Targets), Some(target)) => {
+            return match settings::load(target) {
+                Ok(all) => print(&all, &settings::lines(target, &all, columns), arguments.json),
+                Err(exit) => exit,
+            };
+        }
+        (Topic::BuiltIn(Listing::Workloads), Some(name)) => {
+            return refuse(format!("to print a workload, use `splitbrain show workload {name}`"));
+        }
+        (_, Some(name)) => {
+            return refuse(format!("only `list targets` takes a name. Remove `{name}`"));
+        }
     };
     let entries = match listing {
         Listing::Targets => targets(),
@@ -191,13 +208,18 @@ pub(crate) fn execute(arguments: &ListArgs) -> Exit {
         Listing::Checkers => checkers(),
         Listing::Figures => FIGURES.iter().map(figure).collect(),
     };
-    if arguments.json {
-        match serde_json::to_string_pretty(&entries) {
-            Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
-        }
-    } else {
-        println!("{}", lines(&entries, Screen::stdout().columns).join("\n"));
+    let lines = match listing {
+        Listing::Workloads => workloads::lines(columns),
+        _ => lines(&entries, columns),
+    };
+    print(&entries, &lines, arguments.json)
+}
+
+fn print(data: &impl Serialize, lines: &[String], json: bool) -> Exit {
+    match json.then(|| serde_json::to_string_pretty(data)) {
+        Some(Ok(text)) => println!("{text}"),
+        Some(Err(error)) => return fault(error),
+        None => println!("{}", lines.join("\n")),
     }
     Exit::Valid
 }

@@ -16,6 +16,7 @@ pub mod driver_test;
 pub mod heal;
 pub mod hunt;
 mod images;
+pub(super) mod init;
 pub(super) mod link_agent;
 pub mod list;
 pub(crate) mod loading;
@@ -30,7 +31,9 @@ pub mod reference_node;
 pub mod report;
 pub mod run;
 pub mod schema;
+mod section_hints;
 pub mod shell;
+pub(super) mod show;
 pub mod targets;
 pub mod up;
 

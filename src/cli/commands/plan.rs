@@ -1,4 +1,4 @@
-//! `splitbrain plan`: prints the timeline and the firewall rules without starting anything.
+//! `splitbrain plan`: prints the timeline, and with `--rules` the firewall rules, without starting anything.
 
 use std::collections::BTreeSet;
 
@@ -20,6 +20,7 @@ pub(crate) fn execute(
     target: &TargetArgs,
     arguments: &PlanArguments,
     options: &RunOptions,
+    with_rules: bool,
 ) -> Exit {
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_fail_fast(options)) {
@@ -32,8 +33,12 @@ pub(crate) fn execute(
                 say(format!("splitbrain: {told}"));
             }
             let columns = Screen::stdout().columns;
-            print!("{}", printed(&plan, columns, &|phase| exact_rules(&plan, phase)));
-            if plan.target.is_attached() {
+            print!("{}", printed(&plan, columns, &|phase| partitions(&plan, phase, with_rules)));
+            if plan.target.is_attached() && !with_rules {
+                println!(
+                    "\n`--rules` prints the firewall rules and the commands that run as root."
+                );
+            } else if plan.target.is_attached() {
                 print!("\n{}", attach::root_commands(&plan.target));
                 if plan.workload.needs().links {
                     print!("{}", attach::link_commands(&plan.target));
@@ -45,18 +50,18 @@ pub(crate) fn execute(
     }
 }
 
-/// The rules of a phase, partition by partition.
-fn exact_rules(plan: &RunSpec, phase: &PhaseSpec) -> String {
+/// What each partition of a phase blocks.
+fn partitions(plan: &RunSpec, phase: &PhaseSpec, with_rules: bool) -> String {
     let partitions = phase.faults().iter().filter(|fault| fault.shape().is_some());
-    let rules = partitions.map(|fault| rules_of(plan, fault));
+    let rules = partitions.map(|fault| describe(plan, fault, with_rules));
     let note = outlook::without_sides(plan, phase)
         .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
     note.into_iter().chain(rules).collect()
 }
 
-/// The rules of a partition, as each host's `iptables-restore` gets them. If they depend on the leader,
-/// one is assumed and named.
-fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
+/// The nodes of a partition, and its rules as each host's `iptables-restore` gets them. If they depend on
+/// the leader, one is assumed and named.
+fn describe(plan: &RunSpec, partition: &FaultSpec, with_rules: bool) -> String {
     let cut = match outlook::likely_cut(&plan.target, partition) {
         Ok(cut) => cut,
         Err(error) => return format!("{error}\n"),
@@ -66,24 +71,30 @@ fn rules_of(plan: &RunSpec, partition: &FaultSpec) -> String {
         Ok(block) => Ruleset(vec![block]),
         Err(error) => return format!("{}\n", error.message),
     };
-    let mut text = match (partition.shape(), &partition.drawn[..]) {
-        (Some(Partition::IsolateReplica), [first, second]) => {
-            format!("isolates {first}, or {second} if {first} is the leader at that time:\n")
-        }
-        _ if partition.has_roles(&nodes) => {
-            let leader = partition.drawn.last().unwrap_or(&plan.target.nodes.all()[0].name);
-            format!("depends on the leader at that time; if it is {leader}:\n")
-        }
-        _ => format!("{}:\n", cut.name),
-    };
     let topology = plan.target.nodes.topology();
     let sides: Vec<String> = topology.sides(&cut.links).iter().map(|side| side.join(" ")).collect();
-    if sides.len() > 1 && topology.selectable().len() < nodes.len() {
+    let shows_sides = sides.len() > 1 && topology.selectable().len() < nodes.len();
+    let end = if with_rules || shows_sides { ":\n" } else { "\n" };
+    let mut text = match (partition.shape(), &partition.drawn[..]) {
+        (Some(Partition::IsolateReplica), [first, second]) => {
+            format!("isolates {first}, or {second} if {first} is the leader at that time{end}")
+        }
+        _ if partition.has_roles(&nodes) && !with_rules && !shows_sides => String::new(),
+        _ if partition.has_roles(&nodes) => {
+            let leader = partition.drawn.last().unwrap_or(&plan.target.nodes.all()[0].name);
+            format!("depends on the leader at that time; if it is {leader}{end}")
+        }
+        _ => format!("{}{end}", cut.name),
+    };
+    if shows_sides {
         text += &format!("sides: {}\n", sides.join(" | "));
     }
     let mut text = topology.labelled(&text);
     if !partition.is_cap_partition(&nodes) && plan.workload.clients > 0 {
         text.insert_str(0, "no CP or AP verdict: it blocks only ports or clients\n");
+    }
+    if !with_rules {
+        return text;
     }
     if plan.target.is_attached() {
         return text + &attach::planned_rules(&plan.target, &blocked);

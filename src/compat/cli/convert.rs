@@ -43,7 +43,7 @@ pub(super) fn driver_test_args(arguments: &DriverTestArguments) -> DriverTestArg
 }
 
 pub(super) fn list_args(&ListArguments { what, json }: &ListArguments) -> ListArgs {
-    ListArgs { what: Topic::BuiltIn(what), json, results: "results".into() }
+    ListArgs { what: Topic::BuiltIn(what), name: None, json, results: "results".into() }
 }
 
 pub(super) fn report_args(arguments: &ReportArguments) -> ReportArgs {
@@ -85,7 +85,7 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
         }),
         Command::Plan(plan) => CommandArgs::Plan(WithTarget {
             target: target_args(&plan.target, &plan.set, &options.source),
-            arguments: PlanArgs { plan, options },
+            arguments: PlanArgs { plan, rules: false, options },
         }),
         Command::Hunt(hunt) => CommandArgs::Hunt(WithTarget {
             target: target_args(&hunt.target, &hunt.set, &TargetSource::default()),

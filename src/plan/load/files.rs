@@ -12,7 +12,7 @@ use crate::plan::registry::Registry;
 use crate::plan::target::compose;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::built_in::is_listed;
-use crate::support::names::nearest;
+use crate::support::names::{hint, listed, misspelt};
 
 /// A workload or target that was found.
 pub struct Found {
@@ -95,24 +95,19 @@ fn name_of(path: &Path) -> String {
     }
 }
 
-/// Names and files near to what was written, then all built-in names.
+/// A file or a built-in name near to what was written, or else the built-in names.
 fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
-    let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
-    let mut similar: Vec<String> = Vec::new();
-    if let Some(stem) = &stem {
-        similar.extend(nearest(stem, built_in.iter().copied()).map(str::to_string));
+    if let Some(file) = similar_file(path) {
+        return format!("did you mean `{}`?", file.display());
     }
-    similar.extend(similar_file(path).map(|path| path.display().to_string()));
-    let mut text = match similar.is_empty() {
-        true => "the path of a YAML file".to_string(),
-        false => {
-            format!("did you mean `{}`? Expected the path of a YAML file", similar.join("` or `"))
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    hint(name.trim_end_matches(".yaml").trim_end_matches(".yml"), built_in).unwrap_or_else(|| {
+        let file = "the path of a YAML file (`splitbrain init` writes one)";
+        match built_in {
+            [] => file.to_string(),
+            _ => format!("{file}, or a built-in {kind}: {}", listed(built_in)),
         }
-    };
-    if !built_in.is_empty() {
-        text += &format!(", or a built-in {kind}: {}", built_in.join(", "));
-    }
-    text
+    })
 }
 
 /// The YAML file in the same folder whose name is nearest.
@@ -128,7 +123,7 @@ fn similar_file(path: &Path) -> Option<PathBuf> {
         .filter(|name| name.ends_with(".yaml") || name.ends_with(".yml"))
         .collect();
     files.sort();
-    let name = nearest(&wanted, files.iter().map(String::as_str))?;
+    let name = misspelt(&wanted, files.iter().map(String::as_str))?;
     Some(path.with_file_name(name))
 }
 
@@ -162,7 +157,11 @@ mod tests {
         let written = folder.path().join("registr.yaml");
         assert_eq!(similar_file(&written), Some(folder.path().join("register.yaml")));
         let text = accepted(&written, "workload", &["register", "single"]);
-        assert!(text.starts_with("did you mean `register` or `"), "{text}");
+        assert!(
+            text.starts_with("did you mean `/") && text.ends_with("/register.yaml`?"),
+            "{text}"
+        );
+        let text = accepted(&folder.path().join("mine.yaml"), "workload", &["register", "single"]);
         assert!(text.ends_with("a built-in workload: register, single"), "{text}");
         assert_eq!(similar_file(&folder.path().join("zookeeper.yaml")), None);
     }

@@ -8,6 +8,7 @@ pub mod kinds;
 mod read;
 mod resolve;
 pub mod search_space;
+pub mod settings;
 mod validate;
 
 use std::collections::BTreeSet;

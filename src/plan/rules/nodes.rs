@@ -8,6 +8,7 @@ use super::faults::invalid_options;
 use super::{Problems, Subject, count, partitions};
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeRole, Roles, Topology, is_role};
 use crate::sandbox::hosts::is_clients;
+use crate::support::duration;
 use crate::support::names::instead_of;
 
 /// `place` is the number of the fault's phase and its position there.
@@ -108,6 +109,10 @@ pub(super) fn unknown(
         true => format!("unknown node `{word}` in a cluster of {}", count(topology.all())),
         false => format!("`{word}` is no node and no running service"),
     };
+    if duration::parse(word).is_ok() {
+        let accepted = format!("use a node such as `one` here, and `for: {word}` beside the fault");
+        return problems.add(subject, message, accepted);
+    }
     let names = topology.words();
     let known = keywords.iter().copied().chain(names.iter().map(String::as_str));
     problems.add(subject, message, instead_of(word, known));

@@ -172,9 +172,8 @@ fn go(reader: &Reader, entry: &Entry) -> Option<GoModule> {
     let version = checked(reader, &fields, "version", |version| {
         version.strip_prefix('v').is_some_and(is_version)
     });
-    let checksum = checked(reader, &fields, "checksum", |sum| {
-        sum.strip_prefix("h1:").is_some_and(|sum| sum.len() == 44)
-    });
+    let checksum =
+        checksum(reader, &fields, |sum| sum.strip_prefix("h1:").is_some_and(|sum| sum.len() == 44));
     let package = match fields.get("package") {
         Some(_) => text(reader, &fields, "package"),
         None => module.clone(),
@@ -192,7 +191,7 @@ fn maven(reader: &Reader, entry: &Entry) -> Option<MavenArtifacts> {
     let fields = reader.fields(&entry.value, &entry.key_bytes, &MAVEN)?;
     let dependencies = fields.require("dependencies").and_then(|entry| artifacts(reader, entry));
     let managed = fields.get("managed").map_or(Some(Vec::new()), |entry| artifacts(reader, entry));
-    let checksum = checked(reader, &fields, "checksum", is_sha256);
+    let checksum = checksum(reader, &fields, is_sha256);
     Some(MavenArtifacts { dependencies: dependencies?, managed: managed?, checksum: checksum? })
 }
 
@@ -219,7 +218,7 @@ fn npm(reader: &Reader, entry: &Entry) -> Option<NpmPackage> {
     let package = text(reader, &fields, "package");
     let version = checked(reader, &fields, "version", is_version);
     let before = checked(reader, &fields, "before", is_day);
-    let checksum = checked(reader, &fields, "checksum", is_sha256);
+    let checksum = checksum(reader, &fields, is_sha256);
     let (package, version) = (package?, version?);
     Some(NpmPackage { package, version, before: before?, checksum: checksum? })
 }
@@ -231,7 +230,7 @@ fn conda(reader: &Reader, entry: &Entry) -> Option<CondaPackage> {
     let package = checked(reader, &fields, "package", is_word);
     let version = checked(reader, &fields, "version", is_word);
     let build = checked(reader, &fields, "build", is_word);
-    let checksum = checked(reader, &fields, "checksum", is_sha256);
+    let checksum = checksum(reader, &fields, is_sha256);
     let (package, version) = (package?, version?);
     Some(CondaPackage { package, version, build: build?, checksum: checksum? })
 }
@@ -240,7 +239,7 @@ fn pypi(reader: &Reader, entry: &Entry) -> Option<PypiPackage> {
     let fields = reader.fields(&entry.value, &entry.key_bytes, &PYPI)?;
     let package = checked(reader, &fields, "package", PypiPackage::is_word);
     let version = checked(reader, &fields, "version", PypiPackage::is_word);
-    let checksum = checked(reader, &fields, "checksum", is_sha256);
+    let checksum = checksum(reader, &fields, is_sha256);
     Some(PypiPackage { package: package?, version: version?, checksum: checksum? })
 }
 
@@ -259,6 +258,19 @@ fn is_day(text: &str) -> bool {
 fn is_sha256(text: &str) -> bool {
     text.strip_prefix("sha256:")
         .is_some_and(|sum| sum.len() == 64 && sum.chars().all(|c| c.is_ascii_hexdigit()))
+}
+
+/// A missing checksum is [unpinned](Origin::is_pinned), like the `sha256:...` of an example.
+fn checksum(reader: &Reader, fields: &Fields, fits: fn(&str) -> bool) -> Option<String> {
+    let example = fields.example("checksum").trim_matches('"');
+    let Some(entry) = fields.get("checksum") else { return Some(example.to_string()) };
+    let written = reader.text(&entry.value, "checksum", example)?;
+    if Origin::is_pinned(&written) && !fits(&written) {
+        let accepted = "remove it. `splitbrain targets install` then prints the checksum to pin";
+        reader.refuse(&entry.value.bytes, format!("`{written}` is not a checksum"), accepted);
+        return None;
+    }
+    Some(written)
 }
 
 /// The text of a field that has to be there.

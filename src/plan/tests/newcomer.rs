@@ -1,5 +1,7 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
+mod vocabulary;
+
 use super::super::{Mistakes, load_spec};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
 use crate::spec::RunRequest;

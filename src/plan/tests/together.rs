@@ -81,22 +81,24 @@ fn a_missing_file_is_named_with_what_is_near() {
  1 │ registr --target no/such/etdc.yaml
    · ───────
    ╰────
-  help: did you mean `register`? Expected the path of a YAML file, or a
-        built-in workload: register, ";
+  help: did you mean `register`?
+";
     let end = "
   × `no/such/etdc.yaml` is neither a built-in target nor a file
    ╭─[command line:1:18]
  1 │ registr --target no/such/etdc.yaml
    ·                  ─────────────────
    ╰────
-  help: did you mean `etcd`? Expected the path of a YAML file, or a built-in
-        target: etcd, redis
+  help: did you mean `etcd`?
 
 2 errors; nothing was started.
 ";
     assert!(rendered.starts_with(beginning) && rendered.ends_with(end), "{rendered}");
-    for (name, _) in WORKLOADS.iter() {
-        assert_eq!(rendered.contains(name), is_listed(name), "{name}: {rendered}");
+    for (name, _) in WORKLOADS.iter().filter(|(name, _)| !is_listed(name)) {
+        let request = RunRequest { workload: format!("{name}x"), ..request.clone() };
+        let mistakes = load_spec(&request, &registry(&targets)).expect_err(name);
+        let quoted = format!("`{name}`");
+        assert!(mistakes.iter().all(|it| !it.accepted.contains(&quoted)), "{mistakes}");
     }
 }
 

@@ -11,6 +11,7 @@ use crate::plan::yaml::fields::{Field, Reader, Schema};
 use crate::plan::yaml::shape;
 use crate::plan::yaml::shape::Shape;
 use crate::spec::Partition;
+use crate::support::names::hint;
 
 /// The partitions that a workload can ask for, with what each cuts.
 pub const CUTS: [(&str, &str); 12] = [
@@ -115,7 +116,8 @@ pub fn read(reader: &Reader, entry: &Entry, schema: &Schema, draft: &mut Draft) 
             Kind::Text(word) => format!("unknown partition `{word}`"),
             _ => format!("a partition must be a name or a map, not {}", node.describe()),
         };
-        reader.refuse(&node.bytes, message, PARTITIONS);
+        let hint = node.as_text().and_then(|word| hint(word, &shape::names(&WORDS)));
+        reader.refuse(&node.bytes, message, hint.as_deref().unwrap_or(PARTITIONS));
         return None;
     };
     let is_word = |entry: &&Entry| WORDS.iter().any(|(word, _)| entry.key == *word);

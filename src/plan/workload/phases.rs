@@ -11,7 +11,6 @@ use crate::document::{Entry, Kind, Node};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
 use crate::plan::rules::Subject;
-use crate::plan::yaml::descriptions::{self, Descriptions};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::PhaseSpec;
@@ -23,8 +22,7 @@ const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } },
 const GROUP: &str = "[{ kill: primary, for: 3s }, { healthy: 2s }]";
 
 /// What a workload holds several of, by name.
-pub static PARTS: [(&str, &LazyLock<Schema<'static>>, Descriptions); 2] =
-    [("phase", &PHASE, descriptions::PHASE), ("fault", &FAULT, descriptions::FAULT)];
+pub static PARTS: [(&str, &LazyLock<Schema<'static>>); 2] = [("phase", &PHASE), ("fault", &FAULT)];
 
 /// What a phase may hold.
 static PHASE: LazyLock<Schema<'static>> = LazyLock::new(|| {
@@ -153,7 +151,7 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
         ("for", "phases") => Some("move it to a phase of the group"),
         ("for" | "repeat", _) | ("roles", "faults") => None,
         ("roles", _) => Some("move it to a phase with `faults`"),
-        (key, _) if is_kind(key) => None,
+        (key, _) if is_kind(key) || !fields.accepts(key) => None,
         _ => Some("move it beside a fault such as `kill`, or remove it"),
     };
     let Some((other, advice)) = fields.all().iter().find_map(|it| Some((it, advice(it)?))) else {
@@ -189,17 +187,25 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
         }
         [] => {
             // An unknown field has been refused as that.
-            if fields.all().iter().all(|entry| PHASE.names().any(|name| name == entry.key)) {
-                let message = "the phase has no type";
-                reader.refuse(
-                    &item.bytes,
-                    message,
-                    format!("add one of: {}", kinds().collect::<Vec<_>>().join(", ")),
-                );
+            if fields.all().iter().all(|entry| fields.accepts(&entry.key)) {
+                let accepted = for_option(reader, fields).unwrap_or_else(|| {
+                    let kinds = kinds().filter(|kind| fields.accepts(kind));
+                    format!("add one of: {}", kinds.collect::<Vec<_>>().join(", "))
+                });
+                reader.refuse(&item.bytes, format!("the {what} has no type"), accepted);
             }
             None
         }
     }
+}
+
+/// The hint for an option that stands without its fault, as in `- delay: 100ms`.
+fn for_option(reader: &Reader, fields: &Fields) -> Option<String> {
+    fields.all().iter().find_map(|Entry { key, value, .. }| {
+        let kind = other_kinds().find(|kind| kind.options.iter().any(|(name, _)| name == key))?;
+        let value = reader.source.text[value.bytes.clone()].trim();
+        Some(format!("use it as an option of a fault: `{}: {{ {key}: {value} }}`", kind.name))
+    })
 }
 
 /// The length of a phase that carries it itself: `healthy: 3s`.
@@ -220,6 +226,7 @@ fn own_length(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Duration
 fn fault_length(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Duration> {
     match fields.get("for") {
         Some(entry) => reader.duration(&entry.value, "for", "8s"),
+        None if fields.has_misspelt("for") => None,
         None => {
             let message = format!("missing field `for` next to `{}`", kind.key);
             reader.refuse(
@@ -263,9 +270,6 @@ fn faults(
 /// One item of `faults:`, or a fault of the command line.
 pub fn fault(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Read> {
     let fields = reader.fields(item, &item.bytes, &FAULT)?;
-    if fields.all().iter().all(|entry| !is_kind(&entry.key)) {
-        fields.require("partition")?;
-    }
     let kind = kind(reader, item, &fields, "fault")?;
     fault::read(reader, &fields, kind, "for", draft)
 }

@@ -12,7 +12,7 @@ use crate::document::mistakes::Mistake;
 use crate::document::source::{Place, Source};
 use crate::document::{Entry, Kind, Node, invisible};
 use crate::support::duration;
-use crate::support::names::{instead_of, nearest};
+use crate::support::names::{hint, instead_of, listed, nearest};
 
 /// A field that a map may have: its name, an example of its value, and the form of that.
 pub type Field<'a> = (&'a str, &'a str, Shape<'a>);
@@ -125,7 +125,9 @@ impl Reader {
         let Kind::Map(entries) = &node.kind else {
             let accepted = match colon_without_space(node, names) {
                 Some((name, rest)) => format!("add a space after the colon: `{name}: {rest}`"),
-                None => format!("a map with {}", names.join(", ")),
+                None => (node.as_text().filter(|word| !names.contains(word)))
+                    .and_then(|word| hint(word, names))
+                    .unwrap_or_else(|| format!("a map with {}", listed(names))),
             };
             let message = match self.source.text.trim().is_empty() {
                 true => "the file is empty".to_string(),
@@ -250,7 +252,7 @@ impl Reader {
 impl<'a> Fields<'a> {
     /// The entry of a field, if it is there.
     pub fn get(&self, name: &str) -> Option<&'a Entry> {
-        debug_assert!(self.schema.names().any(|field| field == name), "`{name}` is in no schema");
+        debug_assert!(self.accepts(name), "`{name}` is in no schema");
         self.entries.iter().find(|entry| entry.key == name)
     }
 
@@ -258,11 +260,7 @@ impl<'a> Fields<'a> {
     /// been refused.
     pub fn require(&self, name: &str) -> Option<&'a Entry> {
         let entry = self.get(name);
-        let names = || self.schema.names();
-        let is_misspelt = |entry: &Entry| {
-            !names().any(|known| known == entry.key) && nearest(&entry.key, names()) == Some(name)
-        };
-        if entry.is_none() && !self.entries.iter().any(is_misspelt) {
+        if entry.is_none() && !self.has_misspelt(name) {
             self.reader.refuse(
                 &self.head,
                 format!("missing field `{name}` in {}", self.schema.what),
@@ -270,6 +268,17 @@ impl<'a> Fields<'a> {
             );
         }
         entry
+    }
+
+    /// Whether the schema has this field. Any other has been rejected.
+    pub fn accepts(&self, name: &str) -> bool {
+        self.schema.names().any(|known| known == name)
+    }
+
+    /// Whether the error of an unknown field suggests this one.
+    pub fn has_misspelt(&self, name: &str) -> bool {
+        let mut unknown = self.entries.iter().filter(|entry| !self.accepts(&entry.key));
+        unknown.any(|entry| nearest(&entry.key, self.schema.names()) == Some(name))
     }
 
     /// The same entries, for a reader of a larger schema.

@@ -1,6 +1,5 @@
 //! Reads the fields of a parsed file, from tables that also generate its JSON schema.
 
-pub mod descriptions;
 pub mod fields;
 pub mod shape;
 pub mod values;

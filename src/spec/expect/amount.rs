@@ -94,16 +94,21 @@ impl Unit {
     pub fn read(self, written: &str, before: &str) -> Result<Amount, NotExpected> {
         match self {
             Unit::Share => share(written).ok_or_else(|| {
-                let number = if decimal(written).is_some() { written } else { "99.9" };
+                let limits: Vec<String> = percentages(written, before)
+                    .iter()
+                    .map(|it| format!("`{before}{it}%`"))
+                    .collect();
                 let message = format!("`{written}` is not a percentage");
-                NotExpected::new(message, format!("a number with `%`: `{before}{number}%`"))
+                NotExpected::new(message, format!("a number with `%`: {}", limits.join(" or ")))
             }),
             Unit::Duration => duration::parse(written)
                 .map(Amount::from)
                 .map_err(|error| NotExpected::new(error.to_string(), error.accepted())),
             Unit::Count => written.replace('_', "").parse().map(Amount::count).map_err(|_| {
                 let message = format!("`{written}` is not a whole number");
-                NotExpected::new(message, format!("a number without a unit: `{before}0`"))
+                // `<0` can never hold, and `>=0` always does.
+                let number = u8::from(before.ends_with(['<', '≥']) || before.ends_with(">="));
+                NotExpected::new(message, format!("a number without a unit: `{before}{number}`"))
             }),
         }
     }
@@ -112,6 +117,20 @@ impl Unit {
 fn share(written: &str) -> Option<Amount> {
     let (part, whole) = decimal(written.strip_suffix('%')?.trim_end())?;
     Some(Amount { part, whole: whole.checked_mul(100)? })
+}
+
+/// What a number without `%` may mean. Up to 1 it is a fraction, because `uptime>0.99%` would almost
+/// always hold. In an upper limit it may also be a small percentage.
+fn percentages(written: &str, before: &str) -> Vec<String> {
+    let is_upper = before.contains(['<', '≤']);
+    match decimal(written) {
+        Some((part, whole)) if 0 < part && (part < whole || part == whole && !is_upper) => {
+            let fraction = (part as f64 * 100.0 / whole as f64).to_string();
+            [fraction].into_iter().chain(is_upper.then(|| written.to_string())).collect()
+        }
+        Some((part, whole)) if part.div_ceil(whole) <= 100 => vec![written.to_string()],
+        _ => vec![if is_upper { "1" } else { "99.9" }.to_string()],
+    }
 }
 
 /// `99.9` as 999 of 10.
@@ -157,11 +176,14 @@ mod tests {
     fn a_unit_that_is_missing_or_wrong_is_told() {
         for (unit, written, accepted) in [
             (Unit::Share, "99", "`a>=99%`"),
+            (Unit::Share, "0.999", "`a>=99.9%`"),
+            (Unit::Share, "1", "`a>=100%`"),
+            (Unit::Share, "150", "`a>=99.9%`"),
             (Unit::Share, "all", "`a>=99.9%`"),
             (Unit::Share, "1.%2", "`a>=99.9%`"),
             (Unit::Duration, "2", "`2s`"),
-            (Unit::Count, "1s", "`a>=0`"),
-            (Unit::Count, "-1", "`a>=0`"),
+            (Unit::Count, "1s", "`a>=1`"),
+            (Unit::Count, "-1", "`a>=1`"),
         ] {
             let error = unit.read(written, "a>=").unwrap_err();
             assert!(error.accepted.contains(accepted), "{written}: {error}");

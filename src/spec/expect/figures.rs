@@ -5,7 +5,6 @@ use std::cmp::Ordering::{self, Greater, Less};
 use splitbrain_checkers::availability::Class;
 
 use super::amount::Unit;
-use crate::support::names::nearest;
 
 /// A row of the table.
 #[derive(Debug)]
@@ -217,11 +216,3 @@ pub const FIGURES: [Figure; 15] = [
         example: "made-up=0",
     },
 ];
-
-/// The figures that may be meant by a name that is none.
-pub fn near(name: &str) -> Vec<&'static str> {
-    let names = || FIGURES.iter().map(|figure| figure.name);
-    let has_it = |figure: &&str| name.len() > 2 && figure.split('-').any(|word| word == name);
-    let with_it: Vec<&str> = names().filter(has_it).collect();
-    if with_it.is_empty() { nearest(name, names()).into_iter().collect() } else { with_it }
-}

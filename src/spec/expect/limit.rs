@@ -10,10 +10,10 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::NotExpected;
 use super::amount::{Amount, Unit};
-use super::figures::{self, FIGURES, Figure, Needs, Takes};
+use super::figures::{FIGURES, Figure, Needs, Takes};
 use super::window::LatencyWindow;
 use crate::spec::word;
-use crate::support::names::nearest;
+use crate::support::names::hint;
 
 /// What a figure may be.
 #[derive(Debug, Clone)]
@@ -142,26 +142,20 @@ fn without_comparison(written: &str, text: &str) -> NotExpected {
         );
     }
     let names = words.iter().map(String::as_str).chain(FIGURES.iter().map(|figure| figure.name));
-    let meant = nearest(name, names)
-        .map_or(String::new(), |name| format!("did you mean `{name}`? Expected "));
-    NotExpected::new(
-        format!("`{written}` is neither a verdict nor a limit"),
+    let accepted = hint(name, &names.collect::<Vec<_>>()).unwrap_or_else(|| {
+        let verdicts = words.join(", ");
         format!(
-            "{meant}a verdict ({}) or a limit such as `lost=0` (see `splitbrain list figures`)",
-            words.join(", ")
-        ),
-    )
+            "a verdict ({verdicts}) or a limit such as `lost=0` (see `splitbrain list metrics`)"
+        )
+    });
+    NotExpected::new(format!("`{written}` is neither a verdict nor a limit"), accepted)
 }
 
 fn figure(name: &str) -> Result<&'static Figure, NotExpected> {
     FIGURES.iter().find(|figure| figure.name == name).ok_or_else(|| {
-        let near = figures::near(name);
-        let accepted = match near.as_slice() {
-            [] => "one of the metrics in `splitbrain list figures`".to_string(),
-            near => {
-                format!("did you mean `{}`? See `splitbrain list figures`", near.join("` or `"))
-            }
-        };
+        let names: Vec<&str> = FIGURES.iter().map(|figure| figure.name).collect();
+        let accepted = hint(name, &names);
+        let accepted = accepted.as_deref().unwrap_or("a metric in `splitbrain list metrics`");
         NotExpected::new(format!("unknown metric `{name}`"), accepted)
     })
 }
@@ -275,7 +269,7 @@ mod tests {
         for (text, part) in [
             ("writes-bak<2s", "did you mean `writes-back`"),
             ("back<2s", "`reads-back` or `writes-back`"),
-            ("colour=blue", "splitbrain list figures"),
+            ("colour=blue", "splitbrain list metrics"),
             ("lost", "`lost=0`"),
             ("lost=few", "`lost=0`"),
             ("CA", "C-halts"),

@@ -5,7 +5,7 @@
 
 use crate::faults::InvalidOption;
 use crate::plan::target::template::Values;
-use crate::support::names::{instead_of, nearest};
+use crate::support::names::{instead_of, misspelt};
 
 /// Filled in when the command runs.
 const AT_RUN_TIME: [&str; 4] = ["at", "data", "self", "tools"];
@@ -32,7 +32,7 @@ pub fn fill(
     for Braces { start, word, quote, before } in braces(command) {
         let calls = |programs: &[&str]| before.split(ends_word).any(|it| programs.contains(&it));
         let is_script = calls(INTERPRETERS) && (quote.is_some() || before.contains("<<"));
-        let is_typo = before.ends_with(" -h ") || nearest(word, known()).is_some();
+        let is_typo = before.ends_with(" -h ") || misspelt(word, known()).is_some();
         let is_literal = is_script
             || AWK_STATEMENTS.contains(&word)
             || !word.starts_with(|first: char| first.is_ascii_alphabetic())

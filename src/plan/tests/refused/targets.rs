@@ -187,11 +187,11 @@ pub const TARGETS: &[Case] = &[
     ),
     (
         "start:",
-        "needs: [{ program: a, go: { module: a, version: latest } }]\nstart:",
+        "needs: [{ program: a, go: { module: a, version: v1.0.0, checksum: x } }]\nstart:",
         13,
-        23,
-        "missing field `checksum` in a Go module",
-        "h1:",
+        67,
+        "`x` is not a checksum",
+        "`splitbrain targets install`",
     ),
     (
         "start:",

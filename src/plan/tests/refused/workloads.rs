@@ -9,7 +9,7 @@ const CUT: &str = "partition: { isolate: one }";
 pub const WORKLOADS: &[Case] = &[
     // Fields
     ("keys:", "keyz:", 3, 1, "unknown field `keyz` in a workload", "did you mean `keys`?"),
-    ("rate: 50/s", "nemesis: x", 6, 1, "unknown field `nemesis`", "type, operations, keys"),
+    ("rate: 50/s", "weather: x", 6, 1, "unknown field `weather`", "type, operations, keys"),
     (SHAPES, "{ isolat: one }", 10, 18, "unknown field `isolat`", "did you mean `isolate`?"),
     ("type: register\n", "", 1, 1, "missing field `type` in a workload", "`type: register`"),
     ("keys: 10", "keys: 10\nkeys: 11", 4, 1, "duplicate key `keys`", "remove one"),

@@ -1,0 +1,26 @@
+driver: http
+http:
+  port: 8000                     # {address} is the node's IP and this port
+  read:
+    method: GET
+    url: http://{address}/kv/{key}
+    missing: 404                 # the key does not exist
+    # value: { pointer: /value } # if the response is JSON
+  # A write succeeds with status 2xx. Any other response is indeterminate. List
+  # one under `fail` only if the store guarantees that nothing was applied.
+  write:
+    method: PUT
+    url: http://{address}/kv/{key}
+    body: "{value}"              # a map is sent as JSON: { value: "{value}" }
+    fail: 503
+  # Optional: compare-and-set. Sets, queues and locks are built on it.
+  cas:
+    method: PUT
+    url: http://{address}/kv/{key}?expected={expected}
+    body: "{new}"
+    mismatch: 412                # the key had another value
+    fail: 503
+  # Optional: finds the leader, so that faults can name `primary` and `replica`.
+  primary: { method: GET, url: "http://{address}/role", contains: leader }
+  # If followers redirect writes to the leader:
+  # leader: { redirect: 307 }

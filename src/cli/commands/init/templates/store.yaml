@@ -1,0 +1,33 @@
+# yaml-language-server: $schema=target.schema.json
+# The target: how to start a node, and how clients talk to it.
+# After each change, verify it with `splitbrain driver-test cluster.yaml`.
+#
+# To change a built-in target instead, start a file with `extends: etcd`.
+# `splitbrain show etcd` prints that recipe.
+
+nodes: 3
+
+# Placeholders with one item per node.
+lists:
+  peers: { each: "{ip}", join: "," }
+
+# Runs a node's server in the foreground, and again after a crash. Each node has
+# its own {node} name, {index}, {ip} and {data} directory, where the command
+# starts. {target-dir} is the directory of this file.
+start: exec python3 {target-dir}/example-store.py {ip} {peers} {data}
+
+# A log line that matches one of these fails the run.
+errors: ["^Traceback"]
+
+# Bootstrapping. {first-ip} is the first node's address, and {shared} is a
+# directory of all nodes, for tokens and certificates.
+# setup: make-certificates {shared}            # once, before any node starts
+# after-start: storectl join {first-ip} {ip}   # on each node, until it succeeds
+# prepare: storectl --at {first-ip} create-db  # once, after all have started
+# ready: { http: "http://{ip}:8000/health", within: 30s }
+
+# The time after a partition begins that does not count against availability.
+# failover-allowance: 5s
+
+# Finds the leader with a command, if the driver cannot.
+# primary: { command: "storectl --at {ip} role", contains: leader }

@@ -1,0 +1,112 @@
+# The headings and lines of `splitbrain list workloads`. Each fits 80 columns.
+data types under network partitions (choose a target with `--target NAME`):
+  register: linearizability, convergence and availability of registers
+  set: added elements stay in a set, and removed ones stay out
+  counter: every increment is applied exactly once
+  queue: no item is lost, delivered twice or reordered
+  priority-queue: no job is lost, delivered twice or out of priority order
+  log: no message is lost, duplicated, skipped or reordered
+  watch: watchers receive every change once and in order
+  lock: two clients never hold the same lock
+  ids: generated IDs are unique
+  names: no name is granted to two clients
+  stock: clients never take more than is in stock
+  bank: transfers neither lose nor create money
+  list-append: transactions on lists are serializable
+  rw-register: transactions on registers are serializable
+  causal: a client that sees a reply also sees what it replies to
+  sql: SQL transactions with an invariant; finds write skew
+
+other faults and measurements:
+  kill: crashes the leader and restarts it
+  pause: pauses the leader for longer than an election timeout
+  power-cut: cuts the power to all nodes, discarding unsynced data
+  clock-jump: sets the leader's clock back by 30 s
+  slow-links: adds latency and packet loss, then a flapping link
+  failover: isolates the leader for 60 s
+  failover-three-times: isolates the leader three times
+  messages: isolates a broker's leader; checks message delivery
+  hunt: random partitions, crashes, pauses and restarts
+  single: registers without faults, also on a single node
+  demo: a short version of `register`
+  cost: the latency cost of consistency, without partitions
+  regions: client latency with the nodes in three regions
+  isolation: the isolation level of transactions, without faults
+
+application scenarios:
+  transfer: is money lost or created, or an account overdrawn?
+  tickets: is a ticket sold twice?
+  cart: does a cart lose items or bring back removed ones?
+  likes: is a like lost or counted twice?
+  leader: does a job get two leaders?
+  order-numbers: do two orders get the same number?
+  withdrawals: can clients withdraw more than the balance?
+  inventory: is an item oversold?
+  seats: is a seat booked twice?
+  user-names: do two users get the same name?
+  feed: can a client see a reply without its post?
+  permissions: can a revoked permission still be read as granted?
+  dns-record: does a name still resolve to its old address after an update?
+  session: do clients read their own writes, and are reads monotonic?
+
+Maelstrom's workloads (choose a program with `--node PROGRAM`):
+  lin-kv: a key-value store is linearizable
+  broadcast: every acknowledged message reaches every node
+  g-set: every element of a grow-only set reaches every node
+  g-counter: every node ends with the sum of all increments
+  pn-counter: the same with increments and decrements
+  unique-ids: no ID is generated twice
+  kafka: logs do not lose, duplicate, skip or reorder messages
+  txn-list-append: the isolation of transactions on lists
+  txn-rw-register: the isolation of transactions on registers
+
+reproductions of published bugs (`--control` runs the passing configuration):
+  findings/etcd-locks: two clients hold one lock
+  findings/etcd-leases: a stalled leader revokes renewed leases
+  findings/etcd-power-cut: a power cut loses acknowledged writes
+  findings/etcd-watch-compaction: a watch misses a compacted deletion
+  findings/etcd-watch-future: progress below the start of a watch
+  findings/nats-power-cut: a power cut loses acknowledged messages
+  findings/nats-kills: repeated crashes lose a whole stream
+  findings/galera: serializable transactions miss writes
+  findings/galera-crash: a crash of all nodes loses commits
+  findings/cassandra-rows: equal timestamps mix two writes in a row
+  findings/repeatable-read: lost updates in MySQL and MariaDB
+  findings/postgres-serializable: serializable transactions miss updates
+  findings/postgres-standbys: standbys expose commits in another order
+  findings/confirmed-messages: RabbitMQ's mirrored queues lose messages
+  findings/rqlite-snapshot: snapshots are not synced
+  findings/redis-empty-restart: an empty primary wipes its replicas
+  findings/redis-py-retries: a retried increment counts twice
+  findings/unclean-election: Kafka elects a lagging replica
+
+bugs found with splitbrain (`--control` runs the passing configuration):
+  findings/leader-transfer: stale reads in rqlite after a handover
+  findings/rqlite-full-disk: a follower with a full disk skips writes
+  findings/nats-deposed-leader: a deposed leader does not catch up
+  findings/galera-prepare: part of a transaction is committed
+  findings/pysyncobj-power-cut: a power cut loses acknowledged writes
+  findings/pysyncobj-snapshot: uncommitted writes are acknowledged
+
+schedules of `splitbrain audit` (each also runs alone, with `--target NAME`):
+  audit/clean-partitions: isolates a follower, then the leader
+  audit/partial-partition: one node reaches both sides of a partition
+  audit/one-way-partitions: drops what the leader sends, then what it receives
+  audit/slow-election: isolates the leader while all links are slow
+  audit/late-packets: mutes the leader and delays what it receives
+  audit/pause-leader: pauses the leader and resumes it in isolation
+  audit/kill-leader: kills the leader and restarts it after a failover
+  audit/kill-all: kills all nodes at once
+  audit/clock-skew: sets one node's clock back, then forward
+  audit/clock-jump: isolates the leader and sets its clock back
+  audit/power-cut: cuts the power to all nodes at once
+  audit/leadership-transfer: a leader with slow links hands over
+  audit/membership-change: removes a follower and adds it back without data
+  audit/rolling-restart: restarts the nodes one at a time
+  audit/isolate-services: partitions each service from all others
+  audit/slow-services: delays the packets of each service
+  audit/pause-services: pauses each service
+  audit/kill-services: kills each service
+  audit/skew-services: sets the clock of each service forward
+  audit/power-cut-services: cuts the power to each service
+  audit/restart-services: stops and restarts each service

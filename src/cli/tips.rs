@@ -1,0 +1,115 @@
+//! Replaces clap's suggestions, which compare only spellings and include hidden commands.
+
+use std::ffi::OsString;
+
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, Error};
+
+use crate::support::names::hint;
+
+/// Gives an error about an unknown command, flag or value the tip of [`hint`].
+pub(super) fn improve(mut error: Error, mut program: Command, arguments: &[OsString]) -> Error {
+    let written = |kind| match error.get(kind) {
+        Some(ContextValue::String(word)) => Some(word.as_str()),
+        _ => None,
+    };
+    program.build();
+    let mut command = innermost(&program, arguments).clone();
+    let tip = if let Some(word) = written(ContextKind::InvalidSubcommand) {
+        let visible = command.get_subcommands().filter(|it| !it.is_hide_set());
+        hint(word, &visible.map(Command::get_name).collect::<Vec<_>>())
+    } else if let Some(ContextValue::Strings(values)) = error.get(ContextKind::ValidValue) {
+        let values: Vec<&str> = values.iter().map(String::as_str).collect();
+        written(ContextKind::InvalidValue).and_then(|word| hint(word, &values))
+    } else if let Some(word) = written(ContextKind::InvalidArg)
+        && error.kind() == clap::error::ErrorKind::UnknownArgument
+    {
+        for_argument(word, &command)
+    } else {
+        return error;
+    };
+    // clap puts the flag that it suggests into the usage.
+    if error.remove(ContextKind::SuggestedArg).is_some() {
+        error.insert(ContextKind::Usage, ContextValue::StyledStr(command.render_usage()));
+    }
+    error.remove(ContextKind::SuggestedSubcommand);
+    error.remove(ContextKind::SuggestedValue);
+    if let Some(tip) = tip {
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+    error
+}
+
+fn innermost<'a>(program: &'a Command, arguments: &[OsString]) -> &'a Command {
+    let words = arguments.iter().skip(1).filter(|word| !word.to_string_lossy().starts_with('-'));
+    let mut command = program;
+    for word in words {
+        let Some(inner) = command.find_subcommand(word) else { break };
+        command = inner;
+    }
+    command
+}
+
+fn for_argument(word: &str, command: &Command) -> Option<String> {
+    let visible = command.get_arguments().filter(|flag| !flag.is_hide_set());
+    let flags: Vec<String> =
+        visible.filter_map(|it| Some(format!("--{}", it.get_long()?))).collect();
+    let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
+    if word.starts_with('-') {
+        hint(word, &flags)
+    } else if flags.contains(&"--target") && splitbrain_targets::target(word).is_some() {
+        Some(format!("to choose a target, use `--target {word}`"))
+    } else if flags.contains(&"--set") && word.contains('=') {
+        Some(format!("to choose a setting, use `--set {word}`"))
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::cli::{Invocation, parse};
+
+    fn error(line: &str) -> String {
+        let words = ["splitbrain"].into_iter().chain(line.split(' '));
+        parse::<Invocation>(words).expect_err(line).to_string()
+    }
+
+    #[test]
+    fn one_tip_leads_to_the_right_command_flag_or_value() {
+        for (line, meant) in [
+            ("run register etcd", "tip: to choose a target, use `--target etcd`"),
+            ("run register -t etcd n=5", "`--set n=5`"),
+            ("install etcd", "tip: use `splitbrain targets install NAME`"),
+            ("chek x", "`check`"),
+            ("test -w lin-kv", "`run`"),
+            ("serve", "`splitbrain report --open`"),
+            ("man", "`splitbrain help COMMAND`"),
+            ("-v validate x", "`plan`"),
+            ("targets list", "`splitbrain list targets`"),
+            ("run register --time-limit=60", "did you mean `--time`?"),
+            ("run register --duration 60s", "did you mean `--time`?"),
+            ("hunt --time 60s", "did you mean `--for`?"),
+            ("run register --nemesis partition", "`--fault"),
+            ("run lin-kv --bin ./node", "`--node`"),
+            ("run -w lin-kv", "first argument"),
+            ("run register --nodes 5", "`--set n=5`"),
+            ("run register --dry-run", "`splitbrain plan`"),
+            ("run register --targt etcd", "`--target`"),
+            ("list nemeses", "`faults`"),
+        ] {
+            let error = error(line);
+            assert!(error.contains(meant), "{line}: {error}");
+            assert_eq!(error.matches("tip:").count(), 1, "{error}");
+        }
+    }
+
+    #[test]
+    fn nothing_hidden_or_unsupported_is_suggested() {
+        for line in ["sweap", "supervize", "list runs etcd etcd", "run register --progress"] {
+            let error = error(line);
+            assert!(!error.contains("did you mean") && !error.contains("similar"), "{error}");
+            assert!(!error.contains("--target"), "{error}");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The settings of a target, for `splitbrain list targets NAME`.
+
+use serde::Serialize;
+
+use super::from_recipe;
+use crate::document::mistakes::Mistakes;
+use crate::document::{self, Node};
+use crate::plan::registry::Registry;
+use crate::spec::{RunRequest, TargetRef};
+
+#[derive(Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Setting {
+    pub name: String,
+    /// The default is the first.
+    pub values: Vec<String>,
+    /// The comment after it in the target file. Empty if there is none.
+    pub about: String,
+}
+
+/// In alphabetical order, inherited ones included.
+pub(crate) fn load_settings(
+    target: &TargetRef,
+    registry: &Registry,
+) -> Result<Vec<Setting>, Mistakes> {
+    let request = RunRequest { target: target.clone(), ..RunRequest::default() };
+    from_recipe(&request, registry, |_, _, reader, (_, recipe)| {
+        let root = document::parse(&reader.source).ok();
+        let setting = |(name, values): (String, Vec<String>)| {
+            let about = root.as_ref().and_then(|root| comment(&reader.source.text, root, &name));
+            Setting { name, values, about: about.unwrap_or_default().to_string() }
+        };
+        Some(recipe.settings.into_iter().map(setting).collect())
+    })
+}
+
+fn comment<'a>(text: &'a str, root: &Node, setting: &str) -> Option<&'a str> {
+    let values = &root.entry("settings")?.value.entry(setting)?.value;
+    let rest = text.get(values.bytes.end..)?.lines().next()?;
+    Some(rest.trim_start().strip_prefix('#')?.trim())
+}

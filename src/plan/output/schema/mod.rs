@@ -1,0 +1,54 @@
+//! The JSON schemas of workload and target files, generated from the tables that read them.
+
+mod descriptions;
+mod sections;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+pub mod validator;
+
+use serde_json::{Value, json};
+
+use crate::plan::load::kinds::Kind;
+use crate::plan::target::layer::LAYER;
+use crate::plan::target::{attached, recipe};
+use crate::plan::workload;
+use crate::plan::workload::phases::PARTS;
+use crate::plan::yaml::shape::object;
+use descriptions::Descriptions;
+
+/// The JSON schema (draft 7) of a file, as `splitbrain schema` prints it. `drivers` may each have a
+/// section in a target.
+pub fn schema(kind: Kind, drivers: &[&str]) -> Value {
+    let mut schema = match kind {
+        Kind::Workload => of_workload(),
+        Kind::Target => of_target(drivers),
+    };
+    schema["$schema"] = json!("http://json-schema.org/draft-07/schema#");
+    schema["title"] = json!(format!("splitbrain {}", kind.as_str()));
+    schema
+}
+
+fn of_workload() -> Value {
+    let descriptions = Descriptions::of_workload();
+    let mut schema = descriptions.add(object(workload::FIELDS.iter()), "workload");
+    for (name, part) in PARTS {
+        schema["definitions"][name] = descriptions.add(object(part.fields.iter()), name);
+    }
+    schema
+}
+
+fn of_target(drivers: &[&str]) -> Value {
+    let descriptions = Descriptions::of_target();
+    // As `attached::is_attached` tells them apart.
+    let mut schema = json!({
+        "if": { "anyOf": [
+            { "required": ["access"], "properties": { "access": { "not": { "const": "sandbox" } } } },
+            { "required": ["nodes"], "properties": { "nodes": { "type": "object" } } },
+        ] },
+        "then": descriptions.add(object(attached::FIELDS.iter()), "attached"),
+        "else": descriptions.add(object(recipe::OTHERS.iter().chain(&LAYER)), "recipe"),
+    });
+    sections::add(&mut schema, drivers);
+    schema
+}

@@ -1,0 +1,242 @@
+# JSON schema definitions for the parts of a target file that have no table of fields in the planner. A driver's
+# section has the definition of its name, or else `login`. A test compares them with the fields that drivers read.
+#
+# Each definition or property with `properties` is an object that allows no others. `is: NAME` refers to a
+# definition. No field is required, because a file may inherit it.
+
+login:
+  properties: &login
+    user: { is: secret, description: "Database user name." }
+    password: { is: secret, description: "Database password: a string, `{ env: NAME }` or `{ file: PATH }`." }
+    tls: { is: tls, description: "TLS options for database connections, or true for the system's CAs." }
+
+secret:
+  anyOf:
+    - type: [string, number, boolean]
+    - properties:
+        env: { type: string, description: "The environment variable that has the value." }
+        file: { type: string, description: "The file that has the value, relative to the target file." }
+
+tls:
+  anyOf:
+    - type: boolean
+    - properties:
+        ca: { type: string, description: "PEM file with the CAs to trust. Default: the system's." }
+        cert: { type: string, description: "PEM file with the client's certificate." }
+        key: { type: string, description: "PEM file with the client's private key." }
+        name: { type: string, description: "The name in the servers' certificates. Default: each node's address." }
+
+attached-node:
+  anyOf:
+    - type: string
+    - properties:
+        address: { type: string, description: "The client address, as HOST:PORT." }
+        process: { type: integer, description: "ID of the node's process. Required with `access: namespace`." }
+        ssh: { $ref: "#/then/properties/ssh", description: "SSH options that override those for all nodes." }
+        container: { type: string, description: "The container's name, with `access: docker`." }
+        port: { type: integer, description: "The client port in the container." }
+        ip: { type: string, description: "The container's address. Default: the one that the engine reports." }
+
+postgres: &sql
+  properties:
+    <<: *login
+    database: { type: string, description: "The database in which the driver creates its tables." }
+    max-connections: { type: integer, description: "Limit on the driver's connections to a server. Default: 64." }
+
+mysql: *sql
+
+redis-sentinel:
+  properties:
+    <<: *login
+    sentinels: { type: array, items: { type: string }, description: "The sentinels, each as HOST:PORT." }
+    group: { type: string, description: "The name under which the sentinels monitor the primary." }
+
+external:
+  properties:
+    <<: *login
+    command:
+      type: string
+      description: Shell command that starts the driver, once per node, in the directory of this file.
+      examples: [python3 driver.py]
+    types:
+      type: array
+      items: { type: string }
+      description: The data types that the driver implements. Others are built on compare-and-set.
+      examples: [[queue, lock]]
+    cuts:
+      type: boolean
+      description: "Whether each request lists the nodes that a partition has cut off. Default: false."
+
+texts:
+  anyOf: [{ type: string }, { type: array, items: { type: string } }]
+
+status:
+  anyOf: [{ type: [integer, string] }, { type: array, items: { type: [integer, string] } }]
+
+condition:
+  anyOf:
+    - type: [integer, string]
+    - { type: array, items: { is: condition } }
+    - properties: &condition
+        status: { is: status, description: "An HTTP status, a range such as 500-599, or a list of them." }
+        contains: { is: texts, description: "Text that the body contains, or a list of texts." }
+        matches:
+          is: texts
+          description: A regular expression, or a list of them, to search in the body or in the value at `pointer`.
+        absent: { is: texts, description: "A JSON pointer, or a list of them, that finds nothing." }
+        present: { is: texts, description: "A JSON pointer, or a list of them, that finds something." }
+        pointer: { type: string, description: "JSON pointer to the value for `equals` or `matches`." }
+        equals: { description: "The value that `pointer` must find." }
+        not: { is: condition, description: "A condition that must not match." }
+
+place:
+  anyOf:
+    - type: string
+    - properties:
+        header: { type: string, description: "The response header that has the value." }
+
+value:
+  properties:
+    pointer: { type: string, description: "JSON pointer to the value, or to the list. Default: the whole body." }
+    each: { type: string, description: "JSON pointer to the value inside each item of the list." }
+    offset: { type: string, description: "JSON pointer to the offset inside each item, for a log's `poll`." }
+    decode: { enum: [base64], description: "The encoding of the value." }
+
+request:
+  properties: &request
+    method: { enum: [GET, PUT, POST, DELETE, PATCH, HEAD], description: "The HTTP method." }
+    url: &url
+      type: string
+      description: >-
+        The URL. Placeholders include {address}, {ip}, {key}, {value}, and {expected} and {new} in a compare-and-set.
+      examples: ["http://{address}/{key}"]
+    headers: &headers
+      type: object
+      additionalProperties: { type: string }
+      description: Request headers, with placeholders.
+    body: { description: "The request body, with placeholders. A string is sent as it is, a map or a list as JSON." }
+
+operation:
+  properties: &operation
+    <<: *request
+    ok: { is: condition, description: "The responses that mean success. Default: 2xx." }
+    fail: { is: condition, description: "The responses that guarantee that nothing was applied." }
+    info: { is: condition, description: "The responses after which the outcome of an update is indeterminate." }
+    missing: { is: condition, description: "The response of a read if the key does not exist or is empty." }
+    mismatch: { is: condition, description: "The response if a precondition failed and nothing was applied." }
+    outdated:
+      is: condition
+      description: The response if another client changed the key first and nothing was applied. It is retried.
+    value: { is: value, description: "Where the result is in the response. Default: the whole body." }
+    first: { is: operation, description: "A read before the update, which supplies a revision with `take`." }
+    take:
+      type: object
+      additionalProperties: { is: place }
+      description: "Placeholders for later requests, each from a JSON pointer or `{ header: NAME }` of the response."
+    patience:
+      type: string
+      description: How long a blocking `acquire` waits before the client closes its session.
+
+http:
+  properties:
+    <<: *login
+    port: { type: integer, description: "The client port of the nodes. Required for {address}." }
+    variables:
+      type: object
+      description: Placeholders whose value depends on a setting.
+      additionalProperties:
+        properties:
+          from: { type: string, description: "The name of the setting." }
+          map: { type: object, description: "The variable's value for each value of the setting." }
+    read: { is: operation, description: "Reads {key}. Requires `missing`." }
+    write: { is: operation, description: "Writes {value} to {key}." }
+    cas: { is: operation, description: "Replaces {expected} with {new}. Requires `mismatch`, or `first` and `outdated`." }
+    replica-read: { is: operation, description: "Reads the node's local replica, for `convergent`. Default: `read`." }
+    delete: { is: operation, description: "Deletes {key} after a run on an existing cluster." }
+    first-use: { is: operation, description: "Initialises {key} before its first operation, unless it exists." }
+    types:
+      type: object
+      description: The data types that the database supports natively, each with one request per operation.
+      additionalProperties: { type: object, additionalProperties: { is: operation } }
+      examples: [{ queue: { enqueue: {}, dequeue: {} } }]
+    primary:
+      description: The request that finds the leader, so that faults can select it. It is sent to every node.
+      properties:
+        <<: *request
+        equal: { is: texts, description: "Two JSON pointers. The responding node leads if their values are equal." }
+        contains: { is: texts, description: "The responding node leads if its body contains this text." }
+        matches: { is: texts, description: "The responding node leads if this regular expression is found." }
+        not: { is: condition, description: "The responding node leads unless this condition matches." }
+        pointer: { type: string, description: "JSON pointer to the leader's name or IP address." }
+    leader:
+      description: A follower's rejection, and how to find the leader to which the request is then sent.
+      properties:
+        <<: *condition
+        redirect: { is: status, description: "The statuses of a redirect to the leader." }
+        address: { is: place, description: "Where the rejection names the leader: a JSON pointer or a header." }
+        ask: { enum: [primary, all], description: "`primary` uses that request, and `all` tries each node." }
+    version:
+      description: The request for the version of an existing cluster.
+      properties:
+        <<: *request
+        pointer: { type: string, description: "JSON pointer to the version. Default: the first line of the body." }
+    token:
+      description: The request that exchanges {user} and {password} for a token.
+      properties:
+        <<: *request
+        take: { is: place, description: "Where the response has the token: a JSON pointer or a header." }
+        send: { type: object, description: "Headers with {token}, which are added to every other request." }
+        expired: { is: condition, description: "The response if the token has expired. Default: 401." }
+    session:
+      description: The request that opens a client's session or lease, for locks.
+      properties:
+        <<: *operation
+        renew:
+          description: The request that keeps the session alive.
+          properties:
+            <<: *operation
+            every: { type: string, description: "The interval, in whole seconds or milliseconds." }
+        close: { is: operation, description: "The request that closes the session." }
+        ended: { is: condition, description: "The response if the session has expired." }
+    transaction:
+      description: The request that commits writes to several keys, if the keys that were read are unchanged.
+      properties:
+        <<: *operation
+        begin: { is: operation, description: "Begins an interactive transaction, in place of `same`." }
+        read: { is: operation, description: "Reads {key} in a transaction." }
+        same: { description: "The JSON for one key that was read. {same} in the commit is the list of them." }
+        put: { description: "The JSON for one key that is written. {put} in the commit is the list of them." }
+    watch:
+      description: "The requests of `type: watch`."
+      properties:
+        write:
+          description: The request that changes several keys in one revision.
+          properties:
+            <<: *operation
+            put: { description: "The JSON for one write. {changes} in the request is the list of changes." }
+            delete: { description: "The JSON for one deletion." }
+            revision: { type: string, description: "JSON pointer to the new revision." }
+            results: { type: string, description: "JSON pointer to the list with one result per change." }
+            deleted: { is: condition, description: "Matches the result of a deletion if the key existed." }
+        subscribe:
+          description: A subscription over a WebSocket with JSON messages.
+          properties:
+            url: *url
+            headers: *headers
+            create: { description: "The first message. {key} is the prefix, and {from} the first revision." }
+            request-progress: { description: "The message that requests a progress notification." }
+            messages:
+              description: How the server's messages are recognised.
+              properties:
+                created: { is: condition, description: "Matches the server's first message." }
+                progress: { is: condition, description: "Matches a progress notification." }
+                revision: { type: string, description: "JSON pointer to the revision in those two messages." }
+                compacted: { type: string, description: "JSON pointer to the oldest revision left by a compaction." }
+                events:
+                  description: The events in a message.
+                  properties:
+                    pointer: { type: string, description: "JSON pointer to the list of events." }
+                    revision: { type: string, description: "JSON pointer to the revision in an event." }
+                    key: { is: value, description: "Where an event has its key." }
+                    value: { is: value, description: "Where an event has its value." }
+                    deleted: { is: condition, description: "Matches the event of a deletion." }

@@ -1,0 +1,177 @@
+# The descriptions of the fields of a target file, which editors show on hover and in completions.
+#
+# Each group is headed by the fields that contain it. `recipe` is the top level of a target that
+# splitbrain starts, and `attached` that of an existing cluster. sections.yaml has the drivers' sections.
+
+recipe attached when:
+  driver: The driver, or a built-in target whose driver and requests are reused.
+  about: One-line description of the target.
+  access: "How nodes are reached: sandbox (the default), local, namespace, docker or ssh."
+  operations: "The register operations that the target supports. Default: the driver's."
+  failover-allowance: "Time after the start of a partition that does not count against availability. Default: 5s."
+  warm-up: "Duration of the unrecorded operations before the first phase. Default: 1s."
+  max-value-size: "The largest `value-size` that the database accepts. Default: no limit."
+  primary: "Whether the cluster has a leader. Default: true if the driver can find it."
+  claim: What textbooks and the vendor say of the system, shown by `splitbrain matrix`.
+  matrix: The settings that `splitbrain matrix` tests, with their expected results.
+  user: Database user name.
+  password: "Database password: a string, `{ env: NAME }` or `{ file: PATH }`."
+  tls: TLS options for database connections.
+
+recipe attached when services:
+  errors: Strings that fail the run if they occur in a log, such as a panic message.
+
+recipe when services:
+  nodes: Number of nodes.
+  hunt: Stress settings that `splitbrain hunt` draws, and faults that it leaves out.
+  services: Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.
+  compose: >-
+    A Compose file that describes the services, or a list of files to merge. Only a single file gets its override
+    file by default.
+  profiles: "The Compose profiles to enable. Default: COMPOSE_PROFILES."
+  env-file: "Files with the variables of the Compose file. Default: its `.env`."
+  service: The services that the driver connects to, each as NAME or NAME:PORT.
+  settings: The values that `--set` can choose for each setting. The first is the default.
+  when: Overrides that apply to certain settings. Later entries win.
+  needs: Required programs, and where `splitbrain targets install` gets them.
+  lists: Placeholders that join one string per node, such as a list of peers.
+  version: Shell command that prints the server's version.
+  keeps-data: "Whether a node keeps its data across a restart. Default: true."
+  names: Whether nodes look each other up by name. Required for `name` faults.
+  environment: Environment variables of each node's processes.
+  sysctl: Kernel parameters of each node's network namespace.
+  files: Files to write into each node's data directory before it starts.
+  start: >-
+    Shell command that runs a node's server in the foreground. Placeholders include {ip}, {node}, {data} (its data
+    directory) and {target-dir} (the directory of this file).
+  image: >-
+    The image that each node runs: a name in the local Docker or Podman engine, or the path of a `docker save`
+    archive or an OCI layout.
+  entrypoint: Replaces the image's ENTRYPOINT and discards its CMD. A list, or a string to split.
+  command: Replaces the image's CMD. A list, or a string to split.
+  run-as: "The user in the image, as USER[:GROUP]. Default: the image's USER."
+  working-dir: "The working directory in the image. Default: the image's WORKDIR."
+  stop-signal: "The signal of a `stop` fault. Default: the image's STOPSIGNAL, or SIGTERM."
+  init: "Whether PID 1 of the container forwards signals and reaps orphans. Default: false."
+  volumes: Volumes and bind mounts, as [SOURCE:]TARGET[:ro]. Host files are never written.
+  tmpfs: Directories of the container that are empty at every start.
+  recover: Shell command run on the first node before a restart after all nodes stopped.
+  beside: Further processes on each node, started in this order before the server.
+  restart: "Whether processes that exit by themselves are restarted. Default: false."
+  in-turn: Start each node only when the previous one is ready. Requires `ready`.
+  prepare: Shell command run once after all nodes have started, before the `ready` probe.
+  listens: Port on which every node must listen before `prepare` runs.
+  ready: "Readiness probe for each node. Default: wait until clients get responses."
+  members: Shell commands for membership changes. Required for `member` faults.
+  admin: Shell commands for `admin` faults, by the name of the operation.
+
+services:
+  replicas: "Number of nodes. Default: 1."
+  depends-on: Services that must be ready, or setup jobs that must finish, before it starts.
+  job: Whether it is a setup job, which exits with 0 before the workload starts.
+  ports: TCP ports that it listens on. `8080:80` also publishes one on the command's localhost.
+  aliases: Further host names for its replicas.
+
+when:
+  setting: The values of settings with which this entry applies.
+  requires: The values that other settings must then have.
+
+lists:
+  each: The text for one node, with placeholders such as {node}, {index} and {ip}.
+  join: The separator between two nodes.
+
+ready:
+  http: URL that responds with status 2xx when the node is ready.
+  command: Shell command that exits with 0 when the node is ready.
+  contains: Text that the response or the output must contain.
+  within: "Time limit for a node to become ready. Default: 30s."
+
+members:
+  remove: Shell command that removes {node}. It runs on another node, whose address is {at}.
+  add: Shell command that adds {node} before it starts. It runs on another node, whose address is {at}.
+  start: Replaces `start` for the new member's first start. {start} is the recipe's own.
+
+admin:
+  command: Shell command that waits for the operation, and exits with 0 only if it succeeded.
+  node: "Where it runs if the workload names no node. Default: primary, or one without a leader."
+
+needs:
+  program: A program on PATH, or a path, which may start with {tools}/.
+  or: Another program that makes this one unnecessary.
+  for: Needed only for `member` and `admin` faults.
+  debian: The Debian package that has it.
+  go: The Go module from which it is built.
+  maven: The Maven artifacts whose jars fill the directory, with their dependencies.
+  npm: The npm package that has it.
+  conda: The conda-forge package that has it.
+  pypi: The PyPI package that fills the directory, without its dependencies.
+  install: Installation instructions for the user, if splitbrain cannot install it.
+
+go:
+  module: The module's path.
+  package: "Import path of the main package. Default: the module."
+  main: The text of a main.go, if the module has no program.
+
+maven:
+  dependencies: The artifacts, each as GROUP:ARTIFACT:VERSION.
+  managed: Artifacts that override the versions of transitive dependencies.
+
+npm:
+  before: Dependencies are resolved as of this date, YYYY-MM-DD.
+
+conda:
+  build: The build string, which is specific to one platform.
+
+npm conda pypi:
+  package: The package's name.
+
+go npm conda pypi:
+  version: The exact version.
+
+go maven npm conda pypi:
+  checksum: Pins the download. Without it, `splitbrain targets install` prints the value and installs nothing.
+
+hunt:
+  stress: Values of settings that keep the guarantees but exercise rare code.
+  exclude: Faults that the database does not claim to survive.
+
+exclude:
+  faults: The names of the faults that `hunt` skips.
+  setting: "They are skipped only with these settings. Default: always."
+  because: The reason, which `hunt` prints.
+
+claim:
+  verdict: How textbooks classify the system, or a list if that depends on the configuration.
+  says: The textbooks' claim in a few words.
+  vendor: What the vendor's documentation promises.
+  product: The server that runs, if the target is named after another one.
+
+matrix:
+  set: The row's settings.
+  expect: The verdict that the design should get, or a list if a race decides.
+  workload: "A built-in workload. Default: register."
+  alone: "Whether no other row may run at the same time. Default: false."
+  audit: Whether `matrix --only audit` audits the row.
+  vendor-default: Whether the row's settings are the vendor's default.
+  note: A short qualification of the verdict.
+  counterexample: A known violation that clean partitions do not show.
+  promises: The isolation level that the system documents. The row is then measured without partitions.
+  called: The system's own name for that isolation level.
+
+attached:
+  nodes: The name and address of each node.
+  clients: "Where clients run: outside the cluster, or beside each node in its namespace."
+  ssh: "SSH options for all nodes, with `access: ssh`."
+  docker: "Container engine options, with `access: docker`."
+
+ssh:
+  host: "The host to log in to. Default: the node's address."
+  user: "The login name. Default: from your ssh configuration."
+  port: "The ssh port. Default: from your ssh configuration."
+  key: Path of the private key.
+  jump: A jump host, as [USER@]HOST.
+  known-hosts: Path of the file with the host keys, which are always checked.
+  sudo: "Whether commands run with sudo. Default: true, unless the user is root."
+
+docker:
+  socket: Path of the Docker or Podman socket.

@@ -1,0 +1,151 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use splitbrain_targets::{DriverError, TARGETS, make_driver};
+
+use super::validator::{resolve, violations};
+use super::*;
+use crate::compat::driver_errors::unknown_field;
+use crate::document::{self, source::Source};
+use crate::spec::built_in::{OWN_TARGETS, WORKLOADS};
+
+fn of(kind: Kind) -> Value {
+    schema(kind, &splitbrain_targets::drivers())
+}
+
+fn recipes() -> impl Iterator<Item = (&'static str, &'static str)> {
+    TARGETS.iter().map(|target| (target.name, target.recipe)).chain(OWN_TARGETS.iter().copied())
+}
+
+#[test]
+fn the_schemas_of_the_repository_are_those_of_the_parser() {
+    for (kind, text) in [
+        (Kind::Workload, include_str!("../../../../workloads/schema.json")),
+        (Kind::Target, include_str!("../../../../targets/schema.json")),
+    ] {
+        let written: Value = serde_json::from_str(text).expect("JSON");
+        let name = kind.as_str();
+        assert!(written == of(kind), "splitbrain schema {name} > {name}s/schema.json");
+    }
+}
+
+/// Every object in a JSON value, with its pointer.
+fn objects(value: &Value, pointer: String) -> Vec<(String, &Value)> {
+    let children: Vec<(String, &Value)> = match value {
+        Value::Object(fields) => fields.iter().map(|(name, it)| (name.clone(), it)).collect(),
+        Value::Array(items) => {
+            items.iter().enumerate().map(|(at, it)| (at.to_string(), it)).collect()
+        }
+        _ => Vec::new(),
+    };
+    let step = |name: &str| format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
+    let inner = children.into_iter().flat_map(|(name, child)| objects(child, step(&name)));
+    inner.chain(value.is_object().then(|| (pointer.clone(), value))).collect()
+}
+
+fn undescribed(schema: &Value) -> Vec<String> {
+    let is_property = |pointer: &str| {
+        let parent = pointer.rsplit_once('/').map_or("", |(parent, _)| parent);
+        parent.ends_with("/properties") && !pointer.starts_with("/if/")
+    };
+    let lacks = |it: &Value| it["description"].as_str().is_none_or(|text| !text.ends_with('.'));
+    let all = objects(schema, String::new()).into_iter();
+    all.filter(|(pointer, it)| is_property(pointer) && lacks(it)).map(|(it, _)| it).collect()
+}
+
+#[test]
+fn every_field_has_a_description() {
+    for kind in [Kind::Workload, Kind::Target] {
+        let advice = format!("describe them in src/plan/output/schema/{}.yaml", kind.as_str());
+        assert_eq!(undescribed(&of(kind)), [""; 0], "{advice}");
+    }
+    let mut schema = of(Kind::Workload);
+    schema["properties"]["transaction"]["properties"]["new"] = json!({ "type": "string" });
+    assert_eq!(undescribed(&schema), ["/properties/transaction/properties/new"]);
+}
+
+#[test]
+fn every_description_has_a_field() {
+    for (kind, text) in [
+        (Kind::Workload, include_str!("workload.yaml")),
+        (Kind::Target, include_str!("target.yaml")),
+    ] {
+        let schema = of(kind).to_string();
+        let groups: BTreeMap<String, BTreeMap<String, Value>> = serde_yaml::from_str(text).unwrap();
+        for (name, description) in groups.values().flatten() {
+            assert!(schema.contains(&description.to_string()), "{name}: {description}");
+        }
+    }
+}
+
+#[test]
+fn every_built_in_file_is_valid() {
+    let (workload, target) = (of(Kind::Workload), of(Kind::Target));
+    let workloads = WORKLOADS.iter().map(|&(name, text)| (name, violations(&workload, text)));
+    let targets = recipes().map(|(name, text)| (name, violations(&target, text)));
+    let invalid: Vec<_> = workloads.chain(targets).filter(|(_, it)| !it.is_empty()).collect();
+    assert!(invalid.is_empty(), "{invalid:#?}");
+}
+
+#[test]
+fn mistakes_in_a_drivers_section_are_invalid() {
+    let schema = of(Kind::Target);
+    for (text, invalid) in [
+        ("http: { prot: 80 }", "/http/prot: unknown"),
+        ("http: { read: { methd: GET } }", "/http/read/methd: unknown"),
+        ("http: { read: { method: FETCH } }", "/http/read/method: enum"),
+        ("http: { read: { missing: { absnt: /a } } }", "/http/read/missing: anyOf"),
+        ("external: { cmd: ./driver }", "/external/cmd: unknown"),
+        ("redis: { pasword: a }", "/redis/pasword: unknown"),
+        ("access: local\nnodes: { n1: { adress: a } }", "/nodes/n1: anyOf"),
+    ] {
+        assert_eq!(violations(&schema, text), [invalid]);
+    }
+}
+
+/// The schemas that the value at the end of a path may have.
+fn at<'a>(root: &'a Value, schema: &'a Value, path: &[String]) -> Vec<&'a Value> {
+    if let Some(reference) = schema.get("$ref") {
+        return at(root, resolve(root, reference), path);
+    }
+    if let Some(forms) = schema["anyOf"].as_array() {
+        return forms.iter().flat_map(|form| at(root, form, path)).collect();
+    }
+    let Some((step, rest)) = path.split_first() else { return vec![schema] };
+    let inner = [&schema["properties"][step], &schema["additionalProperties"], &schema["items"]];
+    inner.into_iter().find(|it| it.is_object()).map_or(Vec::new(), |it| at(root, it, rest))
+}
+
+/// A driver lists the fields that it reads when it rejects another one.
+#[test]
+fn the_schema_has_every_field_that_a_driver_reads() {
+    let schema = of(Kind::Target);
+    let drivers = splitbrain_targets::drivers();
+    let mut sections: Vec<(&str, Value)> = drivers.iter().map(|it| (*it, json!({}))).collect();
+    for (name, text) in recipes() {
+        let file = document::parse(&Source::new(name, text)).unwrap().to_json();
+        sections.extend(drivers.iter().filter_map(|it| Some((*it, file.get(it)?.clone()))));
+    }
+    let (mut checked, mut lacking) = (0, BTreeSet::new());
+    for (driver, section) in sections {
+        for (pointer, _) in objects(&section, String::new()) {
+            let mut section = section.clone();
+            section.pointer_mut(&pointer).unwrap()["no-such-field"] = json!(1);
+            let Err(DriverError::Mistakes(mistakes)) =
+                make_driver(driver, &section, &BTreeMap::new())
+            else {
+                continue;
+            };
+            for mistake in &mistakes {
+                let Some((path, _, known)) = unknown_field(mistake) else { continue };
+                let forms = at(&schema, &schema["else"]["properties"][driver], path);
+                let is_known =
+                    |name: &&str| forms.iter().any(|it| it["properties"][name].is_object());
+                let missing = known.iter().filter(|name| !is_known(name));
+                lacking.extend(missing.map(|name| format!("{driver} {} {name}", path.join(" "))));
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 100, "{checked}");
+    assert!(lacking.is_empty(), "add them to src/plan/output/schema/sections.yaml: {lacking:#?}");
+}

@@ -1,0 +1,182 @@
+# The descriptions of the fields of a workload, which editors show on hover and in completions.
+#
+# Each group is headed by the fields that contain it. `workload`, `phase` and `fault` are the top levels.
+# A kind of fault has its description in the code, and its options are also valid beside it.
+
+workload:
+  type: The data type that clients use. See `splitbrain list types`.
+  operations: "Relative weight of each operation. Default: the data type's own weights."
+  keys: "Number of keys that are active at a time. Default: 10, or 2 for `type: watch`."
+  writes-per-key: >-
+    Number of writes after which a key is replaced by a new one, or `auto` to replace keys around each fault.
+    Replaced keys are never overwritten, so the final reads can detect data loss. Default: `auto`, unless `keys` is
+    set.
+  transaction: Number of steps in a transaction, and the share of them that read.
+  value-size: "Size of each written value, such as 4KiB. Default: plain numbers."
+  preload: "Data to write before the run: a number of keys, or a total size such as 50MiB."
+  hold: "How long a client holds a lock. Only for `type: lock`."
+  clients: "Number of clients per node. Default: 5."
+  rate: "Operations per second per client. Default: unlimited if `clients` is given, else 20/s."
+  timeout: "Time after which an operation's outcome is indeterminate. Default: 1s."
+  phases: "The timeline: healthy periods, faults, and optionally `settle` at the end."
+  await-recovery: Whether a healthy phase after a fault lasts until every node serves again.
+  check: The checks to run. See `splitbrain list checkers`.
+  promise: The invariant that the checks stand for, in the application's words.
+  expect: Expected CAP verdicts (any may match) and limits on metrics (all must hold).
+  target: "The target to use without `--target`: a built-in name or a relative path."
+  set: Settings of the target, as with `--set`.
+  control: The target or settings with which the workload should pass, for `--control`.
+  setup: "For `type: sql`: the statements that create and fill the tables."
+  transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
+  invariants: "For `type: sql`: queries by name, which must never return a row."
+
+transaction:
+  length: "Number of steps in a transaction, or a range. Default: 1..4."
+  reads: "Share of the steps that read. Default: 50%."
+  appends: "`alone` makes each append a transaction of its own. Default: `mixed`."
+
+preload:
+  keys: Number of keys to write before the run.
+  value-size: Size of each preloaded value, such as 4KiB.
+
+check:
+  isolation: The isolation level that transactions must have. See `splitbrain list checkers`.
+
+control:
+  target: The target of the control, if not that of the workload.
+  set: The settings with which the workload should pass.
+
+transactions:
+  weight: "Relative frequency of the transaction. 0 disables it. Default: 1."
+  parameters: "A generator for each `:name` in the statements: a range, a list of values, `unique` or `uuid`."
+  statements: The statements, in order.
+
+transactions statements:
+  sql: One statement. `ROLLBACK` ends the transaction without a commit.
+  into: A name for each column of the result. They get the first row, or NULL if there is none.
+  rows: A name for the number of rows that the statement returned or changed.
+  if: A condition on parameters and earlier results. The statement runs only if it holds.
+  delay: A pause before the statement, which makes races likelier.
+
+phase:
+  healthy: Run the clients without faults for this long.
+  faults: Several faults in the same phase.
+  for: Duration of a fault phase.
+  after: Heal the fault after this long, instead of at the end of the phase.
+  settle: Stop writing and do the final reads, for at most this long.
+  random: A schedule of faults chosen by the seed.
+  roles: "`fixed`: primary and replica mean the same nodes for the whole phase."
+  repeat: Run this phase, or the group in `phases`, this many times.
+  phases: A group of phases to `repeat`.
+
+fault:
+  for: "Duration of the fault, from its injection. Default: until the end of the phase."
+
+phase fault:
+  partition: A network partition. See `splitbrain list faults`.
+  from: Delay from the start of the phase until the fault starts.
+  rolling: Hit the nodes one at a time, at this interval.
+  when: >-
+    Start the fault at an event: new-leader, write-elsewhere, `{ log: TEXT }` or `{ file: PATTERN, call: rename }`.
+    The run cannot pass if it never occurs.
+  until: >-
+    End the fault at an event: new-leader, write-elsewhere, others-end, `{ log: TEXT }` or `{ file: PATTERN, call:
+    rename }`.
+
+phase fault admin clock disk kill link load member name pause power-cut restart run stop stutter:
+  node: "The nodes that a fault hits: names, or one, primary, replica, replicas, minority, majority or all."
+
+random:
+  faults: The faults to draw from, each as a name or as in a phase.
+  each: "Duration of each fault, or a range. Default: 5s..15s."
+  rest: "Healthy time between two faults, or a range. Default: 2s..5s."
+
+when until:
+  event: "The event: new-leader, write-elsewhere or others-end."
+  log: Fires when a new line in a node's log contains this text.
+  file: Fires at a `call` on a file that matches this pattern. With a slash it matches the path in the data directory.
+  call: The file system call that a `file` trigger waits for.
+  at: Whether a `file` trigger fires before the call has an effect (the default) or after it has succeeded.
+  nth: "Which matching call fires a `file` trigger, counted per node. Default: 1."
+  node: The node or role whose log or files are watched.
+  plus: Delay after the event.
+
+partition:
+  isolate: "Cuts one node off from all others: one (a random node), primary, replica, clients or a name."
+  halves: Splits the cluster into two random halves.
+  groups: Splits the cluster into the listed groups, or into this number of random groups.
+  bridge: Splits the cluster into two halves that both reach this node.
+  one-way: Drops packets in one direction only.
+  between: Blocks both directions between two lists of nodes. All other links stay up.
+  mode: "`drop` (the default) lets senders time out. `reject` sends them a TCP reset or an ICMP error."
+  port: Blocks only TCP and UDP packets with this source or destination port. Also a list of up to 16.
+
+one-way:
+  from: The nodes whose packets are dropped.
+  to: The nodes that do not receive them.
+
+link:
+  delay: One-way delay, so a round trip takes twice as long.
+  jitter: Varies the delay by up to this much in either direction. Packets stay in order.
+  loss: Percentage of packets that are dropped.
+  duplicate: Percentage of packets that are delivered twice.
+  reorder: Percentage of packets that are delayed by another 10 ms, so that later ones overtake them.
+  corrupt: Percentage of packets in which one bit is flipped.
+  rate: Bandwidth limit, such as 10Mbit/s.
+  flaky: A flapping link that starts down, with its `up` and `down` times of at least 100ms.
+  hold: Holds all packets, and releases them in order when the fault ends.
+  reset: Percentage of TCP messages that are dropped, with a reset of their connection.
+  lost-responses: Percentage of TCP messages to clients that are lost, retransmissions included.
+  regions: The region of each node, in node order. The links get the round-trip times between them.
+  distances: Round-trip times between your own `regions`, each pair once.
+  between: Affects only the links between these groups of nodes.
+  one-way: Affects only packets from `node`, or from an earlier group of `between` to a later one.
+  to: Affects only packets to these nodes, or to `clients`.
+
+kill stop restart pause stutter:
+  process: "Affects only this process of the node: `server`, or a name under `beside` in the recipe."
+
+kill stop restart power-cut:
+  wipe: Deletes the node's data directory while it is down.
+
+restart:
+  set: The settings of the target with which the node restarts, as in a rolling upgrade.
+
+power-cut:
+  keep: "Percentage of the unsynced sectors that survives, which tears writes. Default: 0%."
+
+stutter:
+  still: Duration of each pause.
+  every: Interval between the starts of two pauses.
+
+clock:
+  jump: Offset of the wall clock. A negative one sets it back.
+  strobe: The wall clock jumps ahead by this much and back, repeatedly.
+  every: "Interval of `strobe`. Default: 100ms."
+  drift: Rate at which the wall clock gains time, in parts per million. A negative one loses time.
+
+disk:
+  full: Calls that need more space fail with ENOSPC.
+  slow: Delay of each sync and each uncached read.
+  errors: "The calls that fail with EIO: read, write or fsync."
+  flip: Flips this many bits in the files that match a pattern, permanently.
+
+load:
+  processor: Percentage of the time for which the node's CPU is kept busy.
+  memory: Percentage of the node's 1 GiB of memory that is taken.
+
+member:
+  remove: The node to remove from the cluster. It is added back without data when the fault ends.
+  add: The node to remove and add back immediately, without data.
+
+name:
+  of: The node whose name resolves wrongly.
+  answers: "What the name resolves to: `nothing`, or another node."
+
+run:
+  command: Shell command run on the node, for at most 30 s. It can use the recipe's placeholders.
+  undo: Shell command run when the fault ends, or `"true"` if there is nothing to undo.
+
+admin:
+  operation: The name of an operation in the recipe's `admin` section.
+  to: The next leader, for `transfer-leader`.

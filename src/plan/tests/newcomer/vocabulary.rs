@@ -1,0 +1,137 @@
+//! The words of other tools lead to ours, with the real targets and drivers.
+
+use crate::cli::commands::with_registry;
+use crate::plan::{Mistakes, load_spec};
+use crate::spec::RunRequest;
+
+const WORKLOAD: &str = "type: register\nphases: [{ healthy: 3s }, { partition: { isolate: one }, for: 12s }, \
+                        { settle: 5s }]\n";
+
+fn mistakes(request: &RunRequest) -> Mistakes {
+    with_registry(|registry| Ok(load_spec(request, registry))).unwrap().expect_err("rejected")
+}
+
+/// Each case must have one error, whose hint contains the expected text and is no long list.
+fn check(cases: &[(&str, &str)], request: impl Fn(&str, &dyn Fn(&str) -> String) -> RunRequest) {
+    let directory = tempfile::tempdir().unwrap();
+    let file = |text: &str| {
+        let path = directory.path().join("file.yaml");
+        std::fs::write(&path, text).unwrap();
+        path.display().to_string()
+    };
+    let mut failures = String::new();
+    for (written, expected) in cases {
+        let mistakes = mistakes(&request(written, &file));
+        let fits = |hint: &str| hint.contains(expected) && hint.matches(", ").count() < 14;
+        if mistakes.len() != 1 || !mistakes.iter().all(|mistake| fits(&mistake.accepted)) {
+            failures += &format!("{written} should lead to {expected}\n{mistakes}");
+        }
+    }
+    assert!(failures.is_empty(), "{failures}");
+}
+
+fn run(workload: &str, target: &str) -> RunRequest {
+    RunRequest { workload: workload.into(), target: target.into(), ..RunRequest::default() }
+}
+
+#[test]
+fn fields_and_values_of_a_workload() {
+    let cases = [
+        ("nemesis: { type: partition }", "use `phases`"),
+        ("nemisis: kill", "use `phases`"),
+        ("stages: []", "use `phases`"),
+        ("concurrency: 10", "use `clients`"),
+        ("vus: 10", "use `clients`"),
+        ("num_clients: 10", "`clients`"),
+        ("time-limit: 60s", "`--time 60s`"),
+        ("timeLimit: 60s", "`--time 60s`"),
+        ("nodes: 5", "`--set n=5`"),
+        ("thresholds: [lost=0]", "`expect`"),
+        ("checker: linearizable", "`check`"),
+        ("check: [eventual]", "did you mean `convergent`?"),
+        ("check: [linear]", "did you mean `linearizable`?"),
+        ("check: [serializable]", "`{ isolation: serializable }`"),
+        ("check: [linearizable, perf]", "remove it"),
+        ("expect: [uptime>0.99]", "`uptime>99%`"),
+        ("expect: [available>=0.9995]", "`available>=99.95%`"),
+        ("expect: [stale<0.01]", "`stale<1%`"),
+        ("expect: [lost<5%]", "`lost<1`"),
+        ("expect: [p(99)<200ms]", "`p99`"),
+        ("expect: [p90<200ms]", "`p95`"),
+        ("expect: [http_req_failed<0.01]", "`uptime>=99%`"),
+        ("expect: [downtime<1s]", "`outage`"),
+        ("expect: [linearizable]", "use `check`"),
+    ];
+    check(&cases, |line, file| run(&file(&format!("{WORKLOAD}{line}")), "reference"));
+}
+
+#[test]
+fn phases_and_faults() {
+    let cases = [
+        ("{ partition: { isolate: one }, duration: 10s }", "`for`"),
+        ("{ healthy: 1s, comment: a }", "remove it"),
+        ("{ heal: 5s }", "use `healthy`"),
+        ("heal", "use `healthy`"),
+        ("{ sleep: 5s }", "`healthy`"),
+        ("{ crash: n1, for: 5s }", "`kill`"),
+        ("{ kill-leader: true, for: 5s }", "`kill`"),
+        ("{ faults: [{ pod-kill: n1 }], for: 5s }", "`kill`"),
+        ("{ random: { faults: [crash] }, for: 1m }", "`kill`"),
+        ("{ latency: 100ms, for: 5s }", "`link: { delay: 100ms }`"),
+        ("{ delay: 200ms, for: 5s }", "`link: { delay: 200ms }`"),
+        ("{ link: { loss: 1%, bandwidth: 1Mbit/s }, for: 5s }", "`rate`"),
+        ("{ clock: { jump: 1s, period: 1s }, for: 5s }", "`every`"),
+        ("{ pause: 5s, for: 5s }", "`for: 5s`"),
+        ("{ partition: halves, for: 5s }", "`partition: { halves: random }`"),
+        ("{ partition: primaries, for: 5s }", "`partition: { isolate: primary }`"),
+        ("{ partition: { isolate: leader }, for: 5s }", "did you mean `primary`?"),
+        ("{ partition: { isolate: minority }, for: 5s }", "`partition: minority`"),
+        ("{ weather: 5s }", "`splitbrain list faults`"),
+    ];
+    let workload = |phase: &str| format!("type: register\nphases: [{phase}, {{ settle: 5s }}]");
+    check(&cases, |phase, file| run(&file(&workload(phase)), "reference"));
+    check(
+        &[("crash", "`kill`"), ("crash: n1", "`kill`"), ("netsplit", "`partition")],
+        |fault, _| RunRequest { fault: vec![fault.into()], ..run("register", "reference") },
+    );
+}
+
+#[test]
+fn fields_of_a_target() {
+    let cases = [
+        ("replicas: 3", "`nodes`"),
+        ("env: { A: b }", "`environment`"),
+        ("healthcheck: { test: a }", "`ready`"),
+        ("name: store", "remove it"),
+        ("port: 80", "`http: { port: 8080 }`"),
+        ("restart: always", "did you mean `true`?"),
+        ("colour: blue", "`splitbrain schema target`"),
+    ];
+    let target = "driver: external\nnodes: 3\nstart: exec store\nexternal: { command: driver }\n";
+    check(&cases, |line, file| run("register", &file(&format!("{target}{line}"))));
+}
+
+#[test]
+fn names_and_settings() {
+    let cases = [
+        ("cas-register", "did you mean `register`?"),
+        ("append", "did you mean `list-append`?"),
+        ("kill-leader", "did you mean `audit/kill-leader`?"),
+        ("weather", "`splitbrain list workloads`"),
+    ];
+    check(&cases, |workload, _| run(workload, "reference"));
+    check(&[("zk", "`zookeeper`"), ("mongo", "`mongodb`")], |target, _| run("register", target));
+    let cases = [
+        ("postgres replication=sync", "did you mean `remote-write` or `remote-apply` or"),
+        ("etcd read=stale", "did you mean `serializable`?"),
+        ("reference nodes=5", "did you mean `n`?"),
+        ("redis appendonly=true", "did you mean `yes`?"),
+    ];
+    let available = cases
+        .into_iter()
+        .filter(|(line, _)| !splitbrain_targets::is_left_out(line.split(' ').next().unwrap()));
+    check(&available.collect::<Vec<_>>(), |line, _| {
+        let (target, set) = line.split_once(' ').unwrap();
+        RunRequest { set: vec![set.into()], ..run("register", target) }
+    });
+}

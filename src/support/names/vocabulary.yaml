@@ -1,0 +1,410 @@
+# Words from Jepsen, Maelstrom, Toxiproxy, Chaos Mesh, k6, Compose and everyday use, with splitbrain's own.
+#
+# The first scope applies whose `has` names are all valid where the word was written, and then the last one.
+# The first entry with the word wins, unless none of its `means` is valid there. Case and separators do not matter.
+
+# Fields of a workload
+- has: [type, phases]
+  entries:
+    - words: nemesis nemeses fault generator schedule timeline stage step scenario chaos toxic experiment
+      means: phases
+      advice: "use `phases`, as in `phases: [{ healthy: 3s }, { kill: one, for: 8s }, { settle: 10s }]`"
+    - words: partition kill pause crash link healthy settle isolate action latency delay
+      advice: "move it into `phases`, as in `phases: [{ healthy: 3s }, { kill: one, for: 8s }, { settle: 10s }]`"
+    - words: nemesis-interval interval
+      advice: "use a random schedule in `phases`: `{ random: { faults: [partition], each: 10s, rest: 10s }, for: 1m }`"
+    - words: concurrency vu thread worker process user connection parallelism
+      means: clients
+      advice: use `clients`, the number of clients per node
+    - words: time-limit time duration length runtime run-time for max-duration test-time iteration
+      advice: remove it. The run lasts as long as its `phases`, and `--time 60s` scales them
+    - words: rps qps tps throughput ops-per-second requests-per-second stagger think-time
+      means: rate
+      advice: "use `rate`, the operations per second of each client: `rate: 20/s`"
+    - words: node node-count replica cluster-size n
+      advice: use `--set n=5` if the target has that setting, or `nodes` in the target file
+    - words: driver start image service http external
+      advice: move it to the target file. `splitbrain init` writes an example of both files
+    - { words: seed, advice: use `--seed` on the command line }
+    - { words: name description title about, advice: "remove it, or use a comment. The file's name is the workload's" }
+    - { words: api-version metadata spec option, advice: remove it. `splitbrain init` writes an example workload }
+    - { words: workload kind data-type test, means: type }
+    - { words: checker model consistency-model consistency verify validate, means: check }
+    - { words: isolation isolation-level, means: check, advice: "use `check: [{ isolation: serializable }]`" }
+    - { words: threshold assert assertion limit slo verdict availability expected expectation, means: expect }
+    - { words: op mix weight ratio read write cas read-ratio, means: operations }
+    - { words: key-count key-space, means: keys }
+    - { words: ops-per-key max-writes-per-key per-key-limit, means: writes-per-key }
+    - { words: max-txn-length min-txn-length txn, means: transaction }
+    - { words: db database cluster store system sut, means: target }
+    - { words: setting config param parameter, means: set }
+    - { words: recovery-time final-read quiesce cooldown graceful-stop, advice: "add `- settle: 10s` as the last phase" }
+    - { words: warm-up ramp-up, advice: "add `- healthy: 5s` as the first phase, or `warm-up` to the target file" }
+    - { words: payload payload-size size, means: value-size }
+
+# Fields of a phase or a fault, and names of faults
+- has: [kill, link, power-cut, stutter]
+  summary: healthy, partition, faults, kill, pause, link, settle and others (see `splitbrain list faults`)
+  entries:
+    - { words: duration time length during lasts time-limit second period, means: for }
+    - words: heal recover resume unpause revert restore reconnect start stop-partition heal-partition
+      means: healthy
+      advice: "use `healthy` for a period without faults. Each fault heals at the end of its phase"
+    - { words: sleep wait idle rest normal baseline warm-up steady steady-state none calm, means: healthy }
+    - { words: final final-read quiesce converge cooldown drain, means: settle }
+    - { words: crash sigkill kill-9 die fail failure down pod-kill pod-failure container-kill hard-kill, means: kill }
+    - { words: shutdown terminate sigterm halt, means: stop }
+    - { words: reboot bounce rolling-restart upgrade, means: restart }
+    - { words: freeze suspend sigstop hang stall hammer-time gc gc-pause, means: pause }
+    - words: >
+        netsplit split split-brain cut network-partition start-partition isolation disconnect blackhole
+        isolate halves bridge ring majorities-ring partition-halves partition-random-halves partition-random-node
+        partition-majorities-ring partition-one
+      means: partition
+      advice: "use `partition`, as in `partition: { isolate: one }` (see `splitbrain list faults`)"
+    - { words: latency lag network-delay slow-network netem, means: link, advice: "use `link: { delay: 100ms }`" }
+    - { words: packet-loss drop lossy network-loss, means: link, advice: "use `link: { loss: 5% }`" }
+    - { words: bandwidth throttle, means: link, advice: "use `link: { rate: 10Mbit/s }`" }
+    - { words: reset-peer rst, means: link, advice: "use `link: { reset: 100% }`" }
+    - { words: timeout slow-close, means: link, advice: "use `link: { hold: true }` to stall connections, or `for` for a duration" }
+    - { words: flap flapping, means: link, advice: "use `link: { flaky: { up: 2s, down: 1s } }`" }
+    - { words: network net packet toxic network-chaos slicer limit-data delay loss slow flaky, means: link }
+    - { words: skew clock-skew bump bump-clock strobe-clock time-chaos time-offset time-travel, means: clock }
+    - { words: power power-loss power-failure power-off outage lazyfs lose-unfsynced-writes, means: power-cut }
+    - { words: io io-chaos bitflip file-corruption corrupt-file truncate-file enospc storage fsync, means: disk }
+    - { words: cpu cpu-stress cpu-hog, means: load, advice: "use `load: { node: one, processor: 90% }`" }
+    - { words: oom memory-stress memory-hog, means: load, advice: "use `load: { node: one, memory: 80% }`" }
+    - { words: stress stress-chaos stressor, means: load }
+    - { words: dns dns-chaos, means: name }
+    - { words: membership join leave grow shrink scale decommission, means: member }
+    - { words: exec shell script cmd custom, means: run }
+    - words: failover switchover step-down transfer-leader snapshot compact defragment defrag
+      means: admin
+      advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"
+    - { words: target selector on host service victim pod proxy, means: node }
+    - { words: at offset start-at start-time begin, means: from }
+    - { words: times count loop iteration, means: repeat }
+    - { words: nemesis nemeses parallel together combined, means: faults }
+    - { words: trigger if, means: when }
+    - { words: type kind action f, advice: "use the fault as the key, as in `kill: one` (see `splitbrain list faults`)" }
+    - { words: description comment label title, advice: "remove it, or use a comment" }
+
+# Options of `link`
+- has: [delay, jitter, loss]
+  entries:
+    - { words: latency lag slow rtt, means: delay }
+    - { words: drop packet-loss lossy, means: loss }
+    - { words: bandwidth throttle limit speed throughput, means: rate }
+    - { words: reset-peer rst, means: reset }
+    - { words: timeout slow-close blackhole stall freeze, means: hold }
+    - { words: flap flapping, means: flaky }
+    - { words: direction stream upstream downstream asymmetric, means: one-way to }
+    - { words: from source, means: node }
+    - { words: variance variation, means: jitter }
+    - words: toxicity probability percent correlation
+      advice: "remove it. Random options take a share of the packets, as in `loss: 5%`"
+    - &duration { words: duration for time downtime, advice: "use `for` beside the fault, not inside it" }
+
+# Fields of `partition`
+- has: [isolate, halves]
+  entries:
+    - { words: node target one leader primary primaries, means: isolate }
+    - { words: side component split grudge, means: groups }
+    - { words: direction asymmetric from to, means: one-way }
+    - { words: type kind action, advice: "use the shape as the key, as in `partition: { isolate: one }`" }
+    - { words: duration time, advice: "use `for` beside `partition`, not inside it" }
+
+# Partitions that are one word
+- has: [ring, majorities-ring]
+  entries:
+    - { words: one single node isolate random-node partition-one, advice: "use `partition: { isolate: one }`" }
+    - { words: primary primaries leader master, advice: "use `partition: { isolate: primary }`" }
+    - { words: replica follower secondary, advice: "use `partition: { isolate: replica }`" }
+    - { words: halves half random-halves random split, advice: "use `partition: { halves: random }`" }
+    - { words: bridge partial, advice: "use `partition: { bridge: n2 }`" }
+    - { words: one-way asymmetric, advice: "use `partition: { one-way: { from: [n1], to: [n2] } }`" }
+    - { words: majority minority-third, advice: "use `partition: minority`, which separates a minority from the majority" }
+
+# Options of the other faults
+- has: [jump, drift]
+  entries:
+    - { words: skew offset bump delta shift time-offset by, means: jump }
+    - { words: rate speed, means: drift }
+    - { words: period interval, means: every }
+    - *duration
+- has: [full, flip]
+  entries:
+    - { words: latency delay, means: slow }
+    - { words: fault errno eio fail, means: errors }
+    - { words: corrupt corruption bitflip mistake, means: flip }
+    - { words: fill enospc, means: full }
+    - *duration
+- has: [processor, memory]
+  entries:
+    - { words: cpu, means: processor }
+    - { words: mem ram, means: memory }
+    - *duration
+- has: [process, node]
+  entries:
+    - { words: signal grace-period, advice: "use `kill` for SIGKILL, `stop` for SIGTERM or `pause` for SIGSTOP" }
+    - *duration
+    - { words: mode, means: node }
+    - { words: erase clean amnesia, means: wipe }
+
+# Nodes in a fault
+- has: [one, n1]
+  entries:
+    - { words: minority majority halves half, advice: "use `partition: minority` or `partition: { halves: random }`" }
+    - { words: every everyone cluster *, means: all }
+    - { words: followers secondaries standbys slaves, means: replicas }
+
+# Metrics and verdicts in `expect`
+- has: [p99, uptime]
+  entries:
+    - { words: median med, means: p50 }
+    - { words: p latency http-req-duration response-time duration avg mean max p75 p90 p999 p99.9, means: p50 p95 p99 }
+    - words: error error-rate failure failure-rate failed http-req-failed rate success success-rate check
+      means: uptime
+      advice: "use the share of the run that got responses, as in `uptime>=99%`"
+    - { words: availability, means: uptime available }
+    - { words: downtime unavailable unavailability, means: outage failover }
+    - { words: recovery recovery-time rto mttr, means: writes-back reads-back }
+    - { words: election election-time, means: failover }
+    - { words: loss data-loss lost-write rpo, means: lost }
+    - { words: staleness stale-read, means: stale stale-by }
+    - { words: lag replication-lag, means: stale-by }
+    - { words: convergence convergence-time, means: agreed }
+    - { words: unexpected phantom, means: made-up }
+    - { words: consistent strong, means: CP }
+    - words: linearizable serializable convergent durable eventual
+      advice: use `check` for checks. `expect` takes a CAP verdict such as `CP`, or a limit such as `lost=0`
+    - { words: pass valid ok true, advice: remove it. A run passes if its checks hold }
+
+# Checks
+- has: [available]
+  entries:
+    - { words: eventual eventually eventual-consistency eventually-consistent convergence converges, means: convergent }
+    - { words: linearizability knossos porcupine atomic strong consistent consistency cas-register, means: linearizable }
+    - { words: availability liveness uptime, means: available }
+    - { words: durability data-loss no-data-loss lost-write no-lost-write, means: durable }
+    - words: >
+        serializable strict-serializable snapshot-isolation repeatable-read read-committed read-uncommitted
+        read-atomic monotonic-atomic-view strong-session-serializable
+      advice: "use `{ isolation: WORD }`, with a type that has transactions, such as `list-append`"
+    - { words: elle isolation serializability, advice: "use `{ isolation: serializable }`, with a type such as `list-append`" }
+    - words: perf timeline stats latency latency-graph rate-graph clock-plot
+      advice: remove it. Every report has the timeline and the latencies
+    - { words: crash-free recovers error-free unhandled-exceptions log-file-pattern, advice: remove it. Every run has this check }
+    - { words: cp ap cap, advice: "use `expect` for a CAP verdict, as in `expect: [CP]`" }
+
+# Fields of a target that splitbrain starts
+- has: [driver, start]
+  summary: driver, nodes, start, ready, http and others (see `splitbrain init` and `splitbrain schema target`)
+  entries:
+    - { words: replica count size node-count cluster-size instance scale n, means: nodes }
+    - { words: cmd run exec bin binary program script launch server arg, means: start }
+    - { words: stop teardown cleanup kill shutdown, advice: remove it. splitbrain stops the nodes and discards their data }
+    - { words: type protocol client db database, means: driver }
+    - { words: base from like inherit parent template recipe, means: extends }
+    - { words: description title, means: about }
+    - { words: name, advice: remove it. The file's name is the target's }
+    - { words: install require requirement dependency dependencies package, means: needs }
+    - { words: bootstrap post-start, means: setup after-start prepare }
+    - { words: pre-start before-start, means: setup }
+    - { words: peer, means: lists }
+    - { words: sidecar, means: beside }
+    - { words: config, means: files settings }
+    - { words: variable var param parameter option set, means: settings }
+    - { words: host address endpoint, advice: "use `access` and `nodes: { n1: HOST:PORT }` for an existing cluster" }
+    - { words: port expose, advice: "move it into the driver's section, as in `http: { port: 8080 }`" }
+    - { words: read write cas url, advice: move it into the section `http` }
+    - { words: build dockerfile, advice: "use `image` with an image that you have built, or `compose` with a Compose file" }
+    - { words: phase check rate concurrency timeout nemesis fault workload, advice: move it to a workload file }
+
+# Fields of an existing cluster
+- has: [driver, ssh]
+  summary: driver, access, nodes, user, password, tls and others (see `splitbrain schema target`)
+  entries:
+    - { words: host address endpoint server url, means: nodes }
+    - { words: start, advice: "remove it for an existing cluster, or use a number of `nodes` without `access`" }
+
+# Workloads
+- has: [register, kill]
+  summary: register, set, bank, kill, pause and others (see `splitbrain list workloads`)
+  entries:
+    - { words: partition netsplit split-brain basic default, means: register }
+    - { words: crash restart, means: kill }
+    - { words: clock clock-skew skew, means: clock-jump }
+    - { words: latency delay packet packet-loss network, means: slow-links }
+    - { words: all random chaos fuzz combined, means: hunt }
+    - { words: none noop smoke baseline, means: single }
+    - { words: lazyfs power-loss, means: power-cut }
+
+# Values of etcd's `read`
+- has: [linearizable, serializable]
+  entries:
+    - { words: stale local weak eventual, means: serializable }
+
+# Fields of an HTTP request
+- has: [method, url]
+  entries:
+    - { words: uri path endpoint address, means: url }
+    - { words: verb, means: method }
+    - { words: data json payload content, means: body }
+    - { words: not-found empty nil absent, means: missing }
+    - { words: status expect success, means: ok }
+    - { words: conflict, means: mismatch outdated }
+    - { words: error failure, means: fail info }
+    - { words: result response extract json-path pointer, means: value }
+
+# Commands
+- has: [demo, run]
+  entries:
+    - { words: test, means: run }
+    - { words: test-all, means: audit matrix }
+    - { words: analyze analyse verify, means: check report }
+    - { words: serve web open view ui dashboard, advice: "use `splitbrain report --open`, or `splitbrain list runs` for an index" }
+    - { words: man manual doc, advice: use `splitbrain help COMMAND` }
+    - { words: version, advice: use `splitbrain --version` }
+    - { words: install pull download, advice: use `splitbrain targets install NAME` }
+    - { words: validate lint dry-run config, means: plan }
+    - { words: new create generate scaffold setup, means: init }
+    - { words: cat print get describe inspect export, means: show }
+    - { words: ls, means: list }
+    - { words: workloads faults checkers metrics types runs, advice: use `splitbrain list WORD` }
+    - { words: start, means: up }
+    - { words: down stop, advice: "use Ctrl-C in the terminal of `up`, or `splitbrain heal` to clean up after a run" }
+    - { words: ps, means: status }
+    - { words: exec ssh attach, means: shell }
+    - { words: log, advice: "use `splitbrain report --open`. The logs are under nodes/ in the run's directory" }
+    - { words: toxic apply fault nemesis kill pause partition, means: inject }
+    - { words: undo resume unpause, means: revert }
+    - { words: clean cleanup reset destroy prune, means: heal }
+    - { words: fuzz search explore shrink, means: hunt }
+    - { words: bench benchmark, means: cost }
+    - { words: diff, means: compare }
+    - { words: replay rerun reproduce, advice: use `splitbrain run DIR` with the directory of the run }
+- has: [install, help]
+  entries:
+    - { words: list ls, advice: use `splitbrain list targets` }
+    - { words: show describe info, advice: "use `splitbrain show NAME`, or `splitbrain list targets NAME` for its settings" }
+
+# Topics of `list`
+- has: [workloads, faults, checkers]
+  entries:
+    - { words: nemesis nemeses toxic, means: faults }
+    - { words: model check, means: checkers }
+    - { words: limit threshold, means: figures }
+    - { words: database db driver recipe, means: targets }
+    - { words: setting, advice: use `splitbrain list targets NAME` }
+    - { words: test scenario finding, means: workloads }
+    - { words: result, means: runs }
+
+# Flags
+- has: [--help]
+  entries:
+    - { words: time-limit time duration for d timeout, means: --time --for --time-limit }
+    - { words: nemesis nemeses toxic chaos inject, means: --fault, advice: "use `--fault`, as in `--fault 'kill: one'`" }
+    - words: nemesis-interval
+      means: --fault
+      advice: "use a workload file with a random schedule: `{ random: { faults: [partition], each: 10s }, for: 1m }`"
+    - { words: workload w, means: --fault --for, advice: "use the workload as the first argument, as in `splitbrain run register`" }
+    - { words: bin binary program, means: --node }
+    - { words: db database driver cluster store, means: --target }
+    - words: nodes n replica cluster-size
+      means: --set
+      advice: "use `--set n=5` for the number of nodes, or `--attach` for the addresses of an existing cluster"
+    - words: nodes-file username password ssh ssh-private-key
+      means: --attach
+      advice: "use a target file with `access: ssh`, `nodes`, `user` and `password`"
+    - { words: client vu u thread worker c, means: --concurrency }
+    - { words: rps qps throughput, means: --rate }
+    - { words: test-count iteration repeat run, means: --times }
+    - { words: test-count iteration repeat, means: --fault, advice: use `splitbrain hunt` for many runs with different seeds }
+    - { words: consistency-model checker check, means: --model }
+    - { words: consistency-model checker check model, means: --fault, advice: use `check` in a workload file }
+    - { words: threshold assert availability, means: --expect }
+    - { words: out output o dir output-dir store-dir, means: --results }
+    - { words: format, means: --json }
+    - { words: env e option config param, means: --set }
+    - { words: file f, means: --target --compose }
+    - { words: dry-run, means: --plan }
+    - { words: dry-run, means: --fault, advice: use `splitbrain plan` with the same arguments }
+    - { words: force y, means: --yes }
+    - { words: debug log-level log-stderr, means: --verbose }
+    - { words: jobs j parallel, means: --at-once }
+    - { words: leave-db-running keep-running, means: --fault, advice: use `splitbrain up` for a cluster that stays up }
+
+# Any name
+- has: []
+  entries:
+    # Nodes
+    - { words: leader master primaries, means: primary }
+    - { words: follower secondary slave standby, means: replica }
+    - { words: any random random-node, means: one }
+    - { words: target selector host service pod on, means: node }
+    # Operations
+    - { words: get, means: read }
+    - { words: put set update, means: write }
+    - { words: compare-and-set compare-and-swap, means: cas }
+    - { words: push produce publish, means: enqueue send }
+    - { words: pop consume, means: dequeue poll }
+    - { words: increment incr inc insert write, means: add }
+    - { words: delete, means: remove }
+    - { words: lock, means: acquire }
+    - { words: unlock, means: release }
+    # Data types and their workloads
+    - { words: kv key-value lin-kv cas-register linearizable linearizable-register cas, means: register }
+    - { words: append txn txn-list-append elle transaction, means: list-append }
+    - { words: wr txn-rw-register long-fork, means: rw-register }
+    - { words: mutex lease, means: lock }
+    - { words: unique-ids, means: ids }
+    - { words: g-set broadcast set-full, means: set }
+    - { words: kafka stream, means: log }
+    - { words: fifo total-queue, means: queue }
+    - { words: account transfer, means: bank }
+    # Targets
+    - { words: pg postgresql, means: postgres }
+    - { words: mysql, means: mariadb mysql-group galera }
+    - { words: zk, means: zookeeper }
+    - { words: crdb, means: cockroachdb }
+    - { words: scylla scylladb, means: cassandra }
+    - { words: rest https json, means: http }
+    - { words: custom script exec python program, means: external }
+    # Fields of targets and services
+    - { words: env, means: environment }
+    - { words: healthcheck health readiness readiness-probe liveness-probe probe wait-for, means: ready }
+    - { words: timeout, means: within }
+    - { words: url http-get, means: http }
+    - { words: test cmd exec, means: command }
+    - { words: separator sep delimiter, means: join }
+    - { words: username login, means: user }
+    - { words: ssl, means: tls }
+    # Placeholders
+    - { words: host address addr hostname, means: ip }
+    - { words: name hostname, means: node }
+    - { words: id i number, means: index node }
+    - { words: dir data-dir workdir, means: data }
+    - { words: here cwd pwd, means: target-dir }
+    # Settings
+    - { words: node node-count replica size cluster-size, means: n }
+    - { words: consistency read-consistency consistency-level, means: read read-concern }
+    - { words: isolation-level, means: isolation }
+    - { words: sync synchronous synchronous-commit, means: replication synchronous-mode }
+    - { words: fsync, means: appendfsync sync-interval flush }
+    - { words: w write-consistency, means: write write-concern }
+    # Values of settings
+    - { words: sync synchronous, means: remote-write remote-apply any-1 first-1 semi-sync semi-sync-strict }
+    - { words: asynchronous, means: async }
+    - { words: strong consistent strict, means: linearizable consistent strong }
+    - { words: stale eventual weak, means: stale eventual best-effort }
+    - { words: quorum raft paxos, means: majority }
+    - { words: majority, means: quorum }
+    - { words: "-1", means: all }
+    - { words: si snapshot, means: snapshot-isolation }
+    - { words: true yes on enable enabled always on-failure unless-stopped, means: true yes ON }
+    - { words: false no off disable disabled never, means: false no OFF }
+    # Admin operations
+    - { words: step-down failover switchover move-leader, means: transfer-leader }
+    - { words: backup checkpoint, means: snapshot }
+    - { words: vacuum, means: defragment }
