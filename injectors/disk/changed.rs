@@ -56,6 +56,18 @@ pub enum Update {
 }
 
 impl Update {
+    /// Forgets what lies beyond this length.
+    pub fn cut(&mut self, limit: u64) {
+        match self {
+            Update::Truncate(length) | Update::Extend(length) => *length = limit.min(*length),
+            Update::Free(_) => {}
+            Update::Data(data, length) => {
+                cut_blocks(data, limit);
+                *length = limit.min(*length);
+            }
+        }
+    }
+
     /// The offset of the first byte that it frees.
     pub fn frees_from(&self) -> Option<u64> {
         match self {
@@ -155,6 +167,14 @@ impl Changed {
         self.discard(&(length.div_ceil(BLOCK as u64)..u64::MAX));
         self.journalled_length = length;
         Ok(Some(Update::Truncate(length)))
+    }
+
+    /// The file was shortened to this length, and so is its durable state.
+    pub fn cut(&mut self, limit: u64) {
+        cut_blocks(&mut self.old, limit);
+        self.discard(&(limit.div_ceil(BLOCK as u64)..u64::MAX));
+        self.length = self.length.min(limit);
+        self.journalled_length = self.journalled_length.min(limit);
     }
 
     /// As `fallocate`.
@@ -390,6 +410,15 @@ impl Changed {
             found => Ok(Some(found? as u64 / BLOCK as u64)),
         }
     }
+}
+
+/// Removes the bytes from `limit` on from the contents of blocks.
+fn cut_blocks(contents: &mut BTreeMap<u64, Vec<u8>>, limit: u64) {
+    contents.retain(|block, bytes| {
+        let kept = limit.saturating_sub(block * BLOCK as u64);
+        bytes.truncate(kept.min(BLOCK as u64) as usize);
+        kept > 0
+    });
 }
 
 /// The numbers of the blocks with these bytes.

@@ -70,7 +70,7 @@ pub fn flip(root: &Path, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<
 }
 
 /// Where a file has been written to.
-fn extents(file: &File) -> io::Result<Vec<(u64, u64)>> {
+pub fn extents(file: &File) -> io::Result<Vec<(u64, u64)>> {
     let mut extents = Vec::new();
     let mut at = 0;
     loop {

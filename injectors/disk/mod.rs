@@ -1,5 +1,5 @@
 //! A simulated disk for fault injection: power cuts that discard unsynced data, slow I/O, a full disk,
-//! I/O errors, bit flips, and breakpoints that stop a program at an exact file system call.
+//! I/O errors, bit flips, truncated files, and breakpoints that stop a program at an exact file system call.
 //!
 //! ```no_run
 //! # use std::path::Path;
@@ -53,6 +53,7 @@ mod pattern;
 mod reply;
 mod store;
 mod trouble;
+mod truncate;
 
 use std::fs::File;
 use std::io;
@@ -74,6 +75,7 @@ pub use flip::Flip;
 pub use gate::CallCounts;
 pub use loss::{Damage, Lost, LostFile, Survivors};
 pub use trouble::{Call, Trouble};
+pub use truncate::Truncation;
 
 /// Threads that serve FUSE requests.
 const THREADS: usize = 2;
@@ -223,6 +225,25 @@ impl Disk {
         let flips = flip::flip(&path_of(&self.shared.store.root), pattern, bits, seed)?;
         self.forget_contents();
         Ok(flips)
+    }
+
+    /// Permanently removes the last `bytes` bytes of data from the newest file that matches `pattern`, as
+    /// for [`Disk::flip`], and contains data. Without `bytes`, `seed` draws up to half of its data. Holes
+    /// and zeros at the end of the file are removed too, but do not count. `None` if there is no such file.
+    ///
+    /// # Errors
+    /// If a backing file cannot be read or changed.
+    pub fn truncate(
+        &self,
+        pattern: &str,
+        bytes: Option<u64>,
+        seed: u64,
+    ) -> io::Result<Option<Truncation>> {
+        let truncation = truncate::truncate(&self.shared.store, pattern, bytes, seed)?;
+        self.forget_contents();
+        // A full disk does not gain the space.
+        self.apply_room()?;
+        Ok(truncation)
     }
 
     /// Arms a breakpoint. When it is hit, `on_hit` gets the matching path, relative to the mount point,

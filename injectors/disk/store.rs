@@ -156,6 +156,22 @@ impl Store {
         Ok(())
     }
 
+    /// Shortens a file as damage does: no power cut undoes it, and it makes nothing else durable.
+    pub fn cut(&self, inode: u64, file: &File, length: u64) -> io::Result<()> {
+        let mut unsynced = self.unsynced();
+        file.set_len(length)?;
+        unsynced.files.get_mut(&inode).into_iter().for_each(|changed| changed.cut(length));
+        for change in &mut unsynced.journal {
+            match change {
+                Change::Updated { inode: updated, update } if *updated == inode => {
+                    update.cut(length)
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     /// As `fallocate`.
     pub fn allocate(
         &self,

@@ -271,6 +271,28 @@ fn an_empty_disk_can_be_full() {
 }
 
 #[test]
+fn a_truncation_removes_data_and_survives_a_power_cut() {
+    with_disk("a_truncation_removes_data_and_survives_a_power_cut", |disk, folder| {
+        let path = folder.join("1.wal");
+        let file = File::create(&path).unwrap();
+        file.write_all_at(&[&[b'x'; 9000][..], &[0; 5000]].concat(), 0).unwrap();
+        file.set_len(1 << 20).unwrap();
+        File::create(folder.join("2.wal")).unwrap();
+        disk.sync();
+        file.write_all_at(b"unsynced", 0).unwrap();
+        drop(file);
+        let truncation = disk.truncate("*.wal", Some(1000), 0).unwrap().unwrap();
+        assert_eq!((&*truncation.file, truncation.length), (Path::new("1.wal"), 8000));
+        assert_eq!(fs::metadata(&path).unwrap().len(), 8000);
+        cut_power(disk, NOTHING);
+        assert_eq!(fs::read(&path).unwrap(), [b'x'; 8000]);
+        let drawn = disk.truncate("*.wal", None, 7).unwrap().unwrap();
+        assert!((1..=4000).contains(&drawn.lost), "{drawn:?}");
+        assert_eq!(disk.truncate("2.wal", None, 7).unwrap(), None);
+    });
+}
+
+#[test]
 fn as_many_bits_flip_as_asked_where_something_is_written() {
     with_disk("as_many_bits_flip_as_asked_where_something_is_written", |disk, folder| {
         fs::create_dir(folder.join("wal")).unwrap();

@@ -3,20 +3,20 @@
 use std::io;
 
 use async_trait::async_trait;
-use splitbrain_injectors::disk::{Call, Flip, Trouble};
+use splitbrain_checkers::history::Name;
+use splitbrain_injectors::disk::{Call, Flip, Trouble, Truncation};
 
 use super::effect::Unverified;
 use super::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
     Options,
 };
-use crate::support::duration;
-use crate::support::text;
+use crate::support::{bytes, duration, text};
 
 pub const DISK: Fault = Fault {
     name: "disk",
-    about: "injects a disk fault: `full: true`, `slow: 50ms`, I/O errors (`errors: fsync`) or bit flips \
-            (`flip`)",
+    about: "injects a disk fault: `full: true`, `slow: 50ms`, I/O errors (`errors: fsync`), bit flips \
+            (`flip`) or a truncated file (`truncate`)",
     example: "{ node: one, full: true }",
     done: "on a faulty disk",
     options: &[
@@ -24,6 +24,7 @@ pub const DISK: Fault = Fault {
         ("slow", "50ms"),
         ("errors", "fsync"),
         ("flip", "3 bits in \"*.wal\""),
+        ("truncate", "100B of \"*.wal\""),
     ],
     subject: None,
     leaves: NodeState::Up,
@@ -41,6 +42,15 @@ struct Asked {
     troubles: Vec<Trouble>,
     /// So many bits in files of that pattern.
     flip: Option<(u32, String)>,
+    truncate: Option<Tail>,
+}
+
+/// The end of the newest file that matches a pattern.
+#[derive(Debug, PartialEq)]
+struct Tail {
+    /// `None`: drawn by the seed.
+    bytes: Option<u64>,
+    pattern: String,
 }
 
 #[async_trait]
@@ -66,7 +76,17 @@ impl Injector for Disk {
                 .each(|server| async move { server.disk()?.flip(pattern, *bits, seed).await });
             flips = flipped.await?.concat();
         }
-        Ok(Box::new(Bad { context, troubles: asked.troubles, flips }))
+        let (mut truncations, mut unverified) = (Vec::new(), None);
+        if let Some(Tail { bytes, pattern }) = &asked.truncate {
+            let seed = context.seed;
+            let truncated = context
+                .each(|server| async move { server.disk()?.truncate(pattern, *bytes, seed).await });
+            let truncated = context.names().zip(truncated.await?);
+            truncations.extend(truncated.filter_map(|(node, it)| Some((node, it?))));
+            let pattern = pattern.clone();
+            unverified = truncations.is_empty().then_some(Unverified::NothingTruncated { pattern });
+        }
+        Ok(Box::new(Bad { context, troubles: asked.troubles, flips, truncations, unverified }))
     }
 }
 
@@ -74,6 +94,8 @@ struct Bad {
     context: FaultContext,
     troubles: Vec<Trouble>,
     flips: Vec<Flip>,
+    truncations: Vec<(Name, Truncation)>,
+    unverified: Option<Unverified>,
 }
 
 #[async_trait]
@@ -83,7 +105,7 @@ impl Ongoing for Bad {
     }
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
-        let (mut seen, mut unverified) = (Vec::new(), None);
+        let (mut seen, mut unverified) = (Vec::new(), self.unverified.clone());
         for trouble in &self.troubles {
             let met =
                 self.context.each(|server| async { server.disk()?.end(*trouble).await }).await?;
@@ -105,6 +127,10 @@ impl Ongoing for Bad {
         if let Some(first) = self.flips.first() {
             let bits = text::count(self.flips.len(), "bit", "bits");
             seen.push(format!("{bits} flipped, the first in {}", first.file.display()));
+        }
+        for (node, Truncation { file, lost, .. }) in &self.truncations {
+            let lost = text::count(*lost as usize, "byte", "bytes");
+            seen.push(format!("{node} lost the last {lost} of {}", file.display()));
         }
         Ok((seen.join("; ").into(), Effect::unverified(unverified)))
     }
@@ -152,8 +178,15 @@ fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
             refuse("flip", message, "`3 bits in \"*.wal\"`");
         }
     }
+    if let Some(truncate) = options.text("truncate") {
+        match tail(&truncate) {
+            Ok(tail) => asked.truncate = Some(tail),
+            Err(message) => refuse("truncate", message, "`\"*.wal\"` or `100B of \"*.wal\"`"),
+        }
+    }
     if options.is_empty() {
-        let accepted = "`full: true`, `slow: 50ms`, `errors: fsync`, `flip: 3 bits in \"*.wal\"`";
+        let accepted = "`full: true`, `slow: 50ms`, `errors: fsync`, `flip: 3 bits in \"*.wal\"`, \
+                        `truncate: \"*.wal\"`";
         refuse("full", "`disk` requires at least one option".into(), accepted);
     }
     if wrong.is_empty() { Ok(asked) } else { Err(wrong) }
@@ -167,6 +200,26 @@ fn bits(text: &str) -> Option<(u32, String)> {
     let pattern = pattern.trim().trim_matches(['"', '\'']);
     let count = count.parse().ok().filter(|count| (1..=MOST_BITS).contains(count))?;
     (!pattern.is_empty()).then(|| (count, pattern.to_string()))
+}
+
+/// Reads `*.wal` or `100B of "*.wal"`.
+fn tail(text: &str) -> Result<Tail, String> {
+    let is_sized =
+        |(size, _): &(&str, &str)| size.starts_with(|c: char| c.is_ascii_digit() || c == '-');
+    let (bytes, pattern) = match text.trim().split_once(" of ").filter(is_sized) {
+        Some((size, pattern)) => {
+            let invalid = |_| format!("`{size}` is not a positive size with a unit");
+            (Some(bytes::parse(size).map_err(invalid)? as u64), pattern)
+        }
+        None => (None, text),
+    };
+    let pattern = pattern.trim().trim_matches(['"', '\'']);
+    if matches!(pattern, "" | "true" | "false")
+        || (bytes.is_none() && bytes::parse(pattern).is_ok())
+    {
+        return Err(format!("`{text}` has no file pattern"));
+    }
+    Ok(Tail { bytes, pattern: pattern.into() })
 }
 
 #[cfg(test)]
@@ -188,6 +241,23 @@ mod tests {
         assert_eq!(asked.troubles, [Trouble::Full, slow, Trouble::Errors(Call::Fsync)]);
         for flip in ["3 bits in \"*.wal\"", "3 bits in *.wal"] {
             assert_eq!(read(&[("flip", flip)]).unwrap().flip, Some((3, "*.wal".into())));
+        }
+    }
+
+    #[test]
+    fn a_truncation_has_a_pattern_and_may_have_a_size() {
+        for (text, bytes, pattern) in [
+            ("*.blk", None, "*.blk"),
+            ("4KiB of \"wal/*\"", Some(4096), "wal/*"),
+            ("copy of log", None, "copy of log"),
+        ] {
+            let tail = Tail { bytes, pattern: pattern.into() };
+            assert_eq!(read(&[("truncate", text)]).unwrap().truncate, Some(tail));
+        }
+        for wrong in
+            ["", "true", "4KiB", "100 of *.wal", "0B of *.wal", "-1B of *.wal", "1B of \"\""]
+        {
+            assert!(read(&[("truncate", wrong)]).is_err(), "{wrong}");
         }
     }
 

@@ -35,6 +35,7 @@ pub struct Effect {
 #[serde(tag = "reason", rename_all = "kebab-case")]
 pub(super) enum Unverified {
     NothingWiped,
+    NothingTruncated { pattern: String },
     CommandFailed { option: String },
     NoDiskCall { trouble: Trouble },
     NoPacket { option: String },
@@ -139,6 +140,12 @@ impl fmt::Display for Unverified {
             Unverified::NothingWiped => f.write_str(
                 "the data directory had no data to wipe (keep the data in `{data}`, or omit `wipe` \
                  for an in-memory store)",
+            ),
+            Unverified::NothingTruncated { pattern } => write!(
+                f,
+                "no file that matches `{}` contained data (crash-points.jsonl lists the files that \
+                 were written)",
+                text::plain(pattern)
             ),
             Unverified::CommandFailed { option } => write!(
                 f,

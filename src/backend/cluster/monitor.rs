@@ -449,7 +449,7 @@ fn reasons(fault: &str, options: &Options) -> Vec<Reason> {
     let has = |option: &str| options.value(option).is_some();
     let candidates = [
         (fault == "disk" && (has("full") || has("errors")), Reason::DiskError),
-        (fault == "disk" && has("flip"), Reason::Corruption),
+        (fault == "disk" && (has("flip") || has("truncate")), Reason::Corruption),
         (fault == "load" && has("memory"), Reason::MemoryShortage),
         (fault == "member", Reason::Removal),
         (fault == "run", Reason::Command),

@@ -16,7 +16,9 @@ use serde::de::DeserializeOwned;
 use splitbrain_checkers::history::Name;
 #[cfg(doc)]
 use splitbrain_injectors::disk::Disk;
-use splitbrain_injectors::disk::{Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble};
+use splitbrain_injectors::disk::{
+    Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble, Truncation,
+};
 use tokio::process::{Child, Command};
 use tokio::sync::{Mutex, watch};
 use tokio::task::JoinHandle;
@@ -198,6 +200,17 @@ impl NodeDisk {
     pub async fn flip(&self, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
         let (pattern, seed) = (pattern.into(), seed.wrapping_add(self.number));
         self.ask(DiskRequest::Flip { pattern, bits, seed }).await
+    }
+
+    /// See [`Disk::truncate`].
+    pub(crate) async fn truncate(
+        &self,
+        pattern: &str,
+        bytes: Option<u64>,
+        seed: u64,
+    ) -> io::Result<Option<Truncation>> {
+        let (pattern, seed) = (pattern.into(), seed.wrapping_add(self.number));
+        self.ask(DiskRequest::Truncate { pattern, bytes, seed }).await
     }
 
     async fn ask<T: DeserializeOwned>(&self, request: DiskRequest) -> io::Result<T> {

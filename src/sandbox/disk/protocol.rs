@@ -20,6 +20,7 @@ pub enum DiskRequest {
     Begin(Trouble),
     End(Trouble),
     Flip { pattern: String, bits: u32, seed: u64 },
+    Truncate { pattern: String, bytes: Option<u64>, seed: u64 },
     WasWritten,
     TakeCallCounts,
     IgnoreCalls(bool),

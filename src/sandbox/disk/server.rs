@@ -89,6 +89,9 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
         DiskRequest::Flip { pattern, bits, seed } => {
             return Ok(serde_json::to_value(disk.flip(&pattern, bits, seed)?)?);
         }
+        DiskRequest::Truncate { pattern, bytes, seed } => {
+            return Ok(serde_json::to_value(disk.truncate(&pattern, bytes, seed)?)?);
+        }
         DiskRequest::WasWritten => return Ok(disk.was_written().into()),
         DiskRequest::TakeCallCounts => return Ok(serde_json::to_value(disk.take_call_counts())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
