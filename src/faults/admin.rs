@@ -13,8 +13,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::effect::Unverified;
 use super::{
-    Choice, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing,
-    Options, Topology,
+    Choice, Disruptions, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState,
+    Ongoing, Options, Topology,
 };
 
 pub const ADMIN: Fault = Fault {
@@ -138,6 +138,8 @@ impl Injector for Admin {
         let unsupported = || io::Error::other("`admin` requires a cluster with a recipe");
         let admin = context.admin.as_ref().ok_or_else(unsupported)?;
         let operation = context.options.text(OPERATION).unwrap_or_default();
+        let disruptions = || context.affected().map(|(_, server)| server.disruptions());
+        let before: Vec<Disruptions> = disruptions().collect();
         let outcome = match &context.nodes[..] {
             [node] if operation == TRANSFER_LEADER => {
                 let to = context.options.text(TO).map(Name::from);
@@ -145,8 +147,19 @@ impl Injector for Admin {
             }
             nodes => run_on_all(&*admin.operator, &operation, nodes).await,
         };
+        let outcome = match before.into_iter().zip(disruptions()).any(was_interrupted) {
+            true => outcome.or(Ok("another fault stopped the node during the operation".into())),
+            false => outcome,
+        };
         Ok(Box::new(Outcome(outcome)))
     }
+}
+
+/// Whether a node was up when an operation began, and another fault has killed or stopped it since. A crash
+/// point holds its node before the kill is counted.
+fn was_interrupted((before, after): (Disruptions, Disruptions)) -> bool {
+    let is_crashing = after.is_held && after.pauses == before.pauses;
+    !before.is_held && (after.shutdowns > before.shutdowns || is_crashing)
 }
 
 async fn run_on_all(
@@ -281,6 +294,17 @@ mod tests {
 
     fn fake(elects: Option<&'static str>) -> Fake {
         Fake { leader: Mutex::new("n1".into()), elects }
+    }
+
+    #[test]
+    fn only_a_crash_after_its_start_interrupts_an_operation() {
+        let state = |is_held, shutdowns, pauses| Disruptions { is_held, shutdowns, pauses };
+        let up = state(false, 0, 0);
+        assert!(
+            was_interrupted((up, state(false, 1, 0))) && was_interrupted((up, state(true, 0, 0)))
+        );
+        assert!(!was_interrupted((up, up)) && !was_interrupted((up, state(true, 0, 1))));
+        assert!(!was_interrupted((state(true, 1, 0), state(true, 2, 0))));
     }
 
     #[tokio::test]
