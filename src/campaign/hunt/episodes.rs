@@ -1,269 +1,330 @@
-//! Episodes: the fault phases between two recoveries of the cluster. Each is built around one fault by
-//! one [`Pattern`].
+//! Episodes: the fault phases between two recoveries of the cluster, built from a [`Pattern`].
 
 use std::time::Duration;
 
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 
-use super::faults::{Family, Random, Variant, millis};
+use super::crash_points::CrashPoints;
+use super::deck::{Focus, Pattern};
+use super::effects::{DEGRADES, DEPOSES, ENDS_PROCESS, Effect, OUTAGE};
+use super::faults::{Random, Variant, Victim, millis};
 use super::menu::Menu;
 use super::novelty::Novelty;
+use super::scale::Scale;
 use super::services;
-use crate::faults::admin::TRANSFER_LEADER;
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerEvent};
-use crate::plan::in_yaml;
 use crate::plan::search_space::{AUDIT_PHASES, SearchSpace, parse_fault};
-use crate::spec::{Partition, PhaseSpec};
-use crate::store::CrashPoint;
+use crate::spec::{Partition, PhaseSpec, Topology};
 
 const SECOND: Duration = Duration::from_secs(1);
-/// A fault that is meant to cause a failover lasts at least this long, unless the target needs less.
-const LONG: Duration = Duration::from_secs(5);
 /// The least time between two episodes. The run extends it until the cluster has recovered.
-pub const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(500) };
-/// A point with fewer calls in a whole run is unlikely to occur unless something provokes it.
-const FREQUENT: u64 = 100;
-/// Rare points in one episode.
-const ARMED: usize = 4;
+pub const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(300) };
+/// The length of a phase whose fault has no duration.
+const MOMENT: Duration = Duration::from_millis(200);
 /// The most services that one backlog episode pauses in turn.
 const PAUSED: usize = 4;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Pattern {
-    /// Phases of an audit schedule.
-    Audit,
-    Alone,
-    /// During another fault.
-    Overlap,
-    /// With a second fault shortly after the heal.
-    Recovery,
-    /// Several times in quick succession.
-    Burst,
-    /// Exactly before or after a file operation.
-    CrashPoint,
-    /// While another service is paused, so that work for it has piled up.
-    Backlog,
-}
-
-impl Pattern {
-    /// The patterns for a fault, each with a weight.
-    pub fn of(family: &Family, has_services: bool) -> Vec<(Pattern, u32)> {
-        use Pattern::{Alone, Audit, Backlog, Burst, CrashPoint, Overlap, Recovery};
-        match family.name {
-            "kill" | "power-cut" if has_services => {
-                vec![
-                    (Backlog, 8),
-                    (Alone, 5),
-                    (Overlap, 2),
-                    (Recovery, 1),
-                    (Burst, 1),
-                    (CrashPoint, 2),
-                ]
-            }
-            "kill" => vec![(Audit, 1), (Overlap, 3), (Recovery, 2), (Burst, 5), (CrashPoint, 6)],
-            "power-cut" => {
-                vec![(Alone, 5), (Overlap, 1), (Recovery, 1), (Burst, 4), (CrashPoint, 6)]
-            }
-            "partition" => vec![(Audit, 3), (Alone, 6), (Overlap, 2), (Recovery, 2), (Burst, 1)],
-            "admin" => vec![(Audit, 5), (Overlap, 3), (Recovery, 2)],
-            _ => vec![(Audit, 4), (Alone, 3), (Overlap, 2), (Recovery, 2)],
-        }
-    }
-}
+/// The pauses of one sweep.
+const PAUSES: u32 = 4;
 
 /// Draws the episodes of one run.
 pub struct Episodes<'a> {
     pub space: &'a SearchSpace,
+    pub topology: &'a Topology,
     pub menu: &'a Menu,
-    /// The faults of this run.
-    pub subset: &'a [&'static Family],
-    pub points: &'a [CrashPoint],
+    pub scale: &'a Scale,
+    pub crash_points: &'a mut CrashPoints,
     pub novelty: &'a mut Novelty,
     pub random: &'a mut Random,
 }
 
+/// What the faults of an episode share.
+struct Scene {
+    /// Each pattern begins with the most common variants.
+    pattern: Pattern,
+    victim: Victim,
+    /// The variant of the latest fault.
+    last: Option<Variant>,
+}
+
+impl Scene {
+    fn hit_leader(&self) -> bool {
+        self.victim == Victim::Leader && self.last.as_ref().is_some_and(Variant::hits_victim)
+    }
+}
+
 impl Episodes<'_> {
     /// `None` if the pattern does not apply, or the target does not accept what was drawn.
-    pub fn draw(&mut self, family: &Family, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
+    pub fn draw(&mut self, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
+        let scene = &mut Scene { pattern, victim: self.victim(pattern)?, last: None };
         let mut phases = match pattern {
-            Pattern::Audit => self.audit(family)?,
-            Pattern::Alone => self.alone(family)?,
-            Pattern::Overlap => vec![self.overlap(family)?],
-            Pattern::Recovery => self.recovery(family)?,
-            Pattern::Burst => vec![self.burst(family)?],
-            Pattern::CrashPoint => vec![self.crash_points(family)?],
-            Pattern::Backlog => self.backlog(family)?,
+            Pattern::Alone(Effect::Truncation) => vec![self.truncation(scene)?],
+            Pattern::Alone(effect) | Pattern::Prolonged(effect) => vec![self.alone(effect, scene)?],
+            Pattern::Repeated(Effect::Isolation) => self.successive_leaders(scene)?,
+            Pattern::Repeated(Effect::Pause) => vec![self.sweep(scene)?],
+            Pattern::Repeated(effect) => vec![self.burst(effect, scene)?],
+            Pattern::During(Effect::Membership, effect) => vec![self.reconfigured(effect, scene)?],
+            Pattern::During(outer, inner) => self.during(outer, inner, scene)?,
+            Pattern::After(first, second) => self.after(first, second, scene)?,
+            Pattern::Backlog(effect) => self.backlog(effect)?,
+            Pattern::CrashPoints(effect) => vec![self.at_crash_points(effect)?],
+            Pattern::Audit(focus) => vec![self.audit(focus)?],
+            Pattern::AnyOther(_) => return None,
         };
-        if family.name == "power-cut" && self.menu.has("disk") && self.random.random_bool(0.7) {
-            phases = phases.iter().map(|phase| self.on_slow_disks(phase)).collect::<Option<_>>()?;
-        }
         phases.extend(self.provoking_operation());
         self.space.fault_rejection(&phases).is_none().then_some(phases)
     }
 
-    fn fault(&mut self, name: &str) -> Option<FaultSpec> {
-        let describe = |it: &Variant| (format!("{name}: {} {:?}", it.value, it.service), it.weight);
-        let variants = self.menu.variants(name);
-        self.novelty.choose(&variants, describe, self.random)?.draw(self.space, self.random)
-    }
-
-    fn has_driver(&self) -> bool {
-        self.space.plan.target.driver.is_some()
-    }
-
-    /// Another fault of the run's subset. A membership change needs a working cluster to begin.
-    fn partner(&mut self) -> Option<FaultSpec> {
-        let others: Vec<_> = self.subset.iter().filter(|it| it.name != "member").collect();
-        let name = others.choose_weighted(self.random, |family| family.weight).ok()?.name;
-        self.fault(name)
-    }
-
-    /// Too short to be noticed, about as long as a timeout, or long enough for a failover.
-    fn length(&mut self, fault: &FaultSpec) -> Duration {
-        let allowance = match self.has_driver() {
-            true => self.space.failover_allowance().min(LONG).as_millis() as u64,
-            false => LONG.as_millis() as u64,
+    /// Mostly the leader.
+    fn victim(&mut self, pattern: Pattern) -> Option<Victim> {
+        use Effect::{Maintenance, Membership, Truncation, WriteError};
+        let role = match pattern {
+            // A target without failover cannot lose its leader.
+            Pattern::Alone(Membership) | Pattern::After(Membership, _) => {
+                let removes_leader = self.scale.has_failed_over() && self.random.random_bool(0.3);
+                Some(if removes_leader { Victim::Leader } else { Victim::Follower })
+            }
+            Pattern::During(_, Maintenance) => Some(Victim::Follower),
+            // The next phase must find the same node.
+            Pattern::After(WriteError, _) | Pattern::Alone(Truncation) => None,
+            _ => {
+                let describe = |it: &bool| (format!("{pattern:?} {it}"), if *it { 5 } else { 1 });
+                self.novelty
+                    .choose(&[true, false], describe, self.random)?
+                    .then_some(Victim::Leader)
+            }
         };
-        let is_outage = matches!(fault.target, FaultTarget::Nodes(Choice::All | Choice::Majority));
-        let (short, medium, long) = ((100, 900), (1500, 3000), (allowance, allowance * 3 / 2));
-        let weights = match fault.fault.as_str() {
-            "admin" | "restart" => [1, 0, 0],
-            "kill" | "power-cut" | "stop" if is_outage => [1, 0, 0],
-            "kill" | "power-cut" | "stop" => [2, 2, 1],
-            "partition" | "pause" => [0, 1, 3],
-            _ => [0, 1, 0],
-        };
-        let ranges: Vec<_> = [short, medium, long].into_iter().zip(weights).collect();
-        let ((least, most), _) =
-            ranges.choose_weighted(self.random, |it| it.1).unwrap_or(&ranges[0]);
-        millis(*least.max(&100), *most.max(&100), self.random)
+        role.filter(|_| self.space.has_leader()).or_else(|| self.any_node())
     }
 
-    /// The fault with a start and a random length, and its end.
-    fn starting(&mut self, mut fault: FaultSpec, from: Duration) -> (FaultSpec, Duration) {
-        let length = self.length(&fault);
+    fn any_node(&mut self) -> Option<Victim> {
+        self.topology.selectable().choose(self.random).cloned().map(Victim::Node)
+    }
+
+    /// Without timing. It mostly hits the same service as the scene's fault before it.
+    fn fault(&mut self, effect: Effect, scene: &mut Scene) -> Option<FaultSpec> {
+        let mut variants = self.menu.variants(effect);
+        if let Some(last) = &scene.last
+            && variants.iter().any(|it| it.service == last.service)
+            && self.random.random_bool(0.7)
+        {
+            variants.retain(|it| it.service == last.service);
+        }
+        let describe = |it: &&Variant| {
+            (format!("{:?} {}: {} {:?}", scene.pattern, it.name, it.value, it.service), it.weight)
+        };
+        let variant = *self.novelty.choose(&variants, describe, self.random)?;
+        scene.last = Some(variant.clone());
+        variant.draw(self.topology, &scene.victim, self.scale, self.random)
+    }
+
+    /// A fault that begins at `from` and ends by itself, and the latest time of that end.
+    fn timed(
+        &mut self,
+        effect: Effect,
+        scene: &mut Scene,
+        from: Duration,
+    ) -> Option<(FaultSpec, Duration)> {
+        let mut fault = self.fault(effect, scene)?;
+        let (scale, random, workload) = (self.scale, &mut *self.random, &self.space.plan.workload);
         fault.timing.from = from;
-        fault.timing.lasts = if fault.is_brief() { Duration::ZERO } else { length };
-        (fault, from + length)
+        if fault.is_brief() {
+            return Some((fault, from + MOMENT));
+        }
+        let is_prolonged = matches!(scene.pattern, Pattern::Prolonged(_));
+        let is_total = matches!(fault.target, FaultTarget::Nodes(Choice::All | Choice::Majority));
+        let is_quick = effect.is(ENDS_PROCESS) && !is_prolonged && (is_total || random.random());
+        fault.timing.lasts = match effect {
+            _ if is_quick => millis(100, 300, random),
+            _ if effect.is(OUTAGE) => {
+                let mut plus = match is_prolonged {
+                    true => scale.steps(3.0, 5.0, random).max(3 * SECOND),
+                    false => scale.steps(0.3, 0.7, random),
+                };
+                // A lease must expire while its holder still has the lock.
+                if workload.data_type.is_held() {
+                    plus = plus.max(workload.hold / 2);
+                }
+                if scene.hit_leader() && workload.clients > 0 {
+                    fault.timing.until =
+                        Some(Trigger { event: TriggerEvent::WriteElsewhere, plus });
+                    return Some((fault, from + scale.limit() + plus));
+                }
+                scale.failovers(1.0, 1.3, random) + plus
+            }
+            Effect::WriteError => millis(400, 700, random),
+            Effect::Stall => scale.failovers(3.0, 3.5, random),
+            _ => scale.steps(1.5, 2.0, random).max(SECOND),
+        };
+        let end = from + fault.timing.lasts;
+        Some((fault, end))
     }
 
-    fn audit(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
-        let is_usable = |phase: &&PhaseSpec| {
-            let faults = phase.faults();
-            self.has_driver()
-                && faults.iter().any(|fault| fault.fault == family.name)
-                && faults.iter().all(|fault| self.menu.has(&fault.fault))
+    fn alone(&mut self, effect: Effect, scene: &mut Scene) -> Option<PhaseSpec> {
+        let (mut fault, end) = self.timed(effect, scene, Duration::ZERO)?;
+        fault.timing.lasts = Duration::ZERO;
+        Some(PhaseSpec::of_faults([fault], end))
+    }
+
+    fn during(
+        &mut self,
+        outer: Effect,
+        inner: Effect,
+        scene: &mut Scene,
+    ) -> Option<Vec<PhaseSpec>> {
+        if inner.is(DEGRADES) {
+            let (first, end) = self.timed(outer, scene, Duration::ZERO)?;
+            let mut second = background(self.fault(inner, scene)?, Duration::ZERO)?;
+            second.timing.from = millis(10, 50, self.random);
+            return (!first.is_brief()).then(|| vec![on_same_nodes(vec![first, second], end)]);
+        }
+        // Time for the outer fault to take hold, and to hide the inner one's heal.
+        let margin = match outer {
+            Effect::LateMessages => millis(700, 1000, self.random),
+            _ => millis(400, 600, self.random),
         };
-        // A schedule that repeats a phase does so because the bug it is after is a race.
-        let mut starts: Vec<(PhaseSpec, usize)> = Vec::new();
-        for phase in AUDIT_PHASES.iter().filter(is_usable).cloned() {
-            match starts.last_mut().filter(|(last, _)| *last == phase) {
-                Some((_, count)) => *count += 1,
-                None => starts.push((phase, 1)),
+        let mut faults = vec![background(self.fault(outer, scene)?, margin)?];
+        let mut from = if inner == Effect::Pause { Duration::ZERO } else { margin };
+        let mut end = from;
+        if inner == Effect::Maintenance && scene.victim == Victim::Follower {
+            scene.victim = Victim::Leader;
+        }
+        for _ in 0..if inner == Effect::Maintenance { 3 } else { 1 } {
+            let (fault, own_end) = self.timed(inner, scene, from)?;
+            // The phase ends early, but an admin operation may take as long as a failover.
+            end = if fault.is_brief() { from + self.scale.limit() } else { own_end };
+            from = own_end;
+            faults.push(fault);
+        }
+        let phase = on_same_nodes(faults, end + margin);
+        // A handover takes a moment, and the operations that overlap it are few.
+        Some(if inner == Effect::Handover { vec![phase.clone(), REST, phase] } else { vec![phase] })
+    }
+
+    fn after(
+        &mut self,
+        first: Effect,
+        second: Effect,
+        scene: &mut Scene,
+    ) -> Option<Vec<PhaseSpec>> {
+        let mut phases = vec![self.alone(first, scene)?];
+        // A node that is stopped before it has joined would restart as the old member.
+        if first == Effect::Membership {
+            phases.push(PhaseSpec::Healthy { length: self.scale.steps(1.0, 1.5, self.random) });
+        }
+        let may_lack_leader = first.is(ENDS_PROCESS) || first == Effect::WriteError;
+        if may_lack_leader && !matches!(scene.victim, Victim::Node(_)) {
+            scene.victim = self.any_node()?;
+        }
+        let gap = millis(20, if first.is(DEPOSES) { 400 } else { 100 }, self.random);
+        let (mut fault, end) = self.timed(second, scene, gap)?;
+        if may_lack_leader && fault.needs_primary(self.topology.all()) {
+            return None;
+        }
+        // The roles are those at the heal.
+        fault.timing.fixed_roles = true;
+        phases.push(PhaseSpec::of_faults([fault], end));
+        Some(phases)
+    }
+
+    /// Removes the largest minority, so that the majorities of the two configurations differ most. These are
+    /// the last nodes, because a fixed primary is the first.
+    fn reconfigured(&mut self, effect: Effect, scene: &mut Scene) -> Option<PhaseSpec> {
+        let nodes = self.topology.database();
+        let (members, removed) =
+            nodes.split_at(nodes.len() - (nodes.len().saturating_sub(1) / 2).max(1));
+        let mut faults =
+            vec![parse_fault(&format!("member: {{ remove: {} }}", services::list(removed)))?];
+        // A change must not be disturbed at its start or its end.
+        let margin = self.scale.steps(0.6, 0.8, self.random).max(SECOND / 2) * removed.len() as u32;
+        let mut end = margin;
+        if effect == Effect::Isolation && self.menu.has("partition") {
+            // The removed nodes give each member in turn a majority of the old configuration.
+            for member in members.iter().take(3) {
+                let others = members.iter().filter(|other| *other != member).cloned().collect();
+                let side = [std::slice::from_ref(member), removed].concat();
+                let mut partition = FaultSpec::partition(Partition::Groups(vec![side, others]));
+                let length = self.scale.failovers(1.5, 1.7, self.random);
+                (partition.timing.from, partition.timing.lasts) = (end, length);
+                faults.push(partition);
+                end += length;
+            }
+        } else {
+            scene.victim = Victim::Node(members.choose(self.random)?.clone());
+            let (fault, own_end) = self.timed(effect, scene, margin)?;
+            faults.push(fault);
+            end = own_end;
+        }
+        Some(PhaseSpec::of_faults(faults, end + SECOND / 2))
+    }
+
+    /// Each leader is isolated before it has done much, and its predecessor returns at that moment.
+    fn successive_leaders(&mut self, scene: &mut Scene) -> Option<Vec<PhaseSpec>> {
+        let mut phases = Vec::new();
+        for _ in 0..3 {
+            let mut phase = self.alone(Effect::Isolation, scene)?;
+            let events = [TriggerEvent::NewLeader, TriggerEvent::WriteElsewhere];
+            let event = events.choose(self.random)?.clone();
+            let trigger = Trigger { event, plus: millis(0, 100, self.random) };
+            phase.change_faults(|it| {
+                it.timing.until = it.timing.until.take().map(|_| trigger.clone())
+            });
+            phases.push(phase);
+            if scene.victim != Victim::Leader {
+                scene.victim = self.any_node()?;
             }
         }
-        let describe =
-            |(phase, count): &(PhaseSpec, usize)| (phase.faults_in_words(), *count as u32);
-        let (mut phase, count) = self.novelty.choose(&starts, describe, self.random)?.clone();
-        let faults = phase.faults().to_vec();
-        let limit = match faults.iter().any(|fault| !fault.timing.rolling.is_zero()) {
-            true => phase.length(),
-            false => phase.length().min(self.space.failover_allowance() + 2 * SECOND),
-        };
-        phase.set_lengths(limit, limit);
-        let is_failover = |it: &FaultSpec| {
-            it.timing.until.as_ref().is_some_and(|it| it.event == TriggerEvent::WriteElsewhere)
-        };
-        let most = match faults.iter().any(is_failover) {
-            true => (2 * LONG).div_duration_f64(limit).round().max(1.0) as usize,
-            false => 4,
-        };
-        Some(repeated(&phase, count.min(most)))
+        Some(phases)
     }
 
-    fn alone(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
-        let mut fault = self.fault(family.name)?;
-        let (mut length, allowance) = (self.length(&fault), self.space.failover_allowance());
-        // Where a failover takes longer than a long fault, the fault waits for it.
-        if length >= LONG && allowance > LONG && self.has_driver() {
-            let plus = millis(500, 3000, self.random);
-            fault.timing.until = Some(Trigger { event: TriggerEvent::WriteElsewhere, plus });
-            length = allowance + plus;
+    /// Pauses of increasing length up to the failover time, so that one just exceeds any timeout in between.
+    fn sweep(&mut self, scene: &mut Scene) -> Option<PhaseSpec> {
+        let (mut faults, mut from) = (Vec::new(), Duration::ZERO);
+        let (pause, offset) = (self.fault(Effect::Pause, scene)?, self.random.random::<f64>());
+        for number in 0..PAUSES {
+            let share = 0.4 + 0.5 * (f64::from(number) + offset) / f64::from(PAUSES);
+            let mut pause = pause.clone();
+            pause.timing.from = from;
+            pause.timing.lasts = self.scale.failovers(share, share, self.random);
+            from += pause.timing.lasts + millis(300, 400, self.random);
+            faults.push(pause);
         }
-        // The return of a deposed leader is a race, and each repetition deposes the next one.
-        let deposes = fault.shape() == Some(&Partition::IsolatePrimary) && length >= allowance;
-        let count = if deposes && allowance <= LONG { self.random.random_range(2..=3) } else { 1 };
-        Some(repeated(&PhaseSpec::of_faults([fault], length), count))
+        Some(on_same_nodes(faults, from))
     }
 
-    fn overlap(&mut self, family: &Family) -> Option<PhaseSpec> {
-        let fault = self.fault(family.name)?;
-        let partner = self.partner()?;
-        // A brief fault cannot be the background, and a membership change must not be disturbed at its
-        // start or its end.
-        let is_member = fault.fault == "member";
-        let (mut outer, inner) = match is_member || partner.is_brief() {
-            true => (fault, partner),
-            false => (partner, fault),
-        };
-        let margin = if is_member { 2 * SECOND } else { Duration::ZERO };
-        let from = margin + millis(100, 1200, self.random);
-        let (mut inner, end) = self.starting(inner, from);
-        let is_fixed = self.random.random_bool(0.7);
-        (outer.timing.fixed_roles, inner.timing.fixed_roles) = (is_fixed, is_fixed);
-        Some(PhaseSpec::of_faults([outer, inner], end + margin + millis(0, 1000, self.random)))
-    }
-
-    fn recovery(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
-        let fault = self.fault(family.name)?;
-        let mut second = self.partner()?;
-        let gap = millis(20, 900, self.random);
-        if fault.fault == "member" {
-            // The phase ends when the node has been added again.
-            let first = PhaseSpec::of_faults([fault.clone()], self.length(&fault));
-            let (second, end) = self.starting(second, gap);
-            return Some(vec![first, PhaseSpec::of_faults([second], end)]);
-        }
-        if let (FaultTarget::Nodes(_), FaultTarget::Nodes(_)) = (&fault.target, &second.target)
-            && second.kind().is_some_and(|kind| kind.leaves == NodeState::Ended)
-            && fault.fault != "admin"
-            && self.random.random_bool(0.6)
-        {
-            second.target = fault.target.clone();
-        }
-        let (mut first, end) = self.starting(fault, Duration::ZERO);
-        // What follows a brief fault should interrupt it.
-        let from = if first.is_brief() { gap / 4 } else { end + gap };
-        let (mut second, end) = self.starting(second, from);
-        (first.timing.fixed_roles, second.timing.fixed_roles) = (true, true);
-        Some(vec![PhaseSpec::of_faults([first, second], end)])
-    }
-
-    /// Roles are fixed, because there may be no leader between the faults.
-    fn burst(&mut self, family: &Family) -> Option<PhaseSpec> {
-        let length = millis(4000, 7000, self.random) + self.space.failover_allowance() / 2;
-        let longest_gap = *[700, 2000].choose(self.random)?;
+    /// Crashes that fall into the recovery from the one before. There may be no leader to select.
+    fn burst(&mut self, effect: Effect, scene: &mut Scene) -> Option<PhaseSpec> {
+        let length = self.scale.failovers(2.5, 3.5, self.random);
         let (mut faults, mut from) = (Vec::new(), Duration::ZERO);
         loop {
-            let mut fault = self.fault(family.name)?;
-            (fault.timing.from, fault.timing.lasts) = (from, millis(100, 900, self.random));
-            fault.timing.fixed_roles = true;
-            let end = from + fault.timing.lasts;
+            scene.victim = self.any_node()?;
+            let mut fault = self.fault(effect, scene)?;
+            let end = from + millis(100, 400, self.random);
+            fault.timing.from = from;
+            fault.timing.lasts = if fault.is_brief() { Duration::ZERO } else { end - from };
             faults.push(fault);
-            from = end + millis(100, longest_gap, self.random);
+            from = end + self.scale.steps(0.1, 0.8, self.random);
             if from >= length {
                 return Some(PhaseSpec::of_faults(faults, end));
             }
         }
     }
 
+    /// Of a node that is down, so that it reads the shortened file when it starts.
+    fn truncation(&mut self, scene: &mut Scene) -> Option<PhaseSpec> {
+        let mut truncation = self.fault(Effect::Truncation, scene)?;
+        let mut kill = FaultSpec::on_nodes("kill", Choice::One);
+        (kill.target, truncation.timing.from) = (truncation.target.clone(), MOMENT);
+        self.menu.has("kill").then(|| PhaseSpec::of_faults([kill, truncation], 2 * MOMENT))
+    }
+
     /// Which services hold the backlog is unknown, so the fault often hits all that are not paused.
-    fn backlog(&mut self, family: &Family) -> Option<Vec<PhaseSpec>> {
-        let mut groups = services::groups(&self.space.plan.target.nodes.topology());
-        if groups.len() < 2 || !self.menu.has("pause") {
+    fn backlog(&mut self, effect: Effect) -> Option<Vec<PhaseSpec>> {
+        let name = if effect == Effect::PowerLoss { "power-cut" } else { "kill" };
+        if !self.menu.has("pause") || !self.menu.has(name) {
             return None;
         }
+        let mut groups = services::groups(self.topology);
         groups.shuffle(self.random);
         let mut phases = Vec::new();
         for paused in 0..groups.len().min(PAUSED) {
@@ -273,7 +334,7 @@ impl Episodes<'_> {
                 true => others.concat(),
                 false => others.choose(self.random)?.clone(),
             };
-            let mut crash = FaultSpec::on_nodes(family.name, Choice::Nodes(nodes));
+            let mut crash = FaultSpec::on_nodes(name, Choice::Nodes(nodes));
             (crash.timing.from, crash.timing.lasts) = (millis(1500, 2500, self.random), SECOND / 2);
             let length = crash.timing.from + SECOND;
             phases.extend([REST, PhaseSpec::of_faults([pause, crash], length)]);
@@ -281,49 +342,23 @@ impl Episodes<'_> {
         Some(phases.split_off(1))
     }
 
-    /// A rare call may not occur at all, so several are armed at once. Most belong to maintenance, a
-    /// shutdown or a start, which the episode provokes.
-    fn crash_points(&mut self, family: &Family) -> Option<PhaseSpec> {
-        let (point, crash) = self.crash_at(family, |_| true)?;
-        if point.count >= FREQUENT {
-            return Some(PhaseSpec::of_faults([crash], SECOND));
-        }
-        let mut faults = vec![crash];
-        for _ in 1..ARMED {
-            let (_, crash) = self.crash_at(family, |point| point.count < FREQUENT)?;
-            faults.extend((!faults.contains(&crash)).then_some(crash));
-        }
-        let operations = self.space.admin_operations().into_iter();
-        let maintenance = operations.filter(|it| self.menu.has("admin") && *it != TRANSFER_LEADER);
-        let restart = self.menu.has("restart").then(|| "restart: one".to_string());
-        let mut from = Duration::ZERO;
-        for cause in maintenance.map(|it| format!("admin: {it}, node: one")).chain(restart) {
-            from += SECOND / 3;
-            let mut cause = parse_fault(&cause)?;
-            cause.timing.from = from;
-            faults.push(cause);
-        }
-        Some(PhaseSpec::of_faults(faults, from + 2 * SECOND))
-    }
-
-    fn crash_at(
-        &mut self,
-        family: &Family,
-        is_wanted: fn(&CrashPoint) -> bool,
-    ) -> Option<(CrashPoint, FaultSpec)> {
-        let points = self.points.iter().filter(|point| is_wanted(point));
-        let edges: Vec<_> = points.flat_map(|it| [(it, "before"), (it, "after")]).collect();
-        let describe =
-            |(point, at): &(&CrashPoint, &str)| (format!("{at} {} {}", point.call, point.file), 1);
-        let &(point, at) = self.novelty.choose(&edges, describe, self.random)?;
-        let nth = if point.count < FREQUENT { 1 } else { self.random.random_range(1..=3) };
-        let nodes = if self.has_driver() { &["one", "one", "all"][..] } else { &["all"] };
-        let (nodes, file) = (nodes.choose(self.random)?, in_yaml(&point.file));
-        let crash = parse_fault(&format!(
-            "{}: {nodes}, when: {{ file: {file}, call: {}, at: {at}, nth: {nth} }}, for: 300ms",
-            family.name, point.call
-        ))?;
-        Some((point.clone(), crash))
+    fn audit(&mut self, focus: Focus) -> Option<PhaseSpec> {
+        let ends_process =
+            |it: &FaultSpec| it.kind().is_some_and(|it| it.leaves == NodeState::Ended);
+        let is_usable = |phase: &&PhaseSpec| {
+            self.space.plan.target.driver.is_some()
+                && phase.faults().iter().any(ends_process) == (focus == Focus::Durability)
+                && phase.faults().iter().all(|fault| self.menu.has(&fault.fault))
+        };
+        let phases = Vec::from_iter(AUDIT_PHASES.iter().filter(is_usable));
+        let describe = |phase: &&PhaseSpec| (phase.faults_in_words(), 1);
+        let mut phase = (*self.novelty.choose(&phases, describe, self.random)?).clone();
+        let limit = match phase.faults().iter().any(|fault| !fault.timing.rolling.is_zero()) {
+            true => phase.length(),
+            false => phase.length().min(self.scale.limit() + 2 * SECOND),
+        };
+        phase.set_lengths(limit, limit);
+        Some(phase)
     }
 
     /// Half of the episodes end in the `admin` operation that most bugs of the data type need.
@@ -332,25 +367,18 @@ impl Episodes<'_> {
         let applies = self.menu.has("admin") && self.space.admin_operations().contains(&operation);
         let fault = parse_fault(&format!("admin: {operation}"))
             .filter(|_| applies && self.random.random())?;
-        Some(PhaseSpec::of_faults([fault], SECOND / 5))
-    }
-
-    /// The simulated disk syncs at once. With the latency of a real one, a power cut can fall between a
-    /// response and the sync that should have come before it.
-    fn on_slow_disks(&mut self, phase: &PhaseSpec) -> Option<PhaseSpec> {
-        if !phase.is_fault() {
-            return Some(phase.clone());
-        }
-        let latency = ["10ms", "20ms", "50ms"].choose(self.random)?;
-        let mut slow = parse_fault(&format!("disk: {{ node: all, slow: {latency} }}"))?;
-        slow.timing.fixed_roles = phase.has_fixed_roles();
-        let mut faults = phase.faults().to_vec();
-        faults.iter_mut().for_each(|fault| fault.timing.from += SECOND / 2);
-        faults.push(slow);
-        Some(PhaseSpec::of_faults(faults, phase.length() + SECOND / 2))
+        Some(PhaseSpec::of_faults([fault], MOMENT))
     }
 }
 
-fn repeated(phase: &PhaseSpec, count: usize) -> Vec<PhaseSpec> {
-    (0..count).flat_map(|_| [REST, phase.clone()]).skip(1).collect()
+/// The fault, until `plus` after the others of its phase have ended. `None` if it has no duration.
+fn background(mut fault: FaultSpec, plus: Duration) -> Option<FaultSpec> {
+    fault.timing.until = Some(Trigger { event: TriggerEvent::OthersEnd, plus });
+    (!fault.is_brief()).then_some(fault)
+}
+
+/// A phase in which each role means one node throughout.
+fn on_same_nodes(mut faults: Vec<FaultSpec>, length: Duration) -> PhaseSpec {
+    faults.iter_mut().for_each(|fault| fault.timing.fixed_roles = true);
+    PhaseSpec::of_faults(faults, length)
 }

@@ -1,34 +1,32 @@
-//! Draws one case per seed: stress settings, a subset of the faults, episodes of those, and a load.
-//!
-//! Leaving faults out of a run lets the others reach deeper states (Groce et al., "Swarm Testing",
-//! ISSTA 2012).
+//! Draws one case per seed: stress settings, the next episodes of the deck, and a load that suits them.
 
 use std::time::Duration;
 
-use rand::seq::{IndexedRandom, SliceRandom};
+use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
 use super::coverage::Coverage;
-use super::episodes::{Episodes, Pattern, REST};
-use super::faults::{Family, Random};
+use super::crash_points::CrashPoints;
+use super::deck::{Deck, Focus, Pattern};
+use super::episodes::{Episodes, REST};
+use super::faults::Random;
+use super::load::{Ceiling, Load, total_rate};
 use super::menu::{HostCheck, Menu};
 use super::novelty::Novelty;
+use super::scale::Scale;
+use super::services;
 use super::shrink::Case;
+use crate::analysis::Recorded;
 use crate::plan::search_space::SearchSpace;
-use crate::spec::data::{Data, Preload};
-use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
-use crate::store::CrashPoint;
-use crate::workload::AUTO_WRITES_PER_KEY;
+use crate::spec::{Check, PhaseSpec, RunSpec};
+use crate::store::RunFolder;
 
-/// Faults in a subset.
-const SUBSET: std::ops::RangeInclusive<usize> = 4..=6;
-/// Operations per second of all clients together.
-const RATES: [f64; 4] = [150.0, 250.0, 400.0, 800.0];
 /// What was drawn may not fit the target. It is drawn again this many times.
 const ATTEMPTS: usize = 30;
-const KIB: usize = 1024;
-/// Per second. The highest rates do not get the largest values.
-const MOST_BYTES: f64 = 2.5e6;
+/// The same for the faults of one pattern.
+const EPISODE_ATTEMPTS: usize = 5;
+/// The episodes of a run take at least this long, so that they are worth the start of a cluster.
+const SHORTEST: Duration = Duration::from_secs(6);
 
 /// Loads the search space again with more settings. `None` if the target rejects them.
 pub type Reload<'a> = &'a dyn Fn(&[String]) -> Option<SearchSpace>;
@@ -40,11 +38,18 @@ pub struct Explorer<'a> {
     /// By the user.
     excluded: &'a [String],
     novelty: Novelty,
-    points: Vec<CrashPoint>,
-    /// The share of [`RATES`] that the target keeps up with.
-    pace: f64,
+    scale: Scale,
+    crash_points: CrashPoints,
+    ceiling: Ceiling,
     /// How long the command takes, if it is short and does not wait for the end of the schedule.
     command_length: Option<Duration>,
+}
+
+/// The episodes of one run.
+struct Schedule {
+    phases: Vec<PhaseSpec>,
+    focus: Focus,
+    is_opening: bool,
 }
 
 impl<'a> Explorer<'a> {
@@ -54,8 +59,19 @@ impl<'a> Explorer<'a> {
         host: HostCheck<'a>,
         excluded: &'a [String],
     ) -> Explorer<'a> {
-        let (novelty, points) = Default::default();
-        Explorer { space, reload, host, excluded, novelty, points, pace: 1.0, command_length: None }
+        let (novelty, crash_points, ceiling, command_length) = Default::default();
+        let scale = Scale::new(space.failover_allowance());
+        Explorer {
+            space,
+            reload,
+            host,
+            excluded,
+            novelty,
+            scale,
+            crash_points,
+            ceiling,
+            command_length,
+        }
     }
 
     /// The faults with the target's initial settings.
@@ -80,18 +96,20 @@ impl<'a> Explorer<'a> {
         self.command_length = Some(length);
     }
 
-    /// Later cases may crash at the points that a run has seen.
-    pub fn add_points(&mut self, points: Vec<CrashPoint>) {
-        for point in points {
-            self.points.retain(|known| (&known.file, known.call) != (&point.file, point.call));
-            self.points.push(point);
+    /// Learns the target's failover time, crash points and highest rate from a run. Runs may come in any
+    /// order.
+    pub fn observe(&mut self, run: &Recorded, folder: &RunFolder, was_overloaded: bool) {
+        self.scale.observe(&run.triggers);
+        // Points that cannot be read only guide no later run.
+        self.crash_points.observe(&folder.crash_points().unwrap_or_default(), &run.triggers);
+        if let Some(rate) = total_rate(&run.plan.workload, run.plan.target.nodes.database().len()) {
+            self.ceiling.observe(rate, was_overloaded);
         }
     }
 
-    /// An overloaded run halves the rate of later cases and stops the padding of their values. Other
-    /// runs gradually undo that, because the cause may have been the machine.
-    pub fn adjust_load(&mut self, was_overloaded: bool) {
-        self.pace = (self.pace * if was_overloaded { 0.5 } else { 1.5 }).clamp(0.05, 1.0);
+    #[cfg(test)]
+    pub fn add_points(&mut self, points: Vec<crate::store::CrashPoint>) {
+        self.crash_points.observe(&points, &[]);
     }
 
     /// # Errors
@@ -105,25 +123,24 @@ impl<'a> Explorer<'a> {
         }
         let space = stressed.as_ref().unwrap_or(self.space);
         let menu = Menu::new(space, self.excluded, self.host);
-        let mut rejection = "all faults are skipped".to_string();
+        let mut rejection = match is_for_durability(space) {
+            true => "a hunt for `durable` alone requires a fault that stops nodes".to_string(),
+            false => "all faults are skipped".to_string(),
+        };
         for _ in 0..ATTEMPTS {
-            let subset = self.subset(space, &menu, random);
-            let phases = self.schedule(space, &menu, &subset, random);
-            if phases.is_empty() {
+            let Some(Schedule { phases, focus, is_opening }) = self.schedule(space, &menu, random)
+            else {
                 continue;
-            }
+            };
             let mut workload =
                 space.with_phases(&phases, random.random_range(0..usize::from(u16::MAX)));
-            if workload.checks == [Check::Durable] && !workload.ends_nodes() {
-                rejection = "a hunt for `durable` alone requires a fault that stops nodes".into();
-                continue;
-            }
             if let Some(length) = self.command_length {
                 let length = Duration::from_millis(length.as_millis() as u64 / 3);
                 workload.phases[0] = PhaseSpec::Healthy { length };
             }
             if workload.clients > 0 {
-                self.load(space, &mut workload, random);
+                let (ceiling, novelty) = (self.ceiling, &mut self.novelty);
+                Load { space, focus, is_opening, ceiling, novelty, random }.draw(&mut workload);
             }
             let plan = RunSpec { workload, ..space.plan.clone() };
             // The menu has checked one example, but the nodes of an existing cluster may differ.
@@ -145,118 +162,62 @@ impl<'a> Explorer<'a> {
         self.space.stress.iter().filter_map(setting).collect()
     }
 
-    fn subset(
-        &mut self,
-        space: &SearchSpace,
-        menu: &Menu,
-        random: &mut Random,
-    ) -> Vec<&'static Family> {
-        let favours_crashes = space.plan.workload.checks == [Check::Durable];
-        let describe = |family: &&Family| {
-            let factor = if favours_crashes && family.ends_nodes() { 3 } else { 1 };
-            (family.name.to_string(), family.weight * factor)
-        };
-        let (mut rest, mut subset) = (menu.families(), Vec::new());
-        for _ in 0..random.random_range(SUBSET) {
-            let Some(&family) = self.novelty.choose(&rest, describe, random) else { break };
-            rest.retain(|other| *other != family);
-            subset.push(family);
-        }
-        subset
-    }
-
-    /// One episode for each fault of the subset, and more until the run is long enough to be worth the
-    /// start of a cluster.
+    /// The next episodes of the deck that have the focus of the first. `None` if none could be drawn.
     fn schedule(
         &mut self,
         space: &SearchSpace,
         menu: &Menu,
-        subset: &[&'static Family],
         random: &mut Random,
-    ) -> Vec<PhaseSpec> {
-        let allowance = space.failover_allowance();
-        let least = Duration::from_secs(8) + 2 * allowance + space.plan.target.warm_up;
-        let has_services = !space.plan.target.nodes.topology().supporting_services().is_empty();
-        let Explorer { novelty, points, command_length, .. } = self;
-        let mut drawer = Episodes { space, menu, subset, points, novelty, random };
-        let (mut episodes, mut length) = (Vec::new(), Duration::ZERO);
-        for (number, family) in subset.iter().cycle().take(ATTEMPTS).enumerate() {
-            if number >= subset.len() && length >= least {
+    ) -> Option<Schedule> {
+        let topology = &space.plan.target.nodes.topology();
+        let Explorer { novelty, scale, crash_points, command_length, .. } = self;
+        let deck =
+            Deck::new(&menu.effects(), services::groups(topology).len(), !crash_points.is_empty());
+        let mut focus = is_for_durability(space).then_some(Focus::Durability);
+        let is_opening =
+            deck.is_opening(novelty, &|it| focus.is_none_or(|focus| it.focus() == focus));
+        let mut least = SHORTEST + 2 * scale.failover() + space.plan.target.warm_up;
+        // A command has a long setup, and some bugs need a history of earlier faults.
+        if space.plan.command.is_some() || (!is_opening && random.random()) {
+            least *= 2;
+        }
+        let mut drawer = Episodes { space, topology, menu, scale, crash_points, novelty, random };
+        let (mut episodes, mut length) = (Vec::<(Pattern, Vec<PhaseSpec>)>::new(), Duration::ZERO);
+        for _ in 0..ATTEMPTS {
+            let is_damaged = episodes.iter().any(|(it, _)| it.damages_files());
+            let fits = |it: Pattern| {
+                focus.is_none_or(|focus| it.focus() == focus) && !(is_damaged && it.damages_files())
+            };
+            let Some(pattern) = deck.deal(&fits, drawer.novelty, drawer.random) else { continue };
+            let Some(mut phases) = (0..EPISODE_ATTEMPTS).find_map(|_| drawer.draw(pattern)) else {
+                continue;
+            };
+            phases.push(REST);
+            length += phases.iter().map(|it| likely_length(it, drawer.scale)).sum::<Duration>();
+            focus = Some(pattern.focus());
+            episodes.push((pattern, phases));
+            if length >= least || command_length.is_some() {
                 break;
             }
-            let mut patterns = Pattern::of(family, has_services);
-            patterns.retain(|(it, _)| *it != Pattern::CrashPoint || !drawer.points.is_empty());
-            let describe =
-                |(it, weight): &(Pattern, u32)| (format!("{} {it:?}", family.name), *weight);
-            let episode = (0..ATTEMPTS).find_map(|_| {
-                let (pattern, _) = drawer.novelty.choose(&patterns, describe, drawer.random)?;
-                drawer.draw(family, *pattern)
-            });
-            length += episode.iter().flatten().map(PhaseSpec::length).sum::<Duration>();
-            episodes.extend(episode);
         }
-        episodes.shuffle(drawer.random);
-        if command_length.is_some() {
-            episodes.truncate(1);
-        }
-        episodes.into_iter().flat_map(|episode| episode.into_iter().chain([REST])).collect()
+        // A damaged node may stay down, and would excuse the outages of later episodes.
+        episodes.sort_by_key(|(pattern, _)| pattern.damages_files());
+        let phases = Vec::from_iter(episodes.into_iter().flat_map(|(_, phases)| phases));
+        Some(Schedule { focus: focus.filter(|_| !phases.is_empty())?, phases, is_opening })
     }
+}
 
-    /// Varies what the user left open.
-    fn load(&mut self, space: &SearchSpace, workload: &mut WorkloadSpec, random: &mut Random) {
-        let (fixed, target, data_type) = (space.fixed, &space.plan.target, workload.data_type);
-        let mut pick = |name: &str, values: &[usize]| {
-            let describe = |value: &usize| (format!("{name} {value}"), 1);
-            self.novelty.choose(values, describe, random).copied().unwrap_or_default()
-        };
-        if !target.types.is_keyless(data_type) {
-            if !fixed.keys && data_type.is_of_registers() {
-                // Few keys expose stale reads, and many keep a lost write from being overwritten.
-                let is_durability =
-                    workload.checks == [Check::Durable] || target.nodes.database().len() == 1;
-                workload.keys =
-                    pick("keys", if is_durability { &[10, 50] } else { &[1, 2, 4, 20] });
-            }
-            if !fixed.writes_per_key && data_type.can_hide_loss() {
-                workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
-            }
-        }
-        let favoured = data_type.features().favoured_operations;
-        if !fixed.operations && !favoured.is_empty() {
-            // The last choice favours none.
-            let name = favoured.get(pick("mix", &Vec::from_iter(0..=favoured.len()))).copied();
-            let weights =
-                workload.operations.iter_mut().filter(|(it, _)| Some(it.as_str()) == name);
-            weights.for_each(|(_, weight)| *weight *= 2);
-        }
-        if !fixed.clients {
-            workload.clients = pick("clients", &[3, 5]).max(8 / target.nodes.database().len());
-        }
-        // `clients` without `rate` asks for no limit.
-        if !fixed.rate && !fixed.clients {
-            let total = RATES[pick("rate", &[0, 1, 2, 3])] * self.pace;
-            let each = total / (workload.clients * target.nodes.database().len()) as f64;
-            workload.rate = Some(each.round().max(1.0));
-        }
-        // An existing cluster may have other users, and keeps what it is given.
-        if target.is_attached() {
-            return;
-        }
-        let data = workload.data;
-        let size = [0, 0, KIB, 8 * KIB][pick("value-size", &[0, 1, 2, 3])];
-        let total = workload.rate.unwrap_or(0.0)
-            * (workload.clients * target.nodes.database().len()) as f64;
-        let size = if total * size as f64 > MOST_BYTES { size.min(KIB) } else { size };
-        let padded = Data { value_size: Some(size), ..data };
-        if data.value_size.is_none() && size > 0 && self.pace == 1.0 && space.supports(padded) {
-            workload.data = padded;
-        }
-        let preload =
-            [None, None, Some((500, 16)), Some((64, 32 * KIB))][pick("preload", &[0, 1, 2, 3])];
-        let preload = preload.map(|(keys, size)| Preload { keys, value_size: Some(size) });
-        let preloaded = Data { preload, ..workload.data };
-        if data.preload.is_none() && space.supports(preloaded) {
-            workload.data = preloaded;
-        }
+/// Whether only faults that end processes can lead to a finding.
+fn is_for_durability(space: &SearchSpace) -> bool {
+    space.plan.workload.checks == [Check::Durable]
+}
+
+/// A phase with an `until` ends before its limit, and a healthy one waits for the recovery.
+fn likely_length(phase: &PhaseSpec, scale: &Scale) -> Duration {
+    let waits = phase.faults().iter().filter_map(|fault| fault.timing.until.as_ref());
+    match waits.map(|until| until.plus).reduce(|sum, plus| sum + plus) {
+        Some(plus) => phase.length().min(scale.failover() + plus),
+        None if phase.is_fault() => phase.length(),
+        None => phase.length().max(scale.failover() / 2),
     }
 }

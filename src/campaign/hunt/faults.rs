@@ -6,187 +6,234 @@ use std::time::Duration;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
+use splitbrain_checkers::history::Name;
 
+use super::effects::Effect::{
+    self, ClockSkew, Crash, Delay, Handover, Isolation, LateMessages, LostResponses, Maintenance,
+    Membership, PacketLoss, Pause, PowerLoss, Pressure, SlowSync, Stall, Truncation, WriteError,
+};
+use super::scale::Scale;
 use super::services;
-use crate::faults::{FaultSpec, NodeState};
+use crate::faults::FaultSpec;
+use crate::faults::admin::TRANSFER_LEADER;
+use crate::plan::in_yaml;
 use crate::plan::search_space::{SearchSpace, parse_fault};
 use crate::spec::Topology;
+use crate::support::duration;
 
 pub type Random = ChaCha8Rng;
+
+/// An effect, a weight among the variants with that effect, and the value of the fault in a workload.
+pub type Row = (Effect, u32, &'static str);
 
 /// A kind of fault with its variants.
 #[derive(Debug, PartialEq)]
 pub struct Family {
     /// The key in a workload.
     pub name: &'static str,
-    /// How often it is drawn, relative to the others.
-    pub weight: u32,
-    /// The values of the key for database nodes, each with a weight. `$NAME` is drawn from [`PARAMETERS`].
-    variants: &'static [(u32, &'static str)],
+    /// For database nodes. `$NODE` is the episode's [`Victim`] and `$OTHERS` the remaining nodes. `$STALL`
+    /// is less than the failover time, and `$PERIOD` more than that. See also [`PARAMETERS`].
+    variants: &'static [Row],
 }
 
-const fn family(
-    name: &'static str,
-    weight: u32,
-    variants: &'static [(u32, &'static str)],
-) -> Family {
-    Family { name, weight, variants }
+const fn family(name: &'static str, variants: &'static [Row]) -> Family {
+    Family { name, variants }
 }
-
-const CRASHED: &[(u32, &str)] = &[(3, "primary"), (3, "all"), (2, "majority"), (2, "$NODE")];
-const SINGLE: &[(u32, &str)] = &[(3, "primary"), (1, "$NODE")];
 
 pub const FAMILIES: &[Family] = &[
     family(
         "partition",
-        14,
         &[
-            (10, "{ isolate: primary }"),
-            (2, "{ isolate: primary }, mode: reject"),
-            (3, "{ isolate: $NODE }"),
-            (1, "{ halves: random }"),
-            (1, "{ bridge: replica }"),
-            (1, "majorities-ring"),
-            (1, "{ one-way: { from: [primary], to: [replicas] } }"),
-            (1, "{ one-way: { from: [replicas], to: [primary] } }"),
-            (1, "{ one-way: { from: [$NODE], to: [clients] } }"),
+            (Isolation, 14, "{ isolate: $NODE }"),
+            (Isolation, 2, "{ isolate: $NODE }, mode: reject"),
+            (Isolation, 1, "{ halves: random }"),
+            (Isolation, 1, "{ bridge: replica }"),
+            (Isolation, 1, "majorities-ring"),
+            (Isolation, 2, "{ one-way: { from: [$NODE], to: [$OTHERS] } }"),
+            (Isolation, 2, "{ one-way: { from: [$OTHERS], to: [$NODE] } }"),
+            (LostResponses, 1, "{ one-way: { from: [$NODE], to: [clients] } }"),
         ],
     ),
-    family("kill", 8, CRASHED),
+    family("kill", &[(Crash, 10, "$NODE"), (Crash, 7, "all"), (Crash, 4, "majority")]),
     family(
         "power-cut",
-        8,
         &[
-            (5, "all"),
-            (1, "majority"),
-            (2, "primary"),
-            (1, "{ node: all, keep: 50% }"),
-            (1, "{ node: $NODE, keep: 50% }"),
+            (PowerLoss, 6, "all"),
+            (PowerLoss, 2, "majority"),
+            (PowerLoss, 3, "$NODE"),
+            (PowerLoss, 2, "{ node: all, keep: 50% }"),
+            (PowerLoss, 1, "{ node: $NODE, keep: 50% }"),
         ],
     ),
     family(
         "link",
-        6,
         &[
-            (3, "{ delay: $DELAY, jitter: 20ms }"),
-            (2, "{ node: primary, delay: $DELAY }"),
-            (2, "{ to: primary, delay: $DELAY }"),
-            (1, "{ node: $NODE, loss: $SHARE }"),
-            (1, "{ node: primary, hold: true }"),
-            (1, "{ node: primary, flaky: { up: 700ms, down: 700ms } }"),
-            (1, "{ reorder: $SHARE, duplicate: $SHARE }"),
-            (1, "{ reset: 5% }"),
-            (1, "{ node: $NODE, rate: 500kbit/s }"),
-            (2, "{ to: clients, lost-responses: 5% }"),
-            (1, "{ node: clients, reset: 5% }"),
+            (Delay, 3, "{ delay: $DELAY, jitter: 20ms }"),
+            (Delay, 3, "{ node: $NODE, delay: $DELAY }"),
+            (LateMessages, 3, "{ node: $NODE, delay: $LATE }"),
+            (LateMessages, 3, "{ to: $NODE, delay: $LATE }"),
+            (LateMessages, 1, "{ delay: $LATE, jitter: 20ms }"),
+            (LateMessages, 1, "{ node: $NODE, rate: 500kbit/s }"),
+            (Isolation, 2, "{ node: $NODE, hold: true }"),
+            (Stall, 1, "{ node: $NODE, flaky: { up: $STALL, down: $STALL } }"),
+            (PacketLoss, 1, "{ node: $NODE, loss: $SHARE }"),
+            (PacketLoss, 1, "{ reorder: $SHARE, duplicate: $SHARE }"),
+            (PacketLoss, 1, "{ reset: 5% }"),
+            (LostResponses, 4, "{ to: clients, lost-responses: 5% }"),
+            (LostResponses, 2, "{ node: clients, reset: 5% }"),
         ],
     ),
-    family("pause", 5, SINGLE),
-    family("admin", 5, &[(1, "$OPERATION")]),
+    family("pause", &[(Pause, 1, "$NODE")]),
+    family(
+        "admin",
+        &[
+            (Handover, 1, TRANSFER_LEADER),
+            (Maintenance, 3, "$OPERATION"),
+            (Maintenance, 1, "$OPERATION, node: $NODE"),
+        ],
+    ),
     family(
         "clock",
-        3,
         &[
-            (3, "{ node: primary, jump: $JUMP }"),
-            (2, "{ node: $NODE, jump: $JUMP }"),
-            (1, "{ node: $NODE, strobe: 2s }"),
+            (ClockSkew, 6, "{ node: $NODE, jump: -60s }"),
+            (ClockSkew, 2, "{ node: $NODE, jump: 60s }"),
+            (ClockSkew, 2, "{ node: $NODE, jump: $JUMP }"),
+            (ClockSkew, 1, "{ node: $NODE, strobe: 2s }"),
         ],
     ),
     family(
         "disk",
-        3,
         &[
-            (1, "{ node: primary, slow: 2s }"),
-            (1, "{ node: $NODE, slow: $DELAY }"),
-            (2, "{ node: $NODE, full: true }"),
-            (1, "{ node: $NODE, errors: fsync }"),
-            (1, "{ node: $NODE, errors: write }"),
+            (SlowSync, 4, "{ node: all, slow: $SYNC }"),
+            (SlowSync, 1, "{ node: $NODE, slow: $LATE }"),
+            (Stall, 1, "{ node: $NODE, slow: 2s }"),
+            (WriteError, 3, "{ node: $NODE, full: true }"),
+            (WriteError, 2, "{ node: $NODE, errors: fsync }"),
+            (WriteError, 2, "{ node: $NODE, errors: write }"),
+            (Truncation, 1, "{ node: $NODE, truncate: $FILE }"),
         ],
     ),
     family(
         "stutter",
-        3,
         &[
-            (3, "{ node: primary, still: 600ms, every: 1s }"),
-            (1, "{ node: primary, still: 1500ms, every: 2s }"),
-            (1, "{ node: $NODE, still: 200ms, every: 400ms }"),
+            (Stall, 4, "{ node: $NODE, still: $STALL, every: $PERIOD }"),
+            (Stall, 1, "{ node: $NODE, still: 200ms, every: 400ms }"),
         ],
     ),
-    family("member", 3, &[(2, "{ remove: replica }"), (1, "{ remove: $NODE }")]),
-    family("restart", 2, &[(2, "primary"), (1, "$NODE"), (1, "all")]),
-    family("stop", 1, CRASHED),
+    family("member", &[(Membership, 2, "{ add: $NODE }"), (Membership, 1, "{ remove: $NODE }")]),
+    family("restart", &[(Crash, 2, "$NODE"), (Crash, 1, "all")]),
+    family("stop", &[(Crash, 1, "$NODE"), (Crash, 1, "all")]),
     family(
         "load",
-        1,
-        &[(2, "{ node: primary, processor: 80% }"), (1, "{ node: $NODE, memory: 80% }")],
+        &[
+            (Pressure, 2, "{ node: $NODE, processor: 80% }"),
+            (Pressure, 1, "{ node: $NODE, memory: 80% }"),
+        ],
     ),
-    family("name", 1, &[(1, "{ of: $NODE, answers: nothing }")]),
+    family("name", &[(Pressure, 1, "{ of: $NODE, answers: nothing }")]),
 ];
 
-/// `$NODE` and `$OPERATION` depend on the target.
-const PARAMETERS: [(&str, &[&str]); 3] = [
-    ("$DELAY", &["25ms", "60ms", "120ms", "250ms"]),
+const PARAMETERS: [(&str, &[&str]); 5] = [
+    ("$DELAY", &["40ms", "60ms", "80ms"]),
+    ("$LATE", &["150ms", "200ms", "250ms"]),
+    // The simulated disk syncs at once. These are the latencies of real ones.
+    ("$SYNC", &["10ms", "20ms", "50ms"]),
     ("$SHARE", &["5%", "20%", "40%"]),
-    ("$JUMP", &["-60s", "-60s", "-2s", "-200ms", "200ms", "2s", "60s"]),
+    ("$JUMP", &["-2s", "-200ms", "200ms", "2s"]),
 ];
 
 impl Family {
-    /// Whether its faults end processes, which `durable` requires.
-    pub fn ends_nodes(&self) -> bool {
-        crate::faults::fault(self.name).is_some_and(|kind| kind.leaves == NodeState::Ended)
-    }
-
     /// Those for the database, and those for each supporting service. The database's share does not depend
     /// on the number of services.
-    pub fn variants(&self, topology: &Topology) -> Vec<Variant> {
+    pub fn variants(&self, space: &SearchSpace) -> Vec<Variant> {
+        let mut operations = space.admin_operations();
+        operations.retain(|operation| *operation != TRANSFER_LEADER);
+        self.variants_for(&space.plan.target.nodes.topology(), &operations, &space.truncatable)
+    }
+
+    fn variants_for(
+        &self,
+        topology: &Topology,
+        operations: &[&str],
+        files: &[String],
+    ) -> Vec<Variant> {
         let (name, count) = (self.name, topology.supporting_services().len());
-        let of_database = self.variants.iter().filter(|_| !topology.database().is_empty());
-        let of_database = of_database.map(|&(weight, value)| Variant {
-            name,
-            weight: weight * count.max(1) as u32,
-            value,
-            service: None,
-        });
-        let of_services = services::VARIANTS.iter().filter(|(family, ..)| *family == name);
-        let of_services = of_services.flat_map(|&(_, weight, value)| {
-            (0..count).map(move |service| Variant { name, weight, value, service: Some(service) })
-        });
-        of_database.chain(of_services).collect()
+        let mut variants = Vec::new();
+        for &(effect, weight, value) in
+            self.variants.iter().filter(|_| !topology.database().is_empty())
+        {
+            let values = match effect {
+                Maintenance => {
+                    operations.iter().map(|it| value.replace("$OPERATION", it)).collect()
+                }
+                Truncation => files.iter().map(|it| value.replace("$FILE", &in_yaml(it))).collect(),
+                _ => vec![value.to_string()],
+            };
+            let weight = weight * count.max(1) as u32;
+            let variant = |value| Variant { name, effect, weight, value, service: None };
+            variants.extend(values.into_iter().map(variant));
+        }
+        for &(_, (effect, weight, value)) in services::VARIANTS.iter().filter(|it| it.0 == name) {
+            let variant = |service| Variant { name, effect, weight, value: value.into(), service };
+            variants.extend((0..count).map(Some).map(variant));
+        }
+        variants
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq)]
+/// The database node on which the faults of an episode meet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Victim {
+    Leader,
+    Follower,
+    Node(Name),
+}
+
+#[derive(Debug, Clone, PartialEq)]
 pub struct Variant {
     pub name: &'static str,
+    pub effect: Effect,
     pub weight: u32,
-    pub value: &'static str,
+    pub value: String,
     /// The position of its supporting service. `None` if it is for the database.
     pub service: Option<usize>,
 }
 
 impl Variant {
-    /// `None` if the target has no value for one of its parameters.
-    pub fn draw(self, space: &SearchSpace, random: &mut Random) -> Option<FaultSpec> {
-        self.filled(&space.plan.target.nodes.topology(), &space.admin_operations(), random)
+    pub fn hits_victim(&self) -> bool {
+        self.value.contains("$NODE")
     }
 
-    fn filled(
-        self,
+    /// `None` if the target or the victim has no value for one of its parameters.
+    pub fn draw(
+        &self,
         topology: &Topology,
-        operations: &[&str],
+        victim: &Victim,
+        scale: &Scale,
         random: &mut Random,
     ) -> Option<FaultSpec> {
-        let nodes: Vec<&str> = topology.database().iter().map(|node| node.as_str()).collect();
-        let own = [("$NODE", &nodes[..]), ("$OPERATION", operations)];
         let mut value = match self.service {
-            Some(service) => services::fill(self.value, topology, service, random)?,
-            None => self.value.to_string(),
+            Some(service) => services::fill(&self.value, topology, service, random)?,
+            None => self.value.clone(),
         };
-        for (parameter, values) in own.into_iter().chain(PARAMETERS) {
-            while value.contains(parameter) {
-                value = value.replacen(parameter, values.choose(random)?, 1);
-            }
+        for (parameter, values) in PARAMETERS {
+            value = value.replace(parameter, values.choose(random)?);
         }
+        let stall = scale.failovers(0.5, 0.8, random);
+        let period = stall + scale.steps(0.5, 0.5, random);
+        let (node, others) = match victim {
+            Victim::Leader => ("primary".into(), Some("replicas".into())),
+            Victim::Follower => ("replica".into(), None),
+            Victim::Node(node) => {
+                let others = topology.database().iter().filter(|other| *other != node);
+                (in_yaml(node), Some(Vec::from_iter(others.map(|it| in_yaml(it))).join(", ")))
+            }
+        };
+        if value.contains("$OTHERS") {
+            value = value.replace("$OTHERS", &others?);
+        }
+        let value = value.replace("$STALL", &duration::format(stall));
+        let value = value.replace("$PERIOD", &duration::format(period)).replace("$NODE", &node);
         parse_fault(&format!("{}: {value}", self.name))
     }
 }
@@ -204,14 +251,19 @@ mod tests {
 
     #[test]
     fn every_variant_is_a_valid_fault() {
-        let random = &mut Random::seed_from_u64(0);
-        let topology = Topology::of_services("db* worker worker");
-        let variants: Vec<_> = FAMILIES.iter().flat_map(|it| it.variants(&topology)).collect();
+        let (random, scale) = (&mut Random::seed_from_u64(0), Scale::new(Duration::ZERO));
+        let topology = Topology::of_services("db* db* worker worker");
+        let files = ["*.wal".to_string()];
+        let variants =
+            FAMILIES.iter().flat_map(|it| it.variants_for(&topology, &["compact"], &files));
+        let variants = Vec::from_iter(variants);
         let of_services = variants.iter().filter(|variant| variant.service.is_some());
         assert_eq!(of_services.count(), services::VARIANTS.len());
-        for variant in variants.into_iter().flat_map(|it| [it; 20]) {
-            let fault = variant.filled(&topology, &["compact"], random).expect(variant.value);
-            assert_eq!(fault.kind().unwrap().validate(&fault.options), [], "{variant:?}");
+        for variant in variants.iter().flat_map(|it| [it; 10]) {
+            for victim in [Victim::Leader, Victim::Node("n1".into())] {
+                let fault = variant.draw(&topology, &victim, &scale, random).expect(&variant.value);
+                assert_eq!(fault.kind().unwrap().validate(&fault.options), [], "{variant:?}");
+            }
         }
     }
 }

@@ -1,11 +1,13 @@
 //! The faults that a hunt can inject into one target on this machine, and why it skips the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rand::SeedableRng;
 
-use super::faults::{FAMILIES, Family, Random, Variant};
+use super::effects::Effect;
+use super::faults::{FAMILIES, Family, Random, Variant, Victim};
+use super::scale::Scale;
 use crate::plan::search_space::SearchSpace;
 use crate::spec::{PhaseSpec, RunSpec};
 
@@ -40,15 +42,19 @@ impl Menu {
 
     fn add(&mut self, family: &Family, space: &SearchSpace, host: HostCheck<'_>) {
         let (mut unsupported, mut impossible) = (None, None);
-        let variants = family.variants(&space.plan.target.nodes.topology());
+        let (topology, variants) = (space.plan.target.nodes.topology(), family.variants(space));
         if variants.is_empty() {
             unsupported = Some("it requires a target with a driver".into());
+        } else if family.name == "admin" && space.admin_operations().is_empty() {
+            unsupported = Some("the recipe has no admin operations".into());
         }
+        let first = topology.selectable().first().filter(|_| !space.has_leader());
+        let victim = first.cloned().map_or(Victim::Leader, Victim::Node);
+        let scale = Scale::new(space.failover_allowance());
         for variant in variants {
-            let Some(fault) = variant.draw(space, &mut Random::seed_from_u64(0)) else {
-                if variant.service.is_none() {
-                    unsupported.get_or_insert("the recipe has no admin operations".into());
-                }
+            let Some(fault) =
+                variant.draw(&topology, &victim, &scale, &mut Random::seed_from_u64(0))
+            else {
                 continue;
             };
             let phases = [PhaseSpec::of_faults([fault], Duration::from_secs(5))];
@@ -75,8 +81,8 @@ impl Menu {
         self.variants.iter().any(|variant| variant.name == name)
     }
 
-    pub fn families(&self) -> Vec<&'static Family> {
-        FAMILIES.iter().filter(|family| self.has(family.name)).collect()
+    pub fn effects(&self) -> Vec<Effect> {
+        Vec::from_iter(BTreeSet::from_iter(self.variants.iter().map(|variant| variant.effect)))
     }
 
     /// The names under which the coverage counts its faults.
@@ -85,11 +91,10 @@ impl Menu {
             "admin" => space.admin_operations().iter().map(|it| format!("admin {it}")).collect(),
             name => vec![name.to_string()],
         };
-        self.families().into_iter().flat_map(names).collect()
+        FAMILIES.iter().filter(|family| self.has(family.name)).flat_map(names).collect()
     }
 
-    /// The variants of the fault with this name.
-    pub fn variants(&self, name: &str) -> Vec<Variant> {
-        self.variants.iter().filter(|variant| variant.name == name).copied().collect()
+    pub fn variants(&self, effect: Effect) -> Vec<&Variant> {
+        self.variants.iter().filter(|variant| variant.effect == effect).collect()
     }
 }

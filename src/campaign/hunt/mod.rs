@@ -1,6 +1,8 @@
 //! Searches for a fault schedule that fails, and shrinks it.
 //!
-//! - `explore`: draws the case of each seed, from `episodes` of the `faults` on the target's `menu`
+//! - `explore`: draws the case of each seed: `episodes` of the `faults` on the target's `menu`, and a `load`
+//! - `deck`: which episodes come next, derived from the `effects` of the faults
+//! - `scale`, `crash_points`: the failover time and the file operations that runs have seen
 //! - `services`: the faults on and between supporting services
 //! - `failure`: why a run failed, and whether another fails in the same way
 //! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
@@ -12,17 +14,22 @@
 
 mod collect;
 mod coverage;
+mod crash_points;
+mod deck;
 mod directory;
+mod effects;
 mod episodes;
 mod explore;
 mod failure;
 mod faults;
+mod load;
 mod menu;
 mod minimise;
 mod nodes;
 mod novelty;
 mod record;
 pub mod report;
+mod scale;
 mod services;
 mod shrink;
 #[cfg(test)]

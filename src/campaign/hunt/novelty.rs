@@ -11,6 +11,10 @@ use super::faults::Random;
 pub struct Novelty(BTreeMap<String, u32>);
 
 impl Novelty {
+    pub fn count(&self, name: &str) -> u32 {
+        self.0.get(name).copied().unwrap_or(0)
+    }
+
     /// `describe` gives the name and the weight of an item. In the long run items are chosen in
     /// proportion to their weights, and in a short one few are left out.
     pub fn choose<'a, T>(
@@ -21,8 +25,7 @@ impl Novelty {
     ) -> Option<&'a T> {
         let weight = |item: &T| {
             let (name, weight) = describe(item);
-            let chosen = self.0.get(&name).copied().unwrap_or(0);
-            (f64::from(weight) / (f64::from(chosen) + 0.5)).powi(2)
+            (f64::from(weight) / (f64::from(self.count(&name)) + 0.5)).powi(2)
         };
         let item = items.choose_weighted(random, weight).ok()?;
         *self.0.entry(describe(item).0).or_default() += 1;

@@ -3,45 +3,50 @@
 use rand::seq::IndexedRandom;
 use splitbrain_checkers::history::Name;
 
-use super::faults::Random;
+use super::effects::Effect::{
+    ClockSkew, Crash, Delay, Isolation, LateMessages, LostResponses, PacketLoss, Pause, PowerLoss,
+    Pressure, SlowSync, Stall, WriteError,
+};
+use super::faults::{Random, Row};
 use crate::plan::in_yaml;
 use crate::spec::Topology;
 
-/// A fault's name, a weight and the value in a workload. Each is drawn for every supporting service.
+/// A fault's name and one of its variants. Each is drawn for every supporting service.
 ///
 /// `$SERVICE` is all replicas of that service and `$REPLICA` one of them. `$OTHER` is another service or
 /// the database, and `$EVERY` all nodes.
-///
-/// I/O errors are left out. A correct server may give up on them long after the heal (PostgreSQL takes 5 s
-/// to exit), which would count as a crash.
-pub const VARIANTS: &[(&str, u32, &str)] = &[
-    ("partition", 6, "{ isolate: $REPLICA }"),
-    ("partition", 3, "{ between: [$SERVICE, $OTHER] }"),
-    ("partition", 2, "{ between: [$SERVICE, $OTHER] }, mode: reject"),
-    ("partition", 1, "{ one-way: { from: $SERVICE, to: $OTHER } }"),
-    ("partition", 1, "{ between: [[clients], $SERVICE] }"),
-    ("kill", 3, "$SERVICE"),
-    ("kill", 2, "$REPLICA"),
-    ("power-cut", 4, "$SERVICE"),
-    ("power-cut", 2, "$EVERY"),
-    ("power-cut", 1, "{ node: $SERVICE, keep: 50% }"),
-    ("link", 3, "{ node: $SERVICE, delay: $DELAY, jitter: 20ms }"),
-    ("link", 1, "{ between: [$SERVICE, $OTHER], delay: 1500ms }"),
-    ("link", 1, "{ node: $SERVICE, loss: $SHARE }"),
-    ("link", 1, "{ node: $SERVICE, hold: true }"),
-    ("link", 1, "{ node: $SERVICE, flaky: { up: 700ms, down: 700ms } }"),
-    ("link", 2, "{ node: $SERVICE, reset: $SHARE }"),
-    ("pause", 2, "$REPLICA"),
-    ("pause", 1, "$SERVICE"),
-    ("clock", 2, "{ node: $REPLICA, jump: $JUMP }"),
-    ("disk", 2, "{ node: $SERVICE, slow: $DELAY }"),
-    ("disk", 1, "{ node: $REPLICA, full: true }"),
-    ("stutter", 1, "{ node: $REPLICA, still: 600ms, every: 1s }"),
-    ("restart", 2, "$SERVICE"),
-    ("stop", 2, "$SERVICE"),
-    ("load", 1, "{ node: $REPLICA, processor: 80% }"),
-    ("load", 1, "{ node: $REPLICA, memory: 80% }"),
-    ("name", 1, "{ of: $REPLICA, answers: nothing }"),
+pub const VARIANTS: &[(&str, Row)] = &[
+    ("partition", (Isolation, 8, "{ isolate: $REPLICA }")),
+    ("partition", (Isolation, 5, "{ between: [$SERVICE, $OTHER] }")),
+    ("partition", (Isolation, 3, "{ between: [$SERVICE, $OTHER] }, mode: reject")),
+    ("partition", (Isolation, 2, "{ one-way: { from: $SERVICE, to: $OTHER } }")),
+    ("partition", (LostResponses, 1, "{ between: [[clients], $SERVICE] }")),
+    ("kill", (Crash, 9, "$SERVICE")),
+    ("kill", (Crash, 6, "$REPLICA")),
+    ("power-cut", (PowerLoss, 6, "$SERVICE")),
+    ("power-cut", (PowerLoss, 3, "$EVERY")),
+    ("power-cut", (PowerLoss, 1, "{ node: $SERVICE, keep: 50% }")),
+    ("link", (Delay, 3, "{ node: $SERVICE, delay: $DELAY, jitter: 20ms }")),
+    ("link", (LateMessages, 3, "{ between: [$SERVICE, $OTHER], delay: 1500ms }")),
+    ("link", (PacketLoss, 1, "{ node: $SERVICE, loss: $SHARE }")),
+    ("link", (Isolation, 2, "{ node: $SERVICE, hold: true }")),
+    ("link", (Stall, 1, "{ node: $SERVICE, flaky: { up: $STALL, down: $STALL } }")),
+    ("link", (PacketLoss, 2, "{ node: $SERVICE, reset: $SHARE }")),
+    ("pause", (Pause, 2, "$REPLICA")),
+    ("pause", (Pause, 1, "$SERVICE")),
+    ("clock", (ClockSkew, 3, "{ node: $REPLICA, jump: -60s }")),
+    ("clock", (ClockSkew, 3, "{ node: $REPLICA, jump: 60s }")),
+    ("clock", (ClockSkew, 2, "{ node: $REPLICA, jump: $JUMP }")),
+    ("disk", (SlowSync, 2, "{ node: $SERVICE, slow: $DELAY }")),
+    ("disk", (WriteError, 2, "{ node: $REPLICA, full: true }")),
+    ("disk", (WriteError, 1, "{ node: $REPLICA, errors: fsync }")),
+    ("disk", (WriteError, 1, "{ node: $REPLICA, errors: write }")),
+    ("stutter", (Stall, 2, "{ node: $REPLICA, still: $STALL, every: $PERIOD }")),
+    ("restart", (Crash, 3, "$SERVICE")),
+    ("stop", (Crash, 3, "$SERVICE")),
+    ("load", (Pressure, 1, "{ node: $REPLICA, processor: 80% }")),
+    ("load", (Pressure, 1, "{ node: $REPLICA, memory: 80% }")),
+    ("name", (Pressure, 1, "{ of: $REPLICA, answers: nothing }")),
 ];
 
 /// Fills in the parameters for the supporting service at this position. `None` if the value needs another
@@ -69,7 +74,7 @@ pub fn groups(topology: &Topology) -> Vec<Vec<Name>> {
     topology.supporting_services().into_iter().chain(database).collect()
 }
 
-fn list(nodes: &[Name]) -> String {
+pub fn list(nodes: &[Name]) -> String {
     format!("[{}]", nodes.iter().map(|node| in_yaml(node)).collect::<Vec<_>>().join(", "))
 }
 

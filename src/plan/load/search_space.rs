@@ -23,7 +23,7 @@ use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
 /// The default workload of `hunt`.
 pub(crate) const DEFAULT: &str = "hunt";
 /// Every drawn schedule lies between these phases.
-const FRAME: &str = "phases: [{ healthy: 1500ms }, { settle: 30s }]";
+const FRAME: &str = "phases: [{ healthy: 500ms }, { settle: 30s }]";
 /// The time that a command gets for its setup before the first fault.
 const COMMAND_SETUP: Duration = Duration::from_secs(4);
 /// The time that the application gets after the last recovery, before the command is told to finish.
@@ -40,6 +40,8 @@ pub(crate) struct SearchSpace {
     pub stress: Condition,
     /// The faults that the recipe excludes with the chosen settings, each with its reason.
     pub excluded: BTreeMap<String, String>,
+    /// The file patterns whose truncation on one node the recipe claims to survive.
+    pub truncatable: Vec<String>,
     cluster: Cluster,
     max_value_size: Option<usize>,
 }
@@ -119,7 +121,8 @@ pub(crate) fn load_for_hunt(
         }
     }
     let max_value_size = recipe.max_value_size(&plan.target);
-    let space = SearchSpace { plan, fixed, stress, excluded, cluster, max_value_size };
+    let truncatable = recipe.hunt.truncate.clone();
+    let space = SearchSpace { plan, fixed, stress, excluded, truncatable, cluster, max_value_size };
     Ok(HuntInput::Open(Box::new(space)))
 }
 
@@ -179,6 +182,11 @@ fn without_client_triggers(phase: &mut PhaseSpec) {
 impl SearchSpace {
     pub fn admin_operations(&self) -> Vec<&str> {
         self.cluster.admin.keys().map(String::as_str).collect()
+    }
+
+    /// Whether one of several database nodes leads.
+    pub fn has_leader(&self) -> bool {
+        !self.cluster.no_primary && self.plan.target.nodes.database().len() > 1
     }
 
     pub fn failover_allowance(&self) -> Duration {

@@ -183,8 +183,8 @@ impl Search<'_> {
             failures.retain(|failure| failure.command.is_none());
         }
         if let Some(explorer) = &mut self.explorer {
-            explorer.add_points(points);
-            explorer.adjust_load(reasons.iter().any(|reason| reason.source == Source::Responses));
+            let was_overloaded = reasons.iter().any(|reason| reason.source == Source::Responses);
+            explorer.observe(&run, &folder, was_overloaded);
         }
         let has_failed = !failures.is_empty();
         let mut is_new = false;

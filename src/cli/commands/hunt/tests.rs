@@ -62,7 +62,7 @@ fn every_drawn_case_loads_as_a_workload_file() {
         ("bank", "reference", "mode=two-phase-commit"),
     ] {
         let clusters = Clusters::of(input(workload, target, &settings(set)).plan(), true);
-        for case in cases(workload, target, set, 15) {
+        for case in cases(workload, target, set, 40) {
             let text = clusters.written(&case, "");
             let file = file(&text);
             let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
@@ -76,25 +76,91 @@ fn every_drawn_case_loads_as_a_workload_file() {
     }
 }
 
+/// The faults of each episode, by name, in the order of the phases and their offsets. Faults of one phase are
+/// joined by `+`, and phases by `,`.
+fn episodes(cases: &[Case]) -> BTreeSet<String> {
+    let names = |phase: &PhaseSpec| {
+        let mut faults = phase.faults().to_vec();
+        faults.sort_by_key(|fault| fault.timing.from);
+        let mut names = Vec::from_iter(faults.into_iter().map(|fault| match &*fault.fault {
+            "stop" | "restart" => "kill".to_string(),
+            "link" if fault.options.value("hold").is_some() => "partition".to_string(),
+            _ => fault.fault,
+        }));
+        names.dedup();
+        names.join("+")
+    };
+    let episodes = cases.iter().flat_map(|case| case.workload.phases.split(|it| !it.is_fault()));
+    episodes.map(|phases| Vec::from_iter(phases.iter().map(names)).join(",")).collect()
+}
+
 #[test]
-fn seeds_draw_different_subsets_and_together_reach_everything() {
-    let all = cases("hunt", "reference", "find-by=name", 30);
-    assert_eq!(all, cases("hunt", "reference", "find-by=name", 30));
+fn the_first_runs_of_any_seed_have_every_class_of_pair() {
+    let space = space("hunt", "reference", &settings("n=5"));
+    for first in (0..20).map(|hunt| hunt * 100) {
+        let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
+        let cases = Vec::from_iter((first..first + 20).map(|seed| explorer.draw(seed).unwrap()));
+        let drawn = episodes(&cases);
+        for expected in [
+            "link+kill",
+            "disk+power-cut",
+            "link+admin",
+            "link+partition",
+            "partition+clock",
+            "partition+pause",
+            "kill+admin",
+            "member+partition",
+            "member+kill",
+            "disk,kill",
+            "admin,power-cut",
+            "partition,partition,partition",
+        ] {
+            assert!(drawn.contains(expected), "seed {first} lacks {expected}: {drawn:?}");
+        }
+        for Case { workload, .. } in &cases {
+            let is_removal = |it: &FaultSpec| it.fault == "member";
+            let phases =
+                workload.phases.windows(2).filter(|it| it[0].faults().iter().any(is_removal));
+            assert!(phases.into_iter().all(|it| !it[1].is_fault()), "a new member must join first");
+        }
+    }
+}
+
+#[test]
+fn seeds_draw_different_runs_and_together_reach_everything() {
+    let all = cases("hunt", "reference", "find-by=name", 200);
+    assert_eq!(all[..20], cases("hunt", "reference", "find-by=name", 20));
     assert_eq!(names(&all).len(), FAMILIES.len());
-    assert!(all.chunks(1).all(|case| names(case).len() < FAMILIES.len() - 3));
-    let phases = || all.iter().flat_map(|case| &case.workload.phases).map(PhaseSpec::faults);
-    let lasts_all_phase = |it: &FaultSpec| it.timing.lasts.is_zero() && !it.is_brief();
-    assert!(phases().any(|faults| faults.len() > 1 && faults.iter().any(lasts_all_phase)));
-    assert!(phases().any(|faults| {
-        matches!(faults, [first, second] if first.fault != second.fault
-            && !first.timing.lasts.is_zero() && second.timing.from > first.timing.lasts)
-    }));
+    assert!(all.windows(2).all(|pair| pair[0].workload.phases != pair[1].workload.phases));
     let triggers = all.iter().flat_map(|case| case.workload.triggers());
-    assert!(triggers.filter(|it| matches!(it.event, TriggerEvent::File { .. })).count() > 3);
+    assert!(triggers.filter(|it| matches!(it.event, TriggerEvent::File { .. })).count() > 20);
     let distinct = |of: fn(&Case) -> String| all.iter().map(of).collect::<BTreeSet<_>>().len();
     assert!(distinct(|case| format!("{:?}", case.workload.rate)) > 2);
     assert_eq!(distinct(|case| format!("{:?}", case.workload.data.value_size)), 3);
     assert_eq!(distinct(|case| format!("{:?}", case.workload.data.preload)), 3);
+}
+
+#[test]
+fn files_are_truncated_only_if_the_recipe_allows_it_and_on_one_stopped_node_per_run() {
+    let is_truncation = |fault: &FaultSpec| fault.options.value("truncate").is_some();
+    let truncations = |target: &str| {
+        let cases = cases("hunt", target, "snapshot-count=100 election-timeout=500", 40);
+        let of_case = |case: Case| {
+            let phases = case.workload.phases.into_iter();
+            Vec::from_iter(phases.filter(|phase| phase.faults().iter().any(is_truncation)))
+        };
+        Vec::from_iter(cases.into_iter().map(of_case).filter(|phases| !phases.is_empty()))
+    };
+    assert!(truncations("etcd").is_empty());
+    let etcd = splitbrain_targets::target("etcd").unwrap().recipe;
+    let recipe = file(&etcd.replace("\nhunt:\n", "\nhunt:\n  truncate: [\"*.wal\"]\n"));
+    let runs = truncations(path(&recipe));
+    assert!(!runs.is_empty());
+    for phases in runs {
+        let [phase] = &phases[..] else { panic!("{phases:?}") };
+        let [kill, truncation] = phase.faults() else { panic!("{phase:?}") };
+        assert_eq!((&*kill.fault, &kill.target), ("kill", &truncation.target));
+    }
 }
 
 #[test]
@@ -111,7 +177,7 @@ fn every_service_gets_faults_and_their_cases_load() {
     let Ok(HuntInput::Open(space)) = input else { panic!("it is open") };
     let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
     let (clusters, mut seen) = (Clusters::of(&space.plan, true), BTreeSet::new());
-    for seed in 0..25 {
+    for seed in 0..60 {
         let text = clusters.written(&explorer.draw(seed).unwrap(), "");
         let file = file(&text);
         let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
@@ -154,7 +220,7 @@ fn a_command_replaces_only_the_default_clients() {
 
 #[test]
 fn watches_get_compactions() {
-    let faults = cases("watch", "etcd", "", 4).into_iter().flat_map(|case| case.workload.phases);
+    let faults = cases("watch", "etcd", "", 8).into_iter().flat_map(|case| case.workload.phases);
     assert!(faults.filter(|phase| phase.faults_in_words().contains("compact")).count() >= 6);
 }
 
@@ -186,7 +252,7 @@ fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
     let skipped = |set| {
         let space = space("hunt", path(&recipe), &settings(set));
         let mut explorer = Explorer::new(&space, &|_| None, &host, &excluded);
-        let drawn = names(&(0..60).map(|seed| explorer.draw(seed).unwrap()).collect::<Vec<_>>());
+        let drawn = names(&(0..200).map(|seed| explorer.draw(seed).unwrap()).collect::<Vec<_>>());
         let skipped = explorer.menu().skipped;
         assert!(FAMILIES.iter().all(|it| drawn.contains(it.name) != skipped.contains_key(it.name)));
         skipped

@@ -1,5 +1,4 @@
-//! The `hunt` section of a recipe: stress settings, and faults that the target does not claim to
-//! survive.
+//! The `hunt` section of a recipe: stress settings, and which faults the target claims to survive.
 
 use std::collections::BTreeMap;
 
@@ -23,6 +22,7 @@ const SECTION: Schema = Schema {
             "[{ faults: [power-cut], because: it does not sync }]",
             Shape::List(&Shape::Fields(&EXCLUSION)),
         ),
+        ("truncate", "[\"*.wal\"]", Shape::List(&Shape::Text)),
     ],
 };
 
@@ -40,6 +40,8 @@ pub struct HuntSection {
     /// Values that keep the target's guarantees and exercise rare code paths.
     pub stress: Condition,
     pub exclude: Vec<Exclusion>,
+    /// The patterns of files whose tail one node may lose.
+    pub truncate: Vec<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -61,7 +63,11 @@ pub fn read(reader: &Reader, entry: &Entry, settings: &Settings) -> HuntSection 
         .get("exclude")
         .and_then(|entry| reader.list(&entry.value, "exclude", fields.example("exclude")));
     let exclude = items.into_iter().flatten().filter_map(|item| exclusion(reader, item, settings));
-    HuntSection { stress: stress.unwrap_or_default(), exclude: exclude.collect() }
+    let patterns = fields
+        .get("truncate")
+        .map(|entry| texts(reader, &entry.value, "truncate", fields.example("truncate")));
+    let truncate = patterns.into_iter().flatten().map(|(pattern, _)| pattern).collect();
+    HuntSection { stress: stress.unwrap_or_default(), exclude: exclude.collect(), truncate }
 }
 
 fn exclusion(reader: &Reader, item: &Node, settings: &Settings) -> Option<Exclusion> {

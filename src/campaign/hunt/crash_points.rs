@@ -1,0 +1,205 @@
+//! The file operations that runs have seen, and the episodes that crash a node at them.
+//!
+//! An episode arms many points on one node. Each crash is followed by a restart, in which the next point
+//! can fire, so one episode walks through the node's recovery.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use rand::Rng;
+use rand::seq::{IndexedRandom, SliceRandom};
+
+use super::effects::Effect;
+use super::episodes::Episodes;
+use super::faults::millis;
+use crate::faults::admin::TRANSFER_LEADER;
+use crate::faults::{Call, Edge, FaultSpec, TriggerEvent, TriggerRecord};
+use crate::plan::in_yaml;
+use crate::plan::search_space::parse_fault;
+use crate::spec::PhaseSpec;
+use crate::store::CrashPoint;
+
+/// The load alone reaches a point that had this many calls in a run.
+const FREQUENT: u64 = 100;
+/// Rare points in one episode. Many do not occur in it.
+const RARE_AT_ONCE: usize = 12;
+/// Frequent points in one episode, and the repetitions of an admin operation.
+const TURNS: u32 = 3;
+/// How long a node is down after a crash.
+const DOWN: &str = "100ms";
+
+/// A file pattern and a call.
+type Point = (String, Call);
+
+/// What is meant to make a node reach a point.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    Load,
+    /// A start after a crash.
+    Recovery,
+    /// A shutdown and a start.
+    Restart,
+    /// A start after the others have run their admin operations.
+    CatchUp,
+    Operation(String),
+}
+
+#[derive(Debug, Default)]
+struct Visits {
+    is_frequent: bool,
+    crashes: u32,
+    /// Includes the runs whose result is not back yet, so that parallel runs take different points.
+    armed: BTreeMap<Cause, u32>,
+}
+
+#[derive(Debug, Default)]
+pub struct CrashPoints(BTreeMap<Point, Visits>);
+
+impl CrashPoints {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn observe(&mut self, seen: &[CrashPoint], triggers: &[TriggerRecord]) {
+        for CrashPoint { file, call, count } in seen {
+            self.0.entry((file.clone(), *call)).or_default().is_frequent |= *count >= FREQUENT;
+        }
+        for record in triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some()) {
+            if let TriggerEvent::File { pattern, call, .. } = &record.trigger.event {
+                self.0.entry((pattern.clone(), *call)).or_default().crashes += 1;
+            }
+        }
+    }
+
+    /// The points to arm next: first those without a crash, and of these the least tried with this cause.
+    fn take(&mut self, cause: &Cause, count: usize, random: &mut impl Rng) -> Vec<Point> {
+        let is_load = *cause == Cause::Load;
+        let mut points = Vec::from_iter(self.0.iter_mut().filter(|it| it.1.is_frequent == is_load));
+        points.shuffle(random);
+        points.sort_by_key(|(_, it)| 2 * it.crashes + it.armed.get(cause).copied().unwrap_or(0));
+        let arm = |(point, visits): (&Point, &mut Visits)| {
+            *visits.armed.entry(cause.clone()).or_default() += 1;
+            point.clone()
+        };
+        points.into_iter().take(count).map(arm).collect()
+    }
+}
+
+impl Episodes<'_> {
+    pub(super) fn at_crash_points(&mut self, effect: Effect) -> Option<PhaseSpec> {
+        let crash = if effect == Effect::PowerLoss { "power-cut" } else { "kill" };
+        let cause = self.cause().filter(|_| self.menu.has(crash))?;
+        // Without a database, it is unknown which service has the file.
+        let database = self.topology.database().choose(self.random);
+        let node = database.map_or("all".into(), |node| in_yaml(node));
+        let turn = self.scale.steps(1.2, 1.5, self.random);
+        let count = if cause == Cause::Load { TURNS as usize } else { RARE_AT_ONCE };
+        let points = self.crash_points.take(&cause, count, self.random);
+        if points.is_empty() {
+            return None;
+        }
+        let mut faults = self.provoke(&cause, (crash, &node), turn)?;
+        for (number, (file, call)) in (0..).zip(points) {
+            let describe = |at: &&str| (format!("{crash} {at} {call} {file}"), 1);
+            let at = self.novelty.choose(&["before", "after"], describe, self.random)?;
+            let (nodes, nth, from) = match cause {
+                Cause::Load => {
+                    let nodes = *[node.as_str(), "all"].choose(self.random)?;
+                    (nodes, self.random.random_range(1..=3), turn * number)
+                }
+                _ => (node.as_str(), 1, Duration::ZERO),
+            };
+            let when =
+                format!("{{ file: {}, call: {call}, at: {at}, nth: {nth} }}", in_yaml(&file));
+            faults.push(timed(&format!("{crash}: {nodes}, when: {when}, for: {DOWN}"), from)?);
+        }
+        Some(PhaseSpec::of_faults(faults, turn * TURNS))
+    }
+
+    fn operations(&self) -> Vec<String> {
+        let operations = self.space.admin_operations().into_iter();
+        operations.filter(|_| self.menu.has("admin")).map(String::from).collect()
+    }
+
+    fn cause(&mut self) -> Option<Cause> {
+        let operations = self.operations();
+        let mut causes = vec![(Cause::Load, 2), (Cause::Recovery, 3), (Cause::CatchUp, 2)];
+        causes.extend(self.menu.has("restart").then_some((Cause::Restart, 1)));
+        causes.extend(operations.into_iter().map(|it| (Cause::Operation(it), 1)));
+        let describe = |(cause, weight): &(Cause, u32)| (format!("cause {cause:?}"), *weight);
+        Some(self.novelty.choose(&causes, describe, self.random)?.0.clone())
+    }
+
+    /// The faults of a cause. They begin once the points are armed.
+    fn provoke(
+        &mut self,
+        cause: &Cause,
+        (crash, node): (&str, &str),
+        turn: Duration,
+    ) -> Option<Vec<FaultSpec>> {
+        let start = millis(100, 200, self.random);
+        match cause {
+            Cause::Load => Some(Vec::new()),
+            Cause::Recovery => Some(vec![timed(&format!("{crash}: {node}, for: {DOWN}"), start)?]),
+            Cause::Restart => Some(vec![timed(&format!("restart: {node}"), start)?]),
+            Cause::CatchUp => {
+                let mut down = timed(&format!("{crash}: {node}"), start)?;
+                down.timing.lasts = turn;
+                let others = self.topology.database().iter().map(|it| in_yaml(it));
+                let others = Vec::from_iter(others.filter(|it| it != node)).join(", ");
+                let operations = self.operations().into_iter();
+                let operations =
+                    operations.filter(|it| it != TRANSFER_LEADER && !others.is_empty());
+                let on_others = |it| timed(&format!("admin: {it}, node: [{others}]"), turn * 3 / 5);
+                operations.map(on_others).chain([Some(down)]).collect()
+            }
+            // A transfer begins at the leader, and a node that has just crashed may not know one.
+            Cause::Operation(it) if it == TRANSFER_LEADER => {
+                Some(vec![timed(&format!("admin: {it}"), start)?])
+            }
+            Cause::Operation(it) => {
+                let operation = format!("admin: {it}, node: {node}");
+                (0..TURNS).map(|number| timed(&operation, start + turn * number)).collect()
+            }
+        }
+    }
+}
+
+fn timed(fault: &str, from: Duration) -> Option<FaultSpec> {
+    let mut fault = parse_fault(fault)?;
+    fault.timing.from = from;
+    Some(fault)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use rand::SeedableRng;
+    use splitbrain_checkers::history::Time;
+
+    use super::super::faults::Random;
+    use super::*;
+    use crate::faults::{At, Firing, Trigger};
+
+    fn crash_at((pattern, call): Point) -> TriggerRecord {
+        let event = TriggerEvent::File { pattern, call, at: At::Before, nth: 1, node: None };
+        let trigger = Trigger { event, plus: Duration::ZERO };
+        let fired = Some(Firing { time: Time(1), node: "n1".into(), file: None });
+        TriggerRecord { phase: 0, fault: 0, edge: Edge::When, trigger, armed: Time(0), fired }
+    }
+
+    #[test]
+    fn every_point_is_armed_and_those_without_a_crash_come_first() {
+        let point = |n| CrashPoint { file: format!("file-{n}"), call: Call::Rename, count: 2 };
+        let (mut points, random) = (CrashPoints::default(), &mut Random::seed_from_u64(0));
+        points.observe(&Vec::from_iter((0..60).map(point)), &[]);
+        assert_eq!(points.take(&Cause::Load, 3, random), []);
+        let armed = (0..5).flat_map(|_| points.take(&Cause::Recovery, 12, random));
+        let mut armed = Vec::from_iter(BTreeSet::from_iter(armed));
+        assert_eq!(armed.len(), 60);
+        let missed = BTreeSet::from_iter(armed.split_off(48));
+        points.observe(&[], &Vec::from_iter(armed.into_iter().map(crash_at)));
+        assert_eq!(BTreeSet::from_iter(points.take(&Cause::Restart, 12, random)), missed);
+    }
+}

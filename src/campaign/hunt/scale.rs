@@ -1,0 +1,98 @@
+//! The time scale of a target: how long it takes to fail over.
+
+use std::time::Duration;
+
+use rand::Rng;
+
+use super::faults::Random;
+use crate::faults::{Edge, TriggerEvent, TriggerRecord};
+
+/// A write elsewhere that succeeds sooner did not depend on the leader.
+const SHORTEST_FAILOVER: Duration = Duration::from_millis(250);
+/// Limits the lengths that follow from a slow failover.
+const LONGEST: Duration = Duration::from_secs(10);
+/// Limits the unit of lengths that need not outlast a failover.
+const LONGEST_STEP: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Clone)]
+pub struct Scale {
+    /// The recipe's `failover-allowance`.
+    allowance: Duration,
+    /// Ascending.
+    measured: Vec<Duration>,
+}
+
+impl Scale {
+    pub fn new(allowance: Duration) -> Scale {
+        Scale { allowance, measured: Vec::new() }
+    }
+
+    /// Takes the failover times from the faults that waited for a write at another node.
+    pub fn observe(&mut self, triggers: &[TriggerRecord]) {
+        let waits = triggers.iter().filter(|it| {
+            it.edge == Edge::Until && it.trigger.event == TriggerEvent::WriteElsewhere
+        });
+        let times = waits.filter_map(|it| Some(it.fired.as_ref()?.time.since(it.armed)));
+        self.measured.extend(times.filter(|time| *time >= SHORTEST_FAILOVER));
+        self.measured.sort();
+    }
+
+    pub fn has_failed_over(&self) -> bool {
+        !self.measured.is_empty()
+    }
+
+    /// The median of the measured times. Until there is one, a third of the allowance, which leaves room
+    /// for failed elections, and at least a second.
+    pub fn failover(&self) -> Duration {
+        let estimate = (self.allowance / 3).max(Duration::from_secs(1));
+        self.measured.get(self.measured.len() / 2).copied().unwrap_or(estimate)
+    }
+
+    /// How long a fault waits for a failover.
+    pub fn limit(&self) -> Duration {
+        in_steps(self.allowance.max(2 * self.failover()))
+    }
+
+    /// Between these multiples of the failover time.
+    pub fn failovers(&self, least: f64, most: f64, random: &mut Random) -> Duration {
+        in_steps(self.failover().mul_f64(random.random_range(least..=most)).min(LONGEST))
+    }
+
+    /// Like [`Scale::failovers`], for a length that a slow failover need not stretch.
+    pub fn steps(&self, least: f64, most: f64, random: &mut Random) -> Duration {
+        in_steps(self.failover().min(LONGEST_STEP).mul_f64(random.random_range(least..=most)))
+    }
+}
+
+/// Rounded down to 10 ms, which keeps workload files readable.
+fn in_steps(time: Duration) -> Duration {
+    Duration::from_millis(time.as_millis() as u64 / 10 * 10)
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::history::Time;
+
+    use super::*;
+    use crate::faults::{Firing, Trigger};
+
+    fn wait(millis: Option<u64>) -> TriggerRecord {
+        let firing = |millis| Firing {
+            time: Time(0) + Duration::from_millis(millis),
+            node: "n2".into(),
+            file: None,
+        };
+        let trigger = Trigger { event: TriggerEvent::WriteElsewhere, plus: Duration::ZERO };
+        let (armed, fired) = (Time(0), millis.map(firing));
+        TriggerRecord { phase: 0, fault: 0, edge: Edge::Until, trigger, armed, fired }
+    }
+
+    #[test]
+    fn measured_failovers_replace_the_estimate() {
+        let mut scale = Scale::new(Duration::from_secs(12));
+        scale.observe(&[wait(None), wait(Some(20))]);
+        assert_eq!((scale.failover().as_millis(), scale.has_failed_over()), (4000, false));
+        scale.observe(&[wait(Some(9000)), wait(Some(400)), wait(Some(500))]);
+        assert_eq!((scale.failover().as_millis(), scale.limit().as_secs()), (500, 12));
+    }
+}
