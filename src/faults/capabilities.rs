@@ -2,7 +2,7 @@
 
 use splitbrain_checkers::history::Name;
 
-use super::{FaultSpec, RecoveredBy};
+use super::{FaultSpec, RecoveredBy, Topology};
 use crate::sandbox::hosts::CLIENTS;
 
 /// Something that only some backends can do.
@@ -30,12 +30,15 @@ impl Capabilities {
         Capability::Queues,
     ]);
 
-    /// Those of a Compose project, whose containers see this host as the clients.
-    pub const PROJECT: Capabilities = Capabilities(&[Capability::ClientHosts, Capability::Queues]);
-
-    /// Those of any other attached cluster. `is_remote`: it is reached by ssh.
-    pub fn attached(is_remote: bool) -> Capabilities {
-        Capabilities(if is_remote { &[] } else { &[Capability::Queues] })
+    /// Those of an attached cluster. `is_remote`: it is reached by ssh. One with services is a Compose
+    /// project, whose containers see this host as the clients.
+    pub fn attached(nodes: Option<&Topology>, is_remote: bool) -> Capabilities {
+        let has_services = nodes.is_some_and(|nodes| !nodes.services().is_empty());
+        Capabilities(match (has_services, is_remote) {
+            (true, _) => &[Capability::ClientHosts, Capability::Queues],
+            (false, false) => &[Capability::Queues],
+            (false, true) => &[],
+        })
     }
 
     /// Why the backend cannot inject this fault, if it cannot.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use splitbrain_targets::http::client_builder;
 
 use super::store;
-use crate::support::engine::{Engine, socket};
+use crate::support::engine::{Engine, block_on, socket};
 use crate::support::text::root_cause;
 
 /// How the engine is reached.
@@ -53,7 +53,8 @@ impl Client {
                     }
                     (status, body) => Err(engine.complaint(status, &body)),
                 }
-            })?,
+            })
+            .map_err(io::Error::other)?,
             Client::PodmanCommand => {
                 let exists = podman(&["image", "exists", name], Stdio::null())?;
                 if exists.status.code() == Some(1) {
@@ -75,7 +76,8 @@ impl Client {
         match self {
             Client::Socket(socket) => block_on(async {
                 download(socket, id, &mut file).await.map_err(|error| root_cause(&*error))
-            })?,
+            })
+            .map_err(io::Error::other)?,
             Client::PodmanCommand => {
                 succeeded(podman(&["save", "--quiet", id], file.try_clone()?.into())?)?;
             }
@@ -99,12 +101,6 @@ async fn download(socket: &Path, id: &str, file: &mut File) -> Result<(), Box<dy
 pub(crate) fn is_reference(name: &str) -> bool {
     name.split('/').all(|part| part.starts_with(|c: char| c.is_ascii_alphanumeric()))
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-/:@".contains(c))
-}
-
-/// On this thread alone: a process that will enter the sandbox may have no other.
-fn block_on<T>(request: impl Future<Output = Result<T, String>>) -> io::Result<T> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(request).map_err(io::Error::other)
 }
 
 fn podman(arguments: &[&str], stdout: Stdio) -> io::Result<Output> {

@@ -44,6 +44,11 @@ impl Site {
         }
     }
 
+    /// Whether it is the container of an engine that has this name.
+    pub fn is_container(&self, name: &str) -> bool {
+        matches!(self, Site::Docker { container, .. } if container == name)
+    }
+
     /// Whether the node is reached by ssh.
     pub fn is_remote(&self) -> bool {
         matches!(self, Site::Ssh(_))

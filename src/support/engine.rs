@@ -69,6 +69,12 @@ impl Listed {
     }
 }
 
+/// Runs a request on this thread alone: a process that will enter the sandbox may have no other.
+pub fn block_on<T>(request: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| format!("cannot start a runtime: {error}"))?.block_on(request)
+}
+
 /// The client of one engine.
 pub struct Engine {
     socket: PathBuf,

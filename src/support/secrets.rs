@@ -3,8 +3,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::Arc;
 
-const MASK: &str = "***";
+const MASK: &[u8] = b"***";
+/// Bounds the bytes that a [`Masker`] holds back, which an endless repetition of a secret would not.
+const MOST_PENDING: usize = 128 << 10;
 /// A shorter secret is masked only as a whole word.
 const SHORT: usize = 4;
 /// Parts of the name of a variable or option that holds a secret.
@@ -60,28 +63,63 @@ impl Secrets {
         }
     }
 
-    /// Replaces every secret in one line with `***`.
-    pub fn mask<'a>(&self, line: &'a [u8]) -> Cow<'a, [u8]> {
-        let text = String::from_utf8_lossy(line);
-        let mut found: Vec<Range<usize>> = Vec::new();
-        for secret in &self.0 {
-            let places = text.match_indices(secret).map(|(start, _)| start..start + secret.len());
-            found.extend(places.filter(|place| secret.len() >= SHORT || is_word(&text, place)));
-        }
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Replaces every secret with `***`. For a stream, use a [`Masker`].
+    pub fn mask<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
+        let found = self.find(text);
         if found.is_empty() {
-            return Cow::Borrowed(line);
+            return Cow::Borrowed(text);
         }
-        found.sort_by_key(|place| place.start);
-        let (mut masked, mut end) = (String::new(), 0);
+        let (mut masked, mut end) = (Vec::new(), 0);
         for place in found {
             // Secrets may overlap.
             if place.start >= end {
-                masked += &text[end..place.start];
-                masked += MASK;
+                masked.extend_from_slice(&text[end..place.start]);
+                masked.extend_from_slice(MASK);
             }
             end = end.max(place.end);
         }
-        Cow::Owned((masked + &text[end..]).into_bytes())
+        masked.extend_from_slice(&text[end..]);
+        Cow::Owned(masked)
+    }
+
+    pub fn mask_text(&self, text: &str) -> String {
+        String::from_utf8_lossy(&self.mask(text.as_bytes())).into_owned()
+    }
+
+    /// The places of all secrets, ordered by their start.
+    fn find(&self, bytes: &[u8]) -> Vec<Range<usize>> {
+        let (mut found, mut offset) = (Vec::new(), 0);
+        for chunk in bytes.utf8_chunks() {
+            let text = chunk.valid();
+            for secret in &self.0 {
+                let places = text.match_indices(secret).map(|(at, _)| at..at + secret.len());
+                let places = places.filter(|place| secret.len() >= SHORT || is_word(text, place));
+                found.extend(places.map(|place| offset + place.start..offset + place.end));
+            }
+            offset += text.len() + chunk.invalid().len();
+        }
+        found.sort_by_key(|place| place.start);
+        found
+    }
+
+    /// The length of the prefix whose masking does not depend on the bytes that follow the text.
+    fn decided(&self, text: &[u8]) -> usize {
+        let line = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+        let start_of = |secret: &String| {
+            let first = text.len().saturating_sub(secret.len()).max(line);
+            (first..text.len()).find(|&start| secret.as_bytes().starts_with(&text[start..]))
+        };
+        let Some(mut length) = self.0.iter().filter_map(start_of).min() else { return text.len() };
+        for place in self.find(&text[line..]).iter().rev() {
+            if line + place.end > length {
+                length = length.min(line + place.start);
+            }
+        }
+        length
     }
 
     fn add_named(&mut self, name: &str, value: &str) {
@@ -117,6 +155,36 @@ impl Secrets {
                 }
             }
         }
+    }
+}
+
+/// Masks a stream whose chunks may split a secret. It holds back only the bytes that may start one, so a
+/// line without a line break is not delayed.
+pub struct Masker {
+    secrets: Arc<Secrets>,
+    pending: Vec<u8>,
+}
+
+impl Masker {
+    pub fn new(secrets: &Arc<Secrets>) -> Masker {
+        Masker { secrets: Arc::clone(secrets), pending: Vec::new() }
+    }
+
+    /// Returns the bytes that can be written now.
+    pub fn feed(&mut self, chunk: &[u8]) -> Vec<u8> {
+        self.pending.extend_from_slice(chunk);
+        let decided = self.secrets.decided(&self.pending);
+        if self.pending.len() - decided > MOST_PENDING {
+            return self.finish();
+        }
+        let masked = self.secrets.mask(&self.pending[..decided]).into_owned();
+        self.pending.drain(..decided);
+        masked
+    }
+
+    /// Returns the rest, at the end of the stream.
+    pub fn finish(&mut self) -> Vec<u8> {
+        self.secrets.mask(&std::mem::take(&mut self.pending)).into_owned()
     }
 }
 
@@ -165,10 +233,6 @@ fn percent_decoded(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn masked(secrets: &Secrets, line: &str) -> String {
-        String::from_utf8(secrets.mask(line.as_bytes()).into_owned()).unwrap()
-    }
-
     #[test]
     fn variables_are_secret_by_their_name_or_their_form() {
         for (name, value, line, expected) in [
@@ -189,7 +253,7 @@ mod tests {
         ] {
             let mut secrets = Secrets::default();
             secrets.add_variable(name, value);
-            assert_eq!(masked(&secrets, line), expected, "{name}={value}");
+            assert_eq!(secrets.mask_text(line), expected, "{name}={value}");
         }
         assert!(names_secret_file("POSTGRES_PASSWORD_FILE") && !names_secret_file("LOG_FILE"));
     }
@@ -200,14 +264,42 @@ mod tests {
         let arguments = ["--masterauth", "one two", "--token=three", "--auth", "--bind", "all"];
         secrets.add_arguments(&arguments.map(String::from));
         secrets.add_arguments(&["sh", "-c", "server --requirepass \"four\""].map(String::from));
-        assert_eq!(masked(&secrets, "one two three four --bind all"), "*** *** *** --bind all");
+        assert_eq!(secrets.mask_text("one two three four --bind all"), "*** *** *** --bind all");
     }
 
     #[test]
     fn overlapping_secrets_leave_no_part_and_other_lines_keep_their_bytes() {
         let mut secrets = Secrets::default();
         ["abcdef", "defghi", "bcde"].into_iter().for_each(|secret| secrets.add(secret));
-        assert_eq!(masked(&secrets, "<abcdefghi>"), "<***>");
-        assert_eq!(*secrets.mask(b"a\xffb"), *b"a\xffb");
+        assert_eq!(secrets.mask_text("<abcdefghi>"), "<***>");
+        assert_eq!(*secrets.mask(b"a\xffbcde"), *b"a\xff***");
+    }
+
+    fn shared(values: &[&str]) -> Arc<Secrets> {
+        let mut secrets = Secrets::default();
+        values.iter().for_each(|secret| secrets.add(secret));
+        Arc::new(secrets)
+    }
+
+    #[test]
+    fn a_stream_is_masked_however_it_is_split() {
+        let secrets = shared(&["abcdef", "defghi", "größe", "k1", "hush", "hush-hush"]);
+        let text = "<abcdefghi> größe k1 k12 hush-hush\nabcde hush-hu\nhush";
+        for size in 1..=text.len() {
+            let mut masker = Masker::new(&secrets);
+            let chunks = text.as_bytes().chunks(size);
+            let mut output: Vec<u8> = chunks.flat_map(|chunk| masker.feed(chunk)).collect();
+            output.extend(masker.finish());
+            let expected = "<***> *** *** k12 ***\nabcde ***-hu\n***";
+            assert_eq!(String::from_utf8(output).unwrap(), expected, "{size}");
+        }
+    }
+
+    #[test]
+    fn only_the_possible_start_of_a_secret_is_held_back() {
+        let mut masker = Masker::new(&shared(&["hush"]));
+        assert_eq!(masker.feed(b"waiting..."), b"waiting...");
+        assert_eq!(masker.feed(b" hu"), b" ");
+        assert_eq!(masker.feed(b"rry\n"), b"hurry\n");
     }
 }

@@ -251,6 +251,10 @@ impl Filter for AddressFilter {
         self.moves.clone_from(moves);
     }
 
+    fn moves(&self) -> Moves {
+        self.moves.clone()
+    }
+
     fn quarantine(&mut self, quarantine: Option<Quarantine>) {
         self.quarantine = quarantine;
     }

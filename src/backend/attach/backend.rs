@@ -59,11 +59,9 @@ impl Backend for Attached<'_> {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
         self.folder.become_latest().map_err(HarnessFault::unwritten)?;
         let recorder = Recorder::new(&self.plan.target.nodes, self.folder);
+        let topology = self.plan.target.nodes.topology();
         let handles = Handles {
-            capabilities: match self.plan.target.nodes.all().iter().any(|it| it.service.is_some()) {
-                true => Capabilities::PROJECT,
-                false => Capabilities::attached(self.plan.target.is_remote()),
-            },
+            capabilities: Capabilities::attached(Some(&topology), self.plan.target.is_remote()),
             servers: self.cluster.find_servers(self.plan).await.map_err(failed)?,
             nemesis: Arc::new(
                 self.cluster.partitioner(self.plan, clock, &self.folder.links(), recorder).await?,

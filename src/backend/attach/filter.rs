@@ -58,6 +58,11 @@ pub trait Filter: Send + Sync {
     /// Sets the current addresses of restarted containers. Changes the [rules](Filter::rules).
     fn relocate(&mut self, _moves: &Moves) {}
 
+    /// As last [set](Filter::relocate).
+    fn moves(&self) -> Moves {
+        Moves::default()
+    }
+
     /// Begins or ends a quarantine. Changes the [rules](Filter::rules).
     fn quarantine(&mut self, _quarantine: Option<Quarantine>) {}
 

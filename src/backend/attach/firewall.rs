@@ -34,7 +34,6 @@ struct State {
     has_queues: bool,
     applied: Vec<Rules>,
     restarts: Vec<Escape>,
-    moves: Moves,
 }
 
 /// A restart after which the rules did not apply to a node for a while.
@@ -65,11 +64,6 @@ impl Update<'_> {
 
     pub fn filter(&mut self) -> &mut dyn Filter {
         &mut *self.state.filter
-    }
-
-    pub fn relocate(&mut self, moves: &Moves) {
-        self.state.moves.clone_from(moves);
-        self.state.filter.relocate(moves);
     }
 
     /// Saves the counters of a partition. Call once before each [`Update::apply`], which resets them.
@@ -107,9 +101,8 @@ impl Update<'_> {
 
 impl Firewall {
     pub fn new(keepers: Arc<Vec<Keeper>>, filter: Box<dyn Filter>) -> Firewall {
-        let (blocked, findings, applied, restarts, moves) = Default::default();
-        let state =
-            State { filter, blocked, findings, has_queues: false, applied, restarts, moves };
+        let (blocked, findings, applied, restarts) = Default::default();
+        let state = State { filter, blocked, findings, has_queues: false, applied, restarts };
         Firewall { keepers, state: Mutex::new(state) }
     }
 
@@ -145,7 +138,7 @@ impl Firewall {
     }
 
     pub async fn moves(&self) -> Moves {
-        self.state.lock().await.moves.clone()
+        self.state.lock().await.filter.moves()
     }
 
     /// Servers that are in no target file but that nodes talk to.

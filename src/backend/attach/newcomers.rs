@@ -1,7 +1,7 @@
 //! Containers that joined a Compose project during the run. They are no nodes, so no network fault
 //! applies to them.
 
-use crate::spec::{NodeSpec, Site};
+use crate::spec::NodeSpec;
 use crate::support::engine::{self, Engine, Listed};
 
 /// Why a network fault that ends now may have been bypassed. `None` unless the nodes are a project.
@@ -13,11 +13,7 @@ pub async fn doubt(nodes: &[NodeSpec]) -> Option<String> {
         Ok(running) => running,
         Err(why) => return Some(format!("cannot list the project's containers: {why}")),
     };
-    let is_node = |name: &str| {
-        nodes
-            .iter()
-            .any(|it| matches!(&it.site, Site::Docker { container, .. } if container == name))
-    };
+    let is_node = |name: &str| nodes.iter().any(|node| node.site.is_container(name));
     let names = newcomers(&running, &is_node);
     (!names.is_empty())
         .then(|| format!("it did not apply to {}, which started during the run", names.join(", ")))

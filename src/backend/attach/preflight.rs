@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::examine::{PATIENCE, answers, connects, leads, request};
 use super::keeper::{self, KeeperError};
-use super::{detours, open_machines, processes};
+use super::{detours, open_machines, processes, supervision};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
@@ -102,10 +102,8 @@ impl Preflight<'_> {
     }
 
     async fn has_supervisors(&self) -> Result<(), String> {
-        match &super::unsupervised(self.plan).await[..] {
-            [] => Ok(()),
-            reasons => Err(format!("\n{}", KeeperError::Unattended(reasons.join("\n")))),
-        }
+        let units = supervision::units(self.plan).await.map(drop);
+        units.map_err(|reasons| format!("\n{}", KeeperError::Unattended(reasons.join("\n"))))
     }
 
     /// Other workloads must not depend on the table of the registers, nor create it.

@@ -90,7 +90,7 @@ impl Relocating<'_> {
     pub async fn follow(&mut self, moves: &Moves, arrivals: &[Arrival]) -> Result<(), String> {
         let update = &mut self.update;
         update.count().await.map_err(|error| error.to_string())?;
-        update.relocate(moves);
+        update.filter().relocate(moves);
         let watchdogs = try_join_all(arrivals.iter().map(|it| it.enter(update))).await?;
         let mut hosts = Vec::new();
         for (Arrival { node, is_protected, .. }, watchdog) in arrivals.iter().zip(watchdogs) {

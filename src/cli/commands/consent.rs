@@ -36,16 +36,16 @@ impl Faults {
     }
 }
 
-/// Rejects a cluster that the driver does not support, and otherwise announces the run. On a terminal, the
-/// user's first run against these nodes and every hunt have to be confirmed, unless `--yes` was given.
+/// Rejects a cluster whose containers or driver are unusable, and otherwise announces the run. On a terminal,
+/// the user's first run against these nodes and every hunt have to be confirmed, unless `--yes` was given.
 pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
     }
-    drivers::check(&plan.target).map_err(refuse)?;
     let runtime = runtime()?;
+    let signalled = runtime.block_on(attach::check_supervision(plan)).map_err(refuse)?;
+    drivers::check(&plan.target).map_err(refuse)?;
     let programs = runtime.block_on(attach::programs(plan));
-    let signalled = runtime.block_on(attach::signalled(plan));
     say(announcement(plan, faults, &programs, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();

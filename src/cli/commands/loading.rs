@@ -128,10 +128,7 @@ pub fn with_registry<T>(load: impl FnOnce(&Registry) -> Result<T, Mistakes>) -> 
 /// Asks the engine for a container.
 fn find_container(socket: Option<&Path>, name: &str) -> Result<(u32, Option<Ipv4Addr>), String> {
     let socket = engine::socket(socket)?;
-    // On this thread alone: a run that enters the sandbox may not have others.
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| format!("cannot start the async runtime: {error}"))?;
-    let found = runtime.block_on(docker::find(&socket, name))?;
+    let found = engine::block_on(docker::find(&socket, name))?;
     Ok((found.process, found.ip))
 }
 
@@ -190,13 +187,10 @@ pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), 
 }
 
 /// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
-/// outside of the sandbox is returned. Also waits until the containers of an existing cluster are healthy.
+/// outside of the sandbox is returned.
 pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, Exit> {
     if let Some(reason) = host_rejection(plan) {
         return Err(refuse(reason));
-    }
-    if plan.target.has_containers() {
-        super::runtime()?.block_on(attach::check_containers(plan)).map_err(refuse)?;
     }
     memory_groups(plan).map_err(refuse)
 }

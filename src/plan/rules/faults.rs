@@ -17,10 +17,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         return problems.add(subject, format!("unknown fault `{name}`"), instead_of(name, names));
     };
     let backend = match cluster.attached {
-        true if cluster.nodes.as_ref().is_some_and(|it| !it.services().is_empty()) => {
-            Capabilities::PROJECT
-        }
-        true => Capabilities::attached(cluster.remote),
+        true => Capabilities::attached(cluster.nodes.as_ref(), cluster.remote),
         false => Capabilities::SANDBOX,
     };
     if let Some(message) = backend.rejection(fault, cluster.selectable().unwrap_or_default()) {

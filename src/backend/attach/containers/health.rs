@@ -47,7 +47,7 @@ pub(in crate::backend::attach) async fn await_healthy(
         Some(async move { (node, name, healthy(&project.engine, name, within).await) })
     });
     let failure = |(node, name, result): (&NodeSpec, &String, Result<(), String>)| {
-        let why = printable(&String::from_utf8_lossy(&secrets.mask(result.err()?.as_bytes())));
+        let why = printable(&secrets.mask_text(&result.err()?));
         Some(format!("{} (container {name}) is not healthy: {why}", node.name))
     };
     let failures: Vec<String> = join_all(waits).await.into_iter().filter_map(failure).collect();
@@ -156,9 +156,7 @@ impl Readiness for ContainerReadiness {
         let age = recording.get().map(|it| it.clock.now().since(since)).unwrap_or_default();
         let since = Timestamp::now().before(age);
         let result = passes(&inspect(engine, &container.name, since).await?, since);
-        result.map_err(|why| {
-            printable(&String::from_utf8_lossy(&self.containers.masked(why.as_bytes())))
-        })
+        result.map_err(|why| printable(&self.containers.secrets().mask_text(&why)))
     }
 
     fn within(&self) -> Duration {

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, PoisonError, RwLockReadGuard};
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ use crate::spec::TargetSpec;
 use crate::store::node_logs::{LogFile, Timestamper};
 use crate::support::engine::{Inspected, Timestamp};
 use crate::support::error::HarnessFault;
-use crate::support::secrets::names_secret_file;
+use crate::support::secrets::{Secrets, names_secret_file};
 
 /// How long after an exit the last lines may take, and the pause before a broken response is requested again.
 const DELAY: Duration = Duration::from_secs(2);
@@ -81,8 +81,9 @@ impl Containers {
         container.add_secrets_to(&mut self.secrets.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    pub(super) fn masked(&self, line: &[u8]) -> Vec<u8> {
-        self.secrets.read().unwrap_or_else(PoisonError::into_inner).mask(line).into_owned()
+    /// Those known so far.
+    pub(crate) fn secrets(&self) -> RwLockReadGuard<'_, Secrets> {
+        self.secrets.read().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The contents of the files that variables such as `POSTGRES_PASSWORD_FILE` name.
@@ -108,7 +109,7 @@ impl Containers {
                 Ok(mut response) => {
                     has_read = true;
                     while let Some(lines) = response.next().await {
-                        let bytes: Vec<u8> = lines.iter().flat_map(|it| self.masked(it)).collect();
+                        let bytes = self.secrets().mask(&lines.concat()).into_owned();
                         file.write_all(&bytes)?;
                         size += bytes.len() as u64;
                     }

@@ -11,7 +11,7 @@ mod select;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
-use crate::spec::{NodeSpec, RunSpec, Site, TargetSource};
+use crate::spec::{NodeSpec, RunSpec, TargetSource};
 use crate::support::engine::{self, Engine, Listed};
 use container::Container;
 pub use select::DriverPort;
@@ -35,12 +35,8 @@ pub fn with_nodes<T>(
     load: impl FnOnce(&Registry) -> T,
 ) -> T {
     let find_container = &|socket: Option<&Path>, name: &str| {
-        let pinned = nodes.iter().find_map(|node| match &node.site {
-            Site::Docker { container, process, .. } if container == name => {
-                Some((*process, Some(node.ip)))
-            }
-            _ => None,
-        });
+        let node = nodes.iter().find(|node| node.site.is_container(name));
+        let pinned = node.and_then(|node| Some((node.site.namespace_process()?, Some(node.ip))));
         pinned.map_or_else(|| (registry.find_container)(socket, name), Ok)
     };
     load(&Registry { find_container, ..*registry })
@@ -64,14 +60,9 @@ pub fn discover(
 /// The containers of the plan's Compose project that were not running, and therefore are no nodes.
 pub fn stopped_containers(plan: &RunSpec) -> Vec<String> {
     let nodes = plan.target.nodes.all();
-    let is_node = |name: &str| {
-        nodes
-            .iter()
-            .any(|it| matches!(&it.site, Site::Docker { container, .. } if container == name))
-    };
     let socket = nodes.iter().find_map(|node| node.site.engine_socket());
     let mut names = project_containers(&plan.request.target.source, socket);
-    names.retain(|name| !is_node(name));
+    names.retain(|name| !nodes.iter().any(|node| node.site.is_container(name)));
     names.sort();
     names
 }
@@ -134,12 +125,6 @@ fn query<T>(
     request: impl AsyncFnOnce(&Engine) -> Result<T, String>,
 ) -> Result<T, Rejection> {
     let socket = resolved(socket)?;
-    let failed = |why: String| Rejection::new(why, "check that `docker ps` works for this user");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| failed(format!("cannot start a runtime: {error}")))?;
-    let response = runtime.block_on(async {
-        let engine = Engine::new(&socket)?;
-        request(&engine).await
-    });
-    response.map_err(failed)
+    let response = engine::block_on(async { request(&Engine::new(&socket)?).await });
+    response.map_err(|why| Rejection::new(why, "check that `docker ps` works for this user"))
 }

@@ -143,7 +143,7 @@ async fn a_fault_is_healed_once_and_all_heals_run_concurrently() {
 #[tokio::test(start_paused = true)]
 async fn a_fault_that_the_backend_lacks_is_rejected_without_a_call() {
     let mut scene = Scene::new("{ healthy: 1s }");
-    scene.session.handles.capabilities = Capabilities::attached(false);
+    scene.session.handles.capabilities = Capabilities::attached(None, false);
     for (fault, reason) in [("power-cut", "existing cluster"), ("flood", "unknown fault")] {
         let error = scene.session.inject(&on(fault, "n1"), &Roles::default(), 0).await.unwrap_err();
         assert!(error.to_string().contains(reason), "{error}");

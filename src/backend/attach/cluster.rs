@@ -1,0 +1,250 @@
+//! Acquires the machines of an attached cluster for one run, and releases them.
+
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use futures::future::{join_all, try_join_all};
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
+
+use super::addresses::AddressFilter;
+use super::background::{beat, look};
+use super::bypasses::Recorder;
+use super::containers::Containers;
+use super::filter::Filter;
+use super::firewall::Firewall;
+use super::keeper::{Keeper, KeeperError};
+use super::links::AttachedLinks;
+use super::local::LocalFilter;
+use super::nemesis::AttachedNemesis;
+use super::probers::{self, Probes};
+use super::relocation::{Observers, Relocation};
+use super::rounds::Rounds;
+use super::server::AttachedServer;
+use super::supervision::Supervision;
+use super::supervisor::Supervisor;
+use super::{open_machines, tell};
+use crate::backend::access::Machine;
+use crate::compat::backend::owner;
+use crate::faults::{Fault, NodeState, Server, Servers};
+use crate::sandbox::link_log::LinkLog;
+use crate::spec::{NodeSpec, Nodes, RunSpec};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::support::moves::AddressBook;
+
+/// A cluster whose machines are ours for the time of a run.
+pub struct AttachedCluster {
+    pub(super) nodes: Vec<NodeSpec>,
+    /// One entry per node, unless they are containers. `None` if no fault kills or stops it.
+    supervisors: Vec<Option<Supervisor>>,
+    /// `None` unless the nodes are containers.
+    pub(super) containers: Option<Arc<Containers>>,
+    pub(super) keepers: Arc<Vec<Keeper>>,
+    pub(super) firewall: Arc<Firewall>,
+    relocation: Arc<Relocation>,
+    faults: mpsc::UnboundedSender<HarnessFault>,
+    beats: JoinHandle<()>,
+    /// Looks for servers that are started again.
+    looks: OnceLock<JoinHandle<()>>,
+    /// Set with the nemesis, if the plan has link faults.
+    pub(super) links: OnceLock<Arc<AttachedLinks>>,
+}
+
+impl AttachedCluster {
+    /// Takes every machine, so that no other run can. Whatever goes wrong from now on is sent to
+    /// `faults`. Has to be [released](AttachedCluster::release).
+    ///
+    /// # Errors
+    /// If a machine is held by another run, cannot be reached or lacks something; then none is
+    /// held any more.
+    pub(crate) async fn acquire(
+        plan: &RunSpec,
+        addresses: &AddressBook,
+        faults: &mpsc::UnboundedSender<HarnessFault>,
+    ) -> Result<AttachedCluster, KeeperError> {
+        let machines = open_machines(&plan.target).await;
+        let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let (project, supervisors) = match Supervision::of(plan).await? {
+            Supervision::Engine(project) => (Some(project), Vec::new()),
+            Supervision::Systemd(supervisors) => (None, supervisors),
+        };
+        let owner = owner::line(&plan.workload.name);
+        let keepers = Arc::new(claim(&plan.target.nodes, machines, &owner).await?);
+        let firewall = match set_up(plan, &keepers).await {
+            Ok(firewall) => firewall,
+            Err(error) => {
+                // The watchdogs release what cannot be released now.
+                join_all(keepers.iter().map(Keeper::release)).await;
+                return Err(error);
+            }
+        };
+        let relocation = Arc::new(Relocation::new(&firewall));
+        let containers = project.map(|it| {
+            Containers::new(it, &owner, &keepers, &relocation, addresses.clone(), faults)
+        });
+        Ok(AttachedCluster {
+            nodes: plan.target.nodes.all().to_vec(),
+            supervisors,
+            containers,
+            beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
+            keepers,
+            firewall,
+            relocation,
+            faults: faults.clone(),
+            looks: OnceLock::new(),
+            links: OnceLock::new(),
+        })
+    }
+
+    pub(crate) async fn partitioner(
+        &self,
+        plan: &RunSpec,
+        clock: Clock,
+        links: &Path,
+        recorder: Option<Recorder>,
+    ) -> Result<AttachedNemesis, HarnessFault> {
+        let failed = |error: io::Error| HarnessFault::History(error.to_string());
+        let log = LinkLog::create(links).map_err(failed)?;
+        let has_link_faults = plan.workload.needs().links;
+        let mut probes = None;
+        if !has_link_faults {
+            let (routes, log) = (self.firewall.routes().await, log.share().map_err(failed)?);
+            let prober = probers::start(&self.nodes, routes, clock, log).await;
+            probes = prober.map(|prober| Probes::Own(Arc::new(prober)));
+        }
+        let (agent_log, rounds_log) = match probes {
+            Some(_) => (None, None),
+            None if has_link_faults => (Some(log), None),
+            None => (None, Some(log)),
+        };
+        let attempts = self.firewall.attempts().await;
+        let rounds = Arc::new(Rounds::new(
+            clock,
+            Arc::clone(&self.keepers),
+            plan.target.nodes.database_names(),
+            attempts,
+            rounds_log,
+        ));
+        rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        if let Some(agent_log) = agent_log {
+            let (keepers, firewall) = (Arc::clone(&self.keepers), Arc::clone(&self.firewall));
+            let links = AttachedLinks::start(
+                plan,
+                clock,
+                keepers,
+                firewall,
+                Arc::clone(&rounds),
+                agent_log,
+            );
+            let links = Arc::new(links.await.map_err(|error| {
+                HarnessFault::Sandbox(format!("cannot inject link faults: {error}"))
+            })?);
+            probes = Some(Probes::Agent(Arc::clone(&links)));
+            self.links.get_or_init(|| links);
+        }
+        self.relocation.observers.get_or_init(|| Observers {
+            rounds: Arc::clone(&rounds),
+            probes: probes.clone(),
+            links: self.links.get().cloned(),
+        });
+        let firewall = Arc::clone(&self.firewall);
+        let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
+        self.looks.get_or_init(|| tokio::spawn(looks));
+        Ok(AttachedNemesis::new(clock, self.nodes.clone(), firewall, rounds, probes, recorder))
+    }
+
+    /// The nodes, in their order, for whoever does something to them.
+    ///
+    /// # Errors
+    /// If the plan has a pause and a machine cannot pause processes.
+    pub(crate) async fn find_servers(&self, plan: &RunSpec) -> Result<Servers, KeeperError> {
+        let pauses = |kind: &Fault| kind.leaves == NodeState::Frozen;
+        if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
+            // Tried on a process of our own.
+            try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
+        }
+        let server = |(number, node): (usize, &NodeSpec)| {
+            if let Some(containers) = &self.containers {
+                return (node.name.clone(), containers.server(number));
+            }
+            let supervisor = self.supervisors[number].clone();
+            let keeper = number.min(self.keepers.len() - 1);
+            let server =
+                AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.relocation);
+            (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
+        };
+        Ok(self.nodes.iter().enumerate().map(server).collect())
+    }
+
+    /// Takes everything out on every machine.
+    ///
+    /// # Errors
+    /// What could not be taken out; the guards go on with that.
+    pub async fn release(self) -> Result<(), HarnessFault> {
+        let mut result = match &self.containers {
+            Some(containers) => containers.close().await.map_err(HarnessFault::Sandbox),
+            None => Ok(()),
+        };
+        self.beats.abort();
+        self.looks.get().into_iter().for_each(JoinHandle::abort);
+        if let Some(links) = self.links.get() {
+            links.stop().await;
+        }
+        for (keeper, released) in
+            self.keepers.iter().zip(join_all(self.keepers.iter().map(Keeper::release)).await)
+        {
+            match released {
+                Ok(lines) => {
+                    tracing::info!(machine = keeper.machine().name(), ?lines, "released");
+                }
+                Err(error) => {
+                    let message = format!("{error}. The watchdog there retries within 30 s");
+                    result = result.and(Err(HarnessFault::Sandbox(message)));
+                }
+            }
+        }
+        result
+    }
+}
+
+/// One keeper for each machine. On an error, none is claimed.
+async fn claim(
+    nodes: &Nodes,
+    machines: Vec<Arc<dyn Machine>>,
+    owner: &str,
+) -> Result<Vec<Keeper>, KeeperError> {
+    let claim = async |(machine, node): (Arc<dyn Machine>, &NodeSpec)| match node.has_own_network()
+    {
+        true => Keeper::claim(machine, owner).await.map(Some),
+        false => Ok(None),
+    };
+    let claims = join_all(machines.into_iter().zip(nodes.all()).map(claim)).await;
+    if let Some(error) = claims.iter().find_map(|claim| claim.as_ref().err()) {
+        // The watchdogs release what cannot be released now.
+        join_all(claims.iter().flatten().flatten().map(Keeper::release)).await;
+        return Err(error.clone());
+    }
+    let own: Vec<Option<Keeper>> = claims.into_iter().flatten().collect();
+    let guest = |node| own.get(nodes.claimant(node))?.as_ref().map(Keeper::guest);
+    let guests: Vec<Option<Keeper>> = nodes.all().iter().map(guest).collect();
+    Ok(own.into_iter().zip(guests).filter_map(|(own, guest)| own.or(guest)).collect())
+}
+
+/// Creates our chain on every machine.
+async fn set_up(plan: &RunSpec, keepers: &Arc<Vec<Keeper>>) -> Result<Arc<Firewall>, KeeperError> {
+    let target = &plan.target;
+    if target.has_containers() {
+        // A container may exit at any time.
+        try_join_all(keepers.iter().map(Keeper::outlive_node)).await?;
+    }
+    let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
+        (true, [keeper]) => Box::new(LocalFilter::new(target.nodes.all(), keeper).await?),
+        _ => Box::new(AddressFilter::new(target.nodes.all(), keepers, plan.names_clients()).await?),
+    };
+    let firewall = Firewall::new(Arc::clone(keepers), filter);
+    firewall.set_up().await?;
+    tell(&firewall.strangers().await);
+    Ok(Arc::new(firewall))
+}

@@ -1,0 +1,124 @@
+//! Which nodes a plan may kill or stop, and whether they would be restarted. Changes nothing.
+
+use futures::future::try_join_all;
+use nix::sys::signal::Signal;
+use splitbrain_checkers::history::Name;
+
+use super::containers::{Project, await_healthy};
+use super::keeper::KeeperError;
+use super::supervisor::{self, Supervisor};
+use super::{leftovers, open_machines};
+use crate::faults::{Choice, FaultSpec, FaultTarget, RecoveredBy};
+use crate::spec::{NodeSpec, RunSpec};
+
+/// How the nodes are restarted.
+pub(super) enum Supervision {
+    Engine(Project),
+    /// One entry per node. `None` if no fault kills or stops it.
+    Systemd(Vec<Option<Supervisor>>),
+}
+
+pub(super) enum SupervisionError {
+    /// The containers cannot be inspected.
+    Engine(String),
+    /// One reason for each node that the plan may signal but that would not be restarted.
+    Unsupervised(Vec<String>),
+}
+
+impl From<SupervisionError> for KeeperError {
+    fn from(error: SupervisionError) -> KeeperError {
+        match error {
+            SupervisionError::Engine(complaint) => KeeperError::Refused {
+                machine: "this host".into(),
+                verb: "inspecting the containers".into(),
+                complaint,
+            },
+            SupervisionError::Unsupervised(reasons) => KeeperError::Unattended(reasons.join("\n")),
+        }
+    }
+}
+
+impl Supervision {
+    pub async fn of(plan: &RunSpec) -> Result<Supervision, SupervisionError> {
+        let project = Project::inspect(&plan.target).await.map_err(SupervisionError::Engine)?;
+        let Some(project) = project else {
+            let units = units(plan).await;
+            return units.map(Supervision::Systemd).map_err(SupervisionError::Unsupervised);
+        };
+        match project.unstoppable(plan.target.clients, |node| is_signalled(plan, node)) {
+            reasons if reasons.is_empty() => Ok(Supervision::Engine(project)),
+            reasons => Err(SupervisionError::Unsupervised(reasons)),
+        }
+    }
+}
+
+/// The systemd unit of each node, as in [`Supervision::Systemd`]. Containers need none.
+pub(super) async fn units(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
+    let (target, nodes) = (&plan.target, plan.target.nodes.all());
+    let none = Ok(vec![None; nodes.len()]);
+    if target.has_containers() || !nodes.iter().any(|node| is_signalled(plan, node)) {
+        return none;
+    }
+    let machines: Result<Vec<_>, _> = open_machines(target).await.into_iter().collect();
+    // The run reports a machine that cannot be reached.
+    let Ok(machines) = machines else { return none };
+    supervisor::find_all(target, &machines, |node| signals(plan, node)).await
+}
+
+/// One reason for each node that the plan may signal but that would not be restarted.
+pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
+    match Supervision::of(plan).await {
+        Err(SupervisionError::Unsupervised(reasons)) => reasons,
+        // The run reports an engine that cannot be reached.
+        Ok(_) | Err(SupervisionError::Engine(_)) => Vec::new(),
+    }
+}
+
+/// Returns the units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Waits
+/// until the containers are healthy.
+///
+/// # Errors
+/// If a container cannot be stopped as planned, is held by another run or stays unhealthy.
+pub(crate) async fn check_supervision(plan: &RunSpec) -> Result<Vec<String>, String> {
+    match Supervision::of(plan).await {
+        Ok(Supervision::Engine(project)) => {
+            let machines = open_machines(&plan.target).await;
+            let free = machines.iter().flatten().map(|it| leftovers::require_free(&**it));
+            try_join_all(free).await.map_err(|error| error.to_string())?;
+            await_healthy(&project, &plan.target).await?;
+            Ok(project.stopped_with(|node| is_signalled(plan, node)))
+        }
+        Ok(Supervision::Systemd(units)) => {
+            let name = |(unit, node): (Option<Supervisor>, &NodeSpec)| {
+                Some(format!("{} ({})", unit?, node.name))
+            };
+            Ok(units.into_iter().zip(plan.target.nodes.all()).filter_map(name).collect())
+        }
+        Err(SupervisionError::Unsupervised(reasons)) if plan.target.has_containers() => {
+            Err(format!("cannot kill, stop or restart {}", reasons.join("\n")))
+        }
+        // The preflight reports a missing unit, after an unreachable node. The run reports the engine.
+        Err(_) => Ok(Vec::new()),
+    }
+}
+
+fn is_signalled(plan: &RunSpec, node: &NodeSpec) -> bool {
+    !signals(plan, node).is_empty()
+}
+
+/// The signals that the plan's faults may send to end a node.
+fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
+    let cluster = plan.target.nodes.all_names();
+    plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &cluster)).collect()
+}
+
+/// The signal by which a fault may end the processes of that node.
+fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
+    let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
+    let FaultTarget::Nodes(nodes) = &fault.target else { return None };
+    // A trigger may steer a random choice to the node that fired it.
+    let is_steered = fault.timing.when.is_some() && !matches!(nodes, Choice::Nodes(_));
+    let may_hit =
+        fault.has_roles(cluster) || is_steered || nodes.pick(&fault.drawn, None).contains(node);
+    may_hit.then_some(signal)
+}
