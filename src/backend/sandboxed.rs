@@ -10,6 +10,7 @@ use splitbrain_injectors::links::LinksError;
 use splitbrain_targets::driver::ClientClock;
 
 use super::cluster::monitor::Monitor;
+use super::cluster::references::Expanded;
 use super::cluster::{Reporting, RunningCluster, wiring};
 use super::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
@@ -42,6 +43,7 @@ impl<'a> Sandboxed<'a> {
     pub async fn start(
         inside: &Inside,
         plan: &'a RunSpec,
+        expanded: &Expanded,
         folder: &'a RunFolder,
         reporting: &Reporting,
     ) -> Result<Sandboxed<'a>, HarnessFault> {
@@ -57,8 +59,15 @@ impl<'a> Sandboxed<'a> {
         }
         folder.become_latest().map_err(HarnessFault::unwritten)?;
         let network = Arc::new(network);
-        let cluster =
-            RunningCluster::start(target, needs, &network, &folder.nodes(), reporting).await?;
+        let cluster = RunningCluster::start_with(
+            target,
+            expanded,
+            needs,
+            &network,
+            &folder.nodes(),
+            reporting,
+        )
+        .await?;
         let monitor = Arc::clone(&reporting.monitor);
         Ok(Sandboxed { plan, folder, monitor, network, cluster, timestamper: None })
     }

@@ -2,13 +2,13 @@
 //! Docker's `Healthcheck`. Pure.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use super::spec::ContainerSpec;
+use crate::support::healthcheck::{self, Healthcheck};
 
 /// Docker's, for an image that sets none.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -26,18 +26,6 @@ pub(crate) struct Config {
     /// TCP only.
     pub exposed_ports: Vec<u16>,
     pub healthcheck: Option<Healthcheck>,
-}
-
-/// `HEALTHCHECK`. `None` stands for the engine's default.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Healthcheck {
-    /// `["NONE"]`, `["CMD", PROGRAM, ...]` or `["CMD-SHELL", COMMAND]`.
-    pub test: Vec<String>,
-    pub interval: Option<Duration>,
-    pub timeout: Option<Duration>,
-    pub start_period: Option<Duration>,
-    pub start_interval: Option<Duration>,
-    pub retries: Option<u32>,
 }
 
 /// The configuration blob.
@@ -76,19 +64,8 @@ struct Defaults {
     stop_signal: Option<String>,
     volumes: Option<BTreeMap<String, IgnoredAny>>,
     exposed_ports: Option<BTreeMap<String, IgnoredAny>>,
-    healthcheck: Option<HealthDefaults>,
-}
-
-/// Durations are in nanoseconds, and 0 is the default.
-#[derive(Debug, Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-struct HealthDefaults {
-    test: Option<Vec<String>>,
-    interval: u64,
-    timeout: u64,
-    start_period: u64,
-    start_interval: u64,
-    retries: u32,
+    #[serde(default, deserialize_with = "healthcheck::of_engine")]
+    healthcheck: Option<Healthcheck>,
 }
 
 impl Platform {
@@ -120,7 +97,6 @@ impl From<Document> for Config {
         let defaults = document.config.unwrap_or_default();
         let variable = |line: &String| line.split_once('=').map(|(a, b)| (a.into(), b.into()));
         let port = |key: String| key.strip_suffix("/tcp").unwrap_or(&key).parse().ok();
-        let duration = |nanos: u64| (nanos > 0).then(|| Duration::from_nanos(nanos));
         let ports = defaults.exposed_ports.unwrap_or_default().into_keys();
         Config {
             entrypoint: defaults.entrypoint.unwrap_or_default(),
@@ -131,14 +107,7 @@ impl From<Document> for Config {
             stop_signal: defaults.stop_signal.unwrap_or_default(),
             volumes: defaults.volumes.unwrap_or_default().into_keys().collect(),
             exposed_ports: ports.filter_map(port).collect(),
-            healthcheck: defaults.healthcheck.map(|check| Healthcheck {
-                test: check.test.unwrap_or_default(),
-                interval: duration(check.interval),
-                timeout: duration(check.timeout),
-                start_period: duration(check.start_period),
-                start_interval: duration(check.start_interval),
-                retries: (check.retries > 0).then_some(check.retries),
-            }),
+            healthcheck: defaults.healthcheck,
         }
     }
 }
@@ -175,6 +144,8 @@ pub(crate) fn signal_number(name: &str) -> Option<i32> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     fn config(json: &str) -> Config {

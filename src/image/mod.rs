@@ -18,7 +18,7 @@ mod user;
 use std::io;
 
 use archive::Archive;
-pub(crate) use config::{Config, Healthcheck, signal_number};
+pub(crate) use config::{Config, signal_number};
 use engine::Client;
 pub(crate) use engine::is_reference;
 use spec::{ImageRef, ImageSource};

@@ -6,7 +6,7 @@ use std::{fmt, ops};
 
 use serde::{Deserialize, Serialize};
 
-use super::Healthcheck;
+use crate::support::healthcheck::Healthcheck;
 use crate::variables::References;
 
 /// An image, and what overrides its configuration. The environment is the server's.

@@ -39,6 +39,7 @@ use tokio::sync::{mpsc, watch};
 use crate::backend::attach::Attached;
 use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
+use crate::backend::cluster::references::Expanded;
 use crate::backend::sweeper::Sweeper;
 use crate::backend::{Backend, Sandboxed};
 pub use crate::compat::run::run;
@@ -72,6 +73,7 @@ pub(crate) async fn run_with(
     stop: watch::Receiver<bool>,
     console: Option<&Console>,
 ) -> Result<Ending, HarnessFault> {
+    let expanded = &Expanded::of(&plan.target).map_err(HarnessFault::Sandbox)?;
     let addresses = AddressBook::default();
     let driver = drivers::following(&plan.target, &addresses).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };
@@ -88,6 +90,7 @@ pub(crate) async fn run_with(
     let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
     let run = Run {
         plan,
+        expanded,
         folder,
         driver,
         addresses,
@@ -120,6 +123,7 @@ fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiv
 /// What every part of a run needs.
 struct Run<'a> {
     plan: &'a RunSpec,
+    expanded: &'a Expanded,
     folder: &'a RunFolder,
     driver: Arc<dyn Driver>,
     addresses: AddressBook,
@@ -154,7 +158,7 @@ impl Run<'_> {
         let reporting = Reporting { monitor: Arc::clone(&self.monitor), faults: faults.clone() };
         let mut backend: Box<dyn Backend + '_> = match inside {
             Some(inside) => {
-                let start = Sandboxed::start(inside, plan, folder, &reporting);
+                let start = Sandboxed::start(inside, plan, self.expanded, folder, &reporting);
                 match self.prepare(start, &mut faulted).await? {
                     Some(backend) => Box::new(backend),
                     None => return Ok(Ending::Interrupted),
@@ -230,8 +234,14 @@ impl Run<'_> {
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
             let mut timeline = Timeline::new(self.plan, &session);
-            timeline.command =
-                RunningCommand::start(self.plan, &session, command_entry, &self.fail_fast).await?;
+            timeline.command = RunningCommand::start(
+                self.plan,
+                &session,
+                command_entry,
+                &self.expanded.secrets,
+                &self.fail_fast,
+            )
+            .await?;
             // Discards the calls of the startup, which no trigger can reach.
             session.take_crash_points().await?;
             let played = match self.console {

@@ -30,6 +30,7 @@ mod probe;
 mod refusal;
 mod shell;
 mod sysctl;
+mod terminal;
 mod topology;
 mod user;
 

@@ -6,6 +6,7 @@ use std::ffi::CString;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ use super::container::{Container, Launch};
 use super::enter::Inside;
 use super::network::hosts_of;
 use super::node::NodeEntry;
+use super::terminal::{self, Lent};
 
 /// How to find the sandbox of a run that is up: `running.json` in its results folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -136,16 +138,22 @@ pub fn shell(run_dir: &Path, node: &str, command: Vec<String>) -> Result<i32, Sh
         clock: None,
         memory: None,
     };
+    let terminal = Lent::to(&command);
     // SAFETY: one thread, as the contract says. The pid namespace begins with the child.
     match unsafe { fork() }.map_err(|errno| ShellError::Enter("process table", errno.into()))? {
         ForkResult::Parent { child } => Ok(wait_for(child)),
         ForkResult::Child => {
             if let Some(container) = Container::of_node(name) {
-                let code = run_in_container(container, entry, command).unwrap_or_else(|error| {
+                let ran = run_in_container(container, entry, command, terminal.is_some());
+                let code = ran.unwrap_or_else(|error| {
                     eprintln!("splitbrain: {error}");
                     127
                 });
                 std::process::exit(code)
+            }
+            if terminal.is_some() {
+                // The shell then reports that it has no job control.
+                let _ = terminal::take();
             }
             let error = become_command(&entry, directory.as_deref(), command);
             eprintln!("splitbrain: {error}");
@@ -214,6 +222,7 @@ fn run_in_container(
     mut container: Container,
     entry: NodeEntry,
     mut arguments: Vec<String>,
+    takes_terminal: bool,
 ) -> io::Result<i32> {
     if arguments.is_empty() {
         arguments.push("/bin/sh".into());
@@ -221,6 +230,10 @@ fn run_in_container(
     container.environment.extend(std::env::var("TERM").map(|terminal| ("TERM".into(), terminal)));
     let Launch { mut command, spawner } =
         container.launch(&arguments, entry, container.any_namespaces(), true)?;
+    if takes_terminal {
+        // SAFETY: `take` makes system calls only.
+        unsafe { command.pre_exec(terminal::take) };
+    }
     let child = spawner.spawn(|| command.spawn().map(|child| child.id()))?;
     Ok(wait_for(Pid::from_raw(child as i32)))
 }

@@ -7,6 +7,7 @@ pub mod duration;
 pub(crate) mod engine;
 pub mod error;
 pub mod exit;
+pub(crate) mod healthcheck;
 #[cfg(test)]
 mod layering;
 pub(crate) mod logging;

@@ -1,5 +1,5 @@
 //! The variables of Compose files. A plan keeps `${NAME}` and the paths of `env_file`s as [`References`],
-//! and their values are read again just before a node starts, so that no result contains them.
+//! and their values are read again at the start of each run, so that no result contains them.
 
 mod dotenv;
 pub(crate) mod interpolate;
@@ -37,6 +37,9 @@ pub(crate) struct References {
     /// Secrets and configs without a file: the path in the container, and a template of the content.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, String>,
+    /// The paths in the container of its `secrets`, which are mounts or `files`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub secrets: BTreeSet<String>,
 }
 
 /// Where the variables of a project come from, besides the environment.

@@ -168,7 +168,8 @@ impl Driver for SentinelDriver {
         };
         match self.ask_sentinels(sentinels, cluster).await {
             Err(why) if self.version(cluster, node).await.is_some() => Err(format!(
-                "{why}. List the sentinels in a target file, as `redis-sentinel: {{ sentinels:                  [\"HOST:PORT\"] }}`, or use `redis-replication` if there are none."
+                "{why}. List the sentinels in a target file, as `redis-sentinel: {{ sentinels: \
+                 [\"HOST:PORT\"] }}`, or use `redis-replication` if there are none."
             )),
             _ => Ok(()),
         }

@@ -258,3 +258,20 @@ fn up_records_a_restart_by_the_user_and_goes_on() {
     ));
     assert_eq!(footprint(&shell), before);
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_link_fault_on_a_container_that_is_down_throughout_is_unverified() {
+    let docker = Docker::start();
+    let shell = scripts(&docker, &[("a", "sleep 999", ""), ("b", "sleep 999", "")]);
+    let run = |link: &str| {
+        let faults =
+            format!("[{{ kill: a, for: 5s }}, {{ link: {{ node: a, delay: 20ms }}, {link} }}]");
+        let list = format!("{{ faults: {faults}, for: 9s }}, healthy: 1s");
+        shell.run(&phases(&list), "--compose app -- sh wait.sh")
+    };
+    assert_verified(&run("from: 3s"));
+    let run = run("from: 3s, for: 1s");
+    assert_eq!(run.exit, 2, "{}", run.story());
+    assert!(run.verdict.to_string().contains("no packet crossed its links"), "{}", run.story());
+}

@@ -218,3 +218,29 @@ fn a_cluster_that_the_driver_cannot_use_is_rejected() {
     let all = r#"{"key":"AA==","range_end":"AA=="}"#;
     assert!(!post(&namespace, "127.0.0.1:2379", "/v3/kv/range", all).unwrap().contains("kvs"));
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_hunt_asks_on_a_terminal_every_time_and_a_run_only_once() {
+    let world = Foreign::new(Access::Loopback);
+    let shell = Shell::of(world.controller());
+    shell.write("w.yaml", &light(&["healthy: 1s"]));
+    let target = format!("--target etcd --attach {}", world.cluster.addresses.join(","));
+    // Returns the exit code, and how often it asked.
+    let on_terminal = |arguments: &str, answer: &str| {
+        let line = format!("XDG_STATE_HOME=$PWD/state splitbrain {arguments} {target}");
+        let output = shell.output(&format!("echo '{answer}' | script -qec '{line}' /dev/null"));
+        let printed = text(&output.stdout);
+        println!("{printed}");
+        (output.status.code().unwrap(), printed.matches("Continue? [y/N]").count())
+    };
+    let hunt = "hunt --for 1ms --seed 1";
+    assert_eq!(on_terminal(hunt, ""), (2, 1));
+    assert_eq!(on_terminal("run w.yaml", "n"), (2, 1));
+    shell.succeed("test ! -e results");
+    assert_eq!(on_terminal("run w.yaml", "y"), (0, 1));
+    assert_eq!(on_terminal("run w.yaml", "n"), (0, 0));
+    assert_eq!(on_terminal(hunt, "y"), (0, 1));
+    shell.succeed("grep -q partition results/hunt/*/hunt.json");
+    world.is_as_it_was_within(Duration::ZERO).unwrap();
+}

@@ -388,3 +388,89 @@ fn the_redis_image_loses_writes_only_without_sync() {
 fn the_postgres_image_loses_writes_only_without_sync() {
     assert_loses_writes_only_without_sync(&User::with_image("postgres.tar", POSTGRES), "off");
 }
+
+/// It prints the token in two writes, and without a line break.
+const LEAKY: &str = r#"
+secrets: { key: { file: conf/file }, token: { environment: TOKEN } }
+services:
+  app:
+    image: ./tiny.tar
+    environment: [TOKEN]
+    secrets: [token, { source: key, target: /etc/key }]
+    command: >
+      sh -c 'cat /etc/key; printf "token $${TOKEN%%-*}"; sync; printf -- "-$${TOKEN#*-} end";
+      exec cat /dev/ptmx'
+"#;
+
+#[test]
+fn a_killed_run_leaves_no_secret_in_its_logs() {
+    let user = User::with_tiny_image();
+    fs::write(user.home.join("compose.yaml"), LEAKY).unwrap();
+    fs::write(user.home.join("conf/file"), "hush-of-the-file\n").unwrap();
+    fs::write(user.home.join(".env"), "TOKEN=hush-hush\n").unwrap();
+    fs::write(user.home.join("w.yaml"), "phases: [{ pause: app, for: 50s }]").unwrap();
+    let test = "sh -c 'cat .env; sleep 60'";
+    let plan = user.shell(&format!("splitbrain plan w.yaml --target . -- {test}"));
+    for secret in ["secret      /etc/key: copy of", "/run/secrets/token: the value of TOKEN"] {
+        assert!(plan.contains(secret), "{plan}");
+    }
+    let line = format!("exec splitbrain run w.yaml --target . -- {test}");
+    let mut run = user.scene.start_as(user.command(&line));
+    run.until("the command's output", |run| text(&run.run().join("command.log")).contains("TOKEN"));
+    run.signal(Signal::SIGKILL);
+    run.end();
+    assert_eq!(text(&run.run().join("nodes/app/log")), "***\ntoken *** end");
+    assert!(text(&run.run().join("command.log")).ends_with("TOKEN=***\n"));
+    assert_eq!(user.shell("grep -r hush results/ || true"), "");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_interactive_shell_returns_its_exit_code_and_the_terminal() {
+    let user = User::with_tiny_image();
+    let mut run = user.start(&["healthy: 50s"], "");
+    run.until("the first operation", |run| !text(&run.run().join("history.jsonl")).is_empty());
+    // Only the foreground process group may change the terminal's settings.
+    let session = "splitbrain shell n1; echo code=$?; stty sane && echo foreground";
+    let printed = user.shell(&format!("echo 'exit 7' | script -qec '{session}' /dev/null"));
+    assert!(printed.contains("code=7") && printed.contains("foreground"), "{printed}");
+    run.signal(Signal::SIGKILL);
+    run.end();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_compose_file_with_build_runs_the_image_that_compose_built() {
+    let user = User::new("");
+    let file = "name: built\nservices: { web: { build: ., ports: ['8080:80'] } }\n";
+    let dockerfile = "FROM local/app\nCOPY conf /www\nCMD [\"httpd\", \"-f\", \"-h\", \"/www\"]\n";
+    let test =
+        "until [ -e $SPLITBRAIN_DONE ]; do curl -s -m 1 localhost:8080; sleep 0.1; done >/dev/null
+                [ \"$(curl -s --retry 9 --retry-all-errors localhost:8080/file)\" = host ]";
+    let phases = "phases: [{ healthy: 1s }, { kill: web, for: 500ms }, { healthy: 1s }]";
+    for (name, content) in
+        [("compose.yaml", file), ("Dockerfile", dockerfile), ("test.sh", test), ("w.yaml", phases)]
+    {
+        fs::write(user.home.join(name), content).unwrap();
+    }
+    fs::write(user.home.join(".dockerignore"), "*\n!conf\n").unwrap();
+    let script = r#"
+        trap '"$0" stop "$1"' EXIT
+        "$0" start "$1"
+        "$0" exec "$1" sh -ec '
+            bin/splitbrain run w.yaml --target . -- sh test.sh 2>&1 || echo exit $?
+            DOCKER_BUILDKIT=0 docker compose build >&2
+            bin/splitbrain run w.yaml --target . -- sh test.sh
+            bin/splitbrain hunt w.yaml --target . --for 1ms -- sh test.sh'"#;
+    let mut command = Command::new("sh");
+    command.args(["-ec", script, &format!("{SCRIPTS}/engine")]);
+    command.arg(format!("build-{}", std::process::id())).current_dir(&user.home);
+    let output = command.env("SPLITBRAIN_IMAGES", user.home.join("images")).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    for expected in
+        ["build web", "exit 254", "PASS  built: the command", "PASS  built: no failures"]
+    {
+        assert!(printed.contains(expected), "{expected}: {printed}");
+    }
+}

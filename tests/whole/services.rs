@@ -37,7 +37,11 @@ fn run(scene: &Scene, target: &str) -> Run {
     scene.file("query.py", QUERY);
     let phases = "phases: [{ healthy: 1s }, { partition: { between: [[probe], [web]] }, for: 1s }, { healthy: 1s }]";
     let (workload, target) = (scene.file("w.yaml", phases), scene.file("t.yaml", target));
-    let arguments = ["run", &workload, "--target", &target, "--json", "--", "sh", "-c", COMMAND];
+    run_with_command(scene, &workload, &target, COMMAND)
+}
+
+fn run_with_command(scene: &Scene, workload: &str, target: &str, script: &str) -> Run {
+    let arguments = ["run", workload, "--target", target, "--json", "--", "sh", "-c", script];
     let mut command = splitbrain();
     let output = command.args(arguments).current_dir(scene.path()).output().unwrap();
     let verdict = serde_json::from_slice(&output.stdout).unwrap_or_default();
@@ -75,4 +79,48 @@ fn a_failed_setup_job_ends_the_run_before_its_dependents_start() {
         "{stderr}"
     );
     assert!(!run.folder.join("nodes/web-1").exists());
+}
+
+/// `web` has no ready probe. Its second start does what the argument says before it listens.
+fn run_restarted(second_start: &str) -> Run {
+    let scene = Scene::new();
+    let target = format!(
+        "failover-allowance: 1s\nservices:\n  web:\n    ports: [80]\n    start: \
+         mkdir started || {second_start}; exec python3 -m http.server 80\n"
+    );
+    let phases = "phases: [{ healthy: 1s }, { kill: web, for: 500ms }, { healthy: 500ms }]";
+    let (workload, target) = (scene.file("w.yaml", phases), scene.file("t.yaml", &target));
+    let test = "until [ -e $SPLITBRAIN_DONE ]; do curl -s -m 1 --noproxy '*' web; sleep 0.1; done";
+    run_with_command(&scene, &workload, &target, test)
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_service_without_a_probe_has_recovered_when_it_listens_again() {
+    let slow = run_restarted("sleep 3");
+    assert_eq!(slow.exit, 0, "{}", slow.story());
+    let hung = run_restarted("sleep 600");
+    assert_ne!(hung.exit, 0, "{}", hung.story());
+    assert!(hung.verdict.to_string().contains("nothing listens on port 80"), "{}", hung.story());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn services_find_each_other_in_a_driver_test() {
+    let scene = Scene::new();
+    let target = r#"
+driver: reference
+service: db
+primary: false
+services:
+  db:
+    start: >
+      getent hosts settings &&
+      exec {self} reference-node --node n1 --peers n1={ip}:8000 --data {data} --mode single
+    ready: { http: "http://{ip}:8000/status", contains: '"ready":true' }
+  config: { start: exec sleep 600, aliases: [settings] }
+"#;
+    let output =
+        splitbrain().args(["driver-test", &scene.file("t.yaml", target)]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
 }

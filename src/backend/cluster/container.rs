@@ -1,10 +1,8 @@
 //! A node's image at run time: starts its processes, and runs commands beside them.
 
 use std::collections::BTreeMap;
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io;
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::PermissionsExt;
 use std::process::{Output, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -14,8 +12,7 @@ use nix::libc;
 use splitbrain_checkers::history::Name;
 use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
-use tokio::sync::{RwLock, oneshot};
-use tokio::time::timeout;
+use tokio::sync::oneshot;
 
 use super::process::Program;
 use crate::image::{Config, signal_number};
@@ -29,8 +26,6 @@ pub const DATA: &str = "splitbrain";
 const SHELL: &str = "/bin/sh";
 /// Docker's.
 const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(10);
-/// How long the output of a process may take to reach its log after the exit.
-const LOGGED_WITHIN: Duration = Duration::from_secs(1);
 
 pub struct NodeContainer {
     node: Name,
@@ -50,8 +45,6 @@ pub struct NodeContainer {
 pub struct ContainerProcess {
     pub container: Arc<NodeContainer>,
     is_server: bool,
-    /// Read-locked while output is being copied to the log.
-    logging: Arc<RwLock<()>>,
 }
 
 impl NodeContainer {
@@ -154,11 +147,11 @@ impl NodeContainer {
 
 impl ContainerProcess {
     pub fn new(container: &Arc<NodeContainer>, is_server: bool) -> ContainerProcess {
-        ContainerProcess { container: Arc::clone(container), is_server, logging: Arc::default() }
+        ContainerProcess { container: Arc::clone(container), is_server }
     }
 
     /// Starts `command` in new namespaces, or the program's entry point if it is empty.
-    pub fn spawn(&self, command: &str, program: &Program, log: File) -> io::Result<Child> {
+    pub fn spawn(&self, command: &str, program: &Program, output: File) -> io::Result<Child> {
         let node = &*self.container;
         // As PID 1, a shell would ignore SIGTERM.
         let (arguments, init) = match command.is_empty() {
@@ -168,7 +161,7 @@ impl ContainerProcess {
         let mut container = node.with(&program.environment);
         let Launch { command, spawner } =
             container.launch(&arguments, node.entry.clone(), Namespaces::New { init }, false)?;
-        let (mut command, output) = (Command::from(command), self.pipe_to(log)?);
+        let mut command = Command::from(command);
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let runtime = Handle::current();
         let spawning = thread::Builder::new().spawn(move || {
@@ -184,30 +177,10 @@ impl ContainerProcess {
         Ok(child)
     }
 
-    /// Images reopen /dev/stdout, which would truncate a file, and as any user.
-    fn pipe_to(&self, mut log: File) -> io::Result<File> {
-        let (mut reader, writer) = io::pipe()?;
-        let writer = File::from(OwnedFd::from(writer));
-        writer.set_permissions(Permissions::from_mode(0o666))?;
-        let guard = Arc::clone(&self.logging).try_read_owned();
-        thread::Builder::new().spawn(move || {
-            // Through `dyn`, because a blocked `splice` would keep the log locked.
-            if let Err(error) = io::copy(&mut (&mut reader as &mut dyn io::Read), &mut log) {
-                tracing::warn!("cannot write a container's log: {error}");
-                // A closed pipe would kill the server.
-                let _ = io::copy(&mut reader, &mut io::sink());
-            }
-            drop(guard);
-        })?;
-        Ok(writer)
-    }
-
-    /// Call when the process has exited. Returns when its log is complete.
-    pub async fn exited(&self) {
+    /// Call when the process has exited.
+    pub fn exited(&self) {
         if self.is_server {
             self.container.current().pid = None;
         }
-        // After the timeout the rest still reaches the log.
-        let _ = timeout(LOGGED_WITHIN, self.logging.write()).await;
     }
 }

@@ -6,13 +6,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::node::RunningNode;
 use super::ready::shortened;
-use super::references::masked_output;
 use crate::spec::Healthcheck;
 use crate::support::error::HarnessFault;
 
-/// Docker's default for `interval` and `timeout`, and for `retries`.
-const DEFAULT_TIME: Duration = Duration::from_secs(30);
-const DEFAULT_RETRIES: u32 = 3;
 /// The longest pause between two checks at the start.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The least time for a start, since all nodes share the machine's CPUs.
@@ -30,21 +26,17 @@ pub struct Health {
 impl Health {
     /// `None` if there is no check, or it is disabled.
     pub fn of(own: Option<&Healthcheck>, of_image: Option<&Healthcheck>) -> Option<Health> {
-        let checks = || own.into_iter().chain(of_image);
-        let time = |of: fn(&Healthcheck) -> Option<Duration>| checks().find_map(of);
-        let arguments = match checks().find_map(|check| check.test.split_first())? {
+        let none = Healthcheck::default();
+        let check = own.unwrap_or(&none).over(of_image.unwrap_or(&none));
+        let arguments = match check.test.split_first()? {
             (kind, arguments) if kind == "CMD" => arguments.to_vec(),
             (kind, line) if kind == "CMD-SHELL" => {
                 [&["/bin/sh".into(), "-c".into()], line].concat()
             }
             _ => return None,
         };
-        let interval = time(|check| check.interval).unwrap_or(DEFAULT_TIME);
-        let retries = checks().find_map(|check| check.retries).unwrap_or(DEFAULT_RETRIES);
-        let checking = interval.saturating_mul(retries.clamp(1, 1000));
-        let within = time(|check| check.start_period).unwrap_or_default() + checking;
-        let timeout = time(|check| check.timeout).unwrap_or(DEFAULT_TIME);
-        Some(Health { arguments, interval, timeout, within })
+        let (interval, timeout) = (check.interval(), check.timeout());
+        Some(Health { arguments, interval, timeout, within: check.decided_within() })
     }
 
     /// Runs the check once. The error says why it failed.
@@ -56,7 +48,8 @@ impl Health {
         if output.status.success() {
             return Ok(());
         }
-        let printed = masked_output(&node.recipe(), &[output.stdout, output.stderr].concat());
+        let printed = [output.stdout, output.stderr].concat();
+        let printed = String::from_utf8_lossy(&printed);
         Err(format!("the health check failed ({}): {}", output.status, shortened(&printed)))
     }
 
@@ -96,11 +89,14 @@ mod tests {
         let of_image = check(&["CMD", "probe"], Some(2));
         let merged = |own: &Healthcheck| Health::of(Some(own), Some(&of_image));
         let health = merged(&check(&[], Some(5))).unwrap();
-        assert_eq!((health.arguments, health.within), (vec!["probe".into()], 5 * DEFAULT_TIME));
+        assert_eq!(
+            (health.arguments, health.within),
+            (vec!["probe".into()], Duration::from_secs(180))
+        );
         let health = merged(&check(&["CMD-SHELL", "a || b"], None)).unwrap();
         assert_eq!(
             (health.arguments.join(" "), health.within),
-            ("/bin/sh -c a || b".into(), 2 * DEFAULT_TIME)
+            ("/bin/sh -c a || b".into(), Duration::from_secs(90))
         );
         assert_eq!((merged(&check(&["NONE"], None)), Health::of(None, None)), (None, None));
     }

@@ -11,6 +11,7 @@ pub(crate) mod forward;
 mod health;
 mod home;
 mod listening;
+mod log_pipe;
 pub mod monitor;
 mod node;
 mod order;
@@ -61,9 +62,20 @@ impl RunningCluster {
         nodes_folder: &Path,
         reporting: &Reporting,
     ) -> Result<RunningCluster, HarnessFault> {
-        let mut expanded = Expanded::of(target).map_err(HarnessFault::Sandbox)?;
-        expanded.mount_files().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        let target = &expanded.target;
+        let expanded = Expanded::of(target).map_err(HarnessFault::Sandbox)?;
+        RunningCluster::start_with(target, &expanded, need, network, nodes_folder, reporting).await
+    }
+
+    /// As [`RunningCluster::start`], with variables that have been read.
+    pub async fn start_with(
+        target: &TargetSpec,
+        expanded: &Expanded,
+        need: Needs,
+        network: &Arc<Network>,
+        nodes_folder: &Path,
+        reporting: &Reporting,
+    ) -> Result<RunningCluster, HarnessFault> {
+        let target = &expanded.apply(target).map_err(|it| HarnessFault::Sandbox(it.to_string()))?;
         if target.second_ip {
             let added = network.add_second_addresses();
             added.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
@@ -80,9 +92,16 @@ impl RunningCluster {
                 server: server.clone(),
             };
             let storage = storage.borrow_mut().take(&node.name);
-            RunningNode::start(configuration, network, nodes_folder, storage, reporting)
+            RunningNode::start(
+                configuration,
+                network,
+                nodes_folder,
+                storage,
+                &expanded.secrets,
+                reporting,
+            )
         };
-        let startup = Startup::new(target, network, &reporting.monitor);
+        let startup = Startup::new(target, &reporting.monitor);
         let cluster = RunningCluster { nodes: startup.start_all(&start).await? };
         if let Some(command) = &target.prepare {
             if let Some(port) = target.listens {

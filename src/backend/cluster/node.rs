@@ -1,13 +1,13 @@
 //! A node: its configuration and its processes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::path::Path;
 use std::process::Output;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
@@ -15,10 +15,11 @@ use splitbrain_checkers::history::Name;
 use super::container::{ContainerProcess, DATA};
 use super::health::Health;
 use super::home::{Home, file_name};
+use super::log_pipe::LogPipe;
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
 use super::storage::NodeStorage;
-use super::{command, files};
+use super::{command, files, listening};
 use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
 use crate::image;
@@ -27,6 +28,8 @@ use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
 use crate::spec::{Configuration, Ready, ReadyProbe, ServerSpec, quoted};
 use crate::store::node_logs::LogFile;
 use crate::support::error::{HarnessFault, LastWords};
+use crate::support::netns;
+use crate::support::secrets::Secrets;
 use crate::support::text::assignments;
 
 /// A node that has been started.
@@ -34,8 +37,11 @@ pub struct RunningNode {
     name: Name,
     network: Arc<Network>,
     monitor: Arc<Monitor>,
+    secrets: Arc<Secrets>,
     home: Home,
     disk: Option<NodeDisk>,
+    /// See [`RunningNode::expect_port`].
+    port: OnceLock<u16>,
     state: Mutex<State>,
     /// Held while its data directory is wiped or reconfigured.
     maintenance: tokio::sync::Mutex<()>,
@@ -62,12 +68,15 @@ impl RunningNode {
         network: &Arc<Network>,
         nodes: &Path,
         NodeStorage { disk, container }: NodeStorage,
+        secrets: &Arc<Secrets>,
         reporting: &Reporting,
     ) -> Result<RunningNode, HarnessFault> {
         let Configuration { node: name, settings, server: recipe } = configuration;
         let data =
             container.as_ref().map_or_else(|| data_of(&name), |it| it.layer.root().join(DATA));
         let home = Home { data, results: nodes.join(name.as_str()), container };
+        // Images reopen /dev/stdout, which would truncate a file.
+        let needs_pipe = home.container.is_some() || !secrets.is_empty();
         let spawn = || -> io::Result<Vec<RunningProcess>> {
             fs::create_dir_all(&home.data)?;
             files::write(&home.data, &home.files(&recipe)?)?;
@@ -89,6 +98,7 @@ impl RunningNode {
                         .container
                         .as_ref()
                         .map(|it| ContainerProcess::new(it, process.is_none())),
+                    pipe: needs_pipe.then(|| LogPipe::new(secrets)),
                 };
                 processes.push(RunningProcess::start(launch, program, reporting)?);
             }
@@ -102,8 +112,10 @@ impl RunningNode {
             name,
             network: Arc::clone(network),
             monitor: Arc::clone(&reporting.monitor),
+            secrets: Arc::clone(secrets),
             home,
             disk,
+            port: OnceLock::new(),
             state: Mutex::new(state),
             maintenance: tokio::sync::Mutex::default(),
             server,
@@ -241,9 +253,21 @@ impl RunningNode {
         Health::of(own.as_ref(), self.image()?.healthcheck.as_ref())
     }
 
+    /// Reads the kernel's tables, so that the server sees no connection. Empty while it is down.
+    pub(super) fn listening_ports(&self) -> BTreeSet<u16> {
+        netns::listening_ports(self.server.group().as_raw().unsigned_abs())
+    }
+
+    /// Makes listening on this port its ready check, if it has no other.
+    pub(super) fn expect_port(&self, port: u16) {
+        self.port.get_or_init(|| port);
+    }
+
     /// How long its ready check may take, if it has one.
     pub fn ready_within(&self) -> Option<Duration> {
-        self.recipe().ready.map(|ready| ready.within).or_else(|| Some(self.health()?.within))
+        let of_probe = self.recipe().ready.map(|ready| ready.within);
+        let of_check = of_probe.or_else(|| Some(self.health()?.within));
+        of_check.or(self.port.get().map(|_| listening::WITHIN))
     }
 
     /// Whether it has a ready check that passes now.
@@ -254,8 +278,11 @@ impl RunningNode {
     /// Runs its ready check once, if it has one. The error says why it failed.
     pub(crate) async fn probe_ready(&self) -> Result<(), String> {
         let Some(ready) = self.recipe().ready else {
-            let Some(health) = self.health() else { return Ok(()) };
-            return health.check(self).await;
+            if let Some(health) = self.health() {
+                return health.check(self).await;
+            }
+            let closed = self.port.get().filter(|port| !self.listening_ports().contains(port));
+            return closed.map_or(Ok(()), |port| Err(format!("nothing listens on port {port}")));
         };
         let probed = super::ready::wait(&Ready { within: Duration::ZERO, ..ready }, self).await;
         probed.map_err(|error| match error {
@@ -276,7 +303,7 @@ impl RunningNode {
     /// Runs a shell command in its container, or else [on the host's files](Self::run_on_host).
     pub async fn run(&self, command: &str) -> io::Result<Output> {
         match &self.home.container {
-            Some(container) => container.run(&self.fill(command)?).await,
+            Some(container) => container.run(&self.fill(command)?).await.map(|it| self.masked(it)),
             None => self.run_on_host(command).await,
         }
     }
@@ -284,7 +311,7 @@ impl RunningNode {
     /// Runs a program in its container, which must be running, or else on the host's files.
     pub(crate) async fn exec(&self, arguments: &[String]) -> io::Result<Output> {
         match &self.home.container {
-            Some(container) => container.exec(arguments).await,
+            Some(container) => container.exec(arguments).await.map(|it| self.masked(it)),
             None => {
                 let words: Vec<String> = arguments.iter().map(|word| quoted(word)).collect();
                 self.run_on_host(&words.join(" ")).await
@@ -307,7 +334,17 @@ impl RunningNode {
     pub(super) async fn run_on_host(&self, command: &str) -> io::Result<Output> {
         let entry = self.network.entry(&self.name);
         let mut shell = command::at_node(&self.fill(command)?, self.data(), entry);
-        splitbrain_targets::bounded::output(&mut shell).await
+        splitbrain_targets::bounded::output(&mut shell).await.map(|it| self.masked(it))
+    }
+
+    /// Messages quote the output of a command that failed.
+    fn masked(&self, mut output: Output) -> Output {
+        if !output.status.success() {
+            for bytes in [&mut output.stdout, &mut output.stderr] {
+                *bytes = self.secrets.mask(bytes).into_owned();
+            }
+        }
+        output
     }
 
     /// Its memory cgroup, if a planned fault needs one.

@@ -12,7 +12,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::monitor::Monitor;
 use super::node::RunningNode;
 use super::{listening, ready};
-use crate::sandbox::Network;
 use crate::spec::{Awaited, Deployment, NodeRole, NodeSpec, TargetSpec};
 use crate::support::error::HarnessFault;
 
@@ -24,7 +23,6 @@ const POLL: Duration = Duration::from_millis(20);
 
 pub struct Startup<'a> {
     target: &'a TargetSpec,
-    network: &'a Network,
     monitor: &'a Monitor,
     /// In the order of the target's nodes.
     slots: Vec<Slot<'a>>,
@@ -39,13 +37,13 @@ struct Slot<'a> {
 }
 
 impl<'a> Startup<'a> {
-    pub fn new(target: &'a TargetSpec, network: &'a Network, monitor: &'a Monitor) -> Startup<'a> {
+    pub fn new(target: &'a TargetSpec, monitor: &'a Monitor) -> Startup<'a> {
         let slot = |spec: &'a NodeSpec| {
             let deployment = target.stack.deployments.get(&spec.name);
             deployment.iter().for_each(|deployment| monitor.set_policy(spec, deployment));
             Slot { spec, deployment, started: watch::Sender::new(None), ready: OnceCell::new() }
         };
-        Startup { target, network, monitor, slots: target.nodes.all().iter().map(slot).collect() }
+        Startup { target, monitor, slots: target.nodes.all().iter().map(slot).collect() }
     }
 
     /// Calls `start` for every node. Independent nodes do not wait for each other.
@@ -162,7 +160,12 @@ impl<'a> Startup<'a> {
                 .is_some_and(|it| it.command.is_none() && it.entrypoint.is_none());
         let exposes = node.image().is_some_and(|image| !image.exposed_ports.is_empty());
         if !service.ports.is_empty() || is_server && exposes {
-            listening::wait(self.network, &spec.name, &service.ports).await;
+            let port = listening::wait(node, &service.ports).await;
+            // Clients show whether a database node recovers, and an undeclared port may change.
+            let is_checked = spec.role == NodeRole::Supporting && !service.ports.is_empty();
+            if let Some(port) = port.filter(|_| is_checked) {
+                node.expect_port(port);
+            }
         }
         Ok(())
     }

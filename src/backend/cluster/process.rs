@@ -18,6 +18,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::container::ContainerProcess;
+use super::log_pipe::LogPipe;
 use super::monitor::{ExitKind, Monitor, Observed, Reaction};
 use super::{command, family};
 use crate::faults::SERVER;
@@ -52,6 +53,8 @@ pub struct Launch {
     pub restart: bool,
     pub network: Arc<Network>,
     pub container: Option<ContainerProcess>,
+    /// `None` if it writes to its log directly.
+    pub pipe: Option<LogPipe>,
 }
 
 /// Where the watchers of processes report.
@@ -230,8 +233,9 @@ impl Watched {
         let launch = &self.launch;
         loop {
             let exit = child.wait().await;
-            if let Some(container) = &launch.container {
-                container.exited().await;
+            launch.container.iter().for_each(ContainerProcess::exited);
+            if let Some(pipe) = &launch.pipe {
+                pipe.drained().await;
             }
             let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
             let wanted = self.state().wanted;
@@ -365,7 +369,11 @@ impl Launch {
     }
 
     fn spawn(&self, command: &str, program: &Program) -> io::Result<Child> {
-        let output = File::options().create(true).append(true).open(self.log_path())?;
+        let log = File::options().create(true).append(true).open(self.log_path())?;
+        let output = match &self.pipe {
+            Some(pipe) => pipe.to(log)?,
+            None => log,
+        };
         if let Some(container) = &self.container {
             return container.spawn(command, program, output);
         }

@@ -1,13 +1,14 @@
 //! Gives the services of a Compose file the values of their variables, and keeps those out of the logs.
 
-use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader};
-use std::os::unix::fs::FileExt;
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
+use std::{fs, io};
 
+use splitbrain_checkers::history::Name;
+
+use crate::drivers::password;
 use crate::spec::{ContainerSpec, Mount, MountSource, ServerSpec, Site, TargetSpec};
-use crate::store::RunFolder;
-use crate::store::node_logs::LogFile;
 use crate::support::secrets::Secrets;
 use crate::variables::{host_path, words};
 
@@ -15,36 +16,54 @@ use crate::variables::{host_path, words};
 const FILES: &str = "/run/splitbrain-files";
 /// A value of this length counts as a secret whatever its name, unless it looks like text or an address.
 const TOKEN_LENGTH: usize = 12;
-/// Where containers have their Compose `secrets`.
-const SECRETS: &str = "/run/secrets/";
 /// A longer file is no password or key, and masking its lines would be slow.
 const LONGEST_SECRET: u64 = 64 << 10;
 
-/// A target whose strings are literal. It must never be stored.
+/// The values of a target's variables, read once per run. It must never be stored.
 pub(crate) struct Expanded {
-    pub target: TargetSpec,
-    secrets: Secrets,
+    /// The servers of a Compose file, with literal strings.
+    servers: BTreeMap<Name, ServerSpec>,
+    /// Empty unless the sandbox runs services.
+    pub secrets: Arc<Secrets>,
 }
 
 impl Expanded {
-    /// Reads the environment and the files of variables.
+    /// Reads the environment and the files of variables. The images must have been pinned.
     ///
     /// # Errors
     /// If a file or a variable that the plan relies on is missing now.
     pub fn of(target: &TargetSpec) -> Result<Expanded, String> {
-        let (mut target, mut secrets) = (target.clone(), Secrets::default());
-        for node in target.nodes.all_mut() {
-            if let Site::Sandbox(server) = &mut node.site {
-                expand(server, &mut secrets)
+        let (mut servers, mut secrets) = (BTreeMap::new(), Secrets::default());
+        for node in target.nodes.all() {
+            if let Site::Sandbox(server) = &node.site
+                && node.site.container().is_some_and(|it| it.references.is_some())
+            {
+                let mut server = server.clone();
+                expand(&mut server, &mut secrets)
                     .map_err(|why| format!("cannot start {}: {why}", node.name))?;
+                servers.insert(node.name.clone(), server);
             }
         }
-        Ok(Expanded { target, secrets })
+        if !target.stack.is_empty() {
+            password::of(target).iter().for_each(|password| secrets.add(password));
+        }
+        Ok(Expanded { servers, secrets: Arc::new(secrets) })
     }
 
-    /// Writes and mounts the secrets and configs that have no file. Call it inside the sandbox.
-    pub fn mount_files(&mut self) -> io::Result<()> {
-        for (node, container) in self.target.containers_mut().enumerate() {
+    pub fn mask(&self, text: &str) -> String {
+        self.secrets.mask_text(text)
+    }
+
+    /// The target with these values. Call it inside the sandbox: it writes the secrets and configs that have
+    /// no file, and mounts them.
+    pub(super) fn apply(&self, target: &TargetSpec) -> io::Result<TargetSpec> {
+        let mut target = target.clone();
+        for node in target.nodes.all_mut() {
+            if let Some(server) = self.servers.get(&node.name) {
+                node.site = Site::Sandbox(server.clone());
+            }
+        }
+        for (node, container) in target.containers_mut().enumerate() {
             let files = container.references.iter().flat_map(|references| &references.files);
             for (number, (target, content)) in files.enumerate() {
                 let path = Path::new(FILES).join(format!("{node}-{number}"));
@@ -54,60 +73,12 @@ impl Expanded {
                 container.mounts.push(Mount { source, target: target.clone(), read_only: true });
             }
         }
-        Ok(())
+        Ok(target)
     }
-
-    pub fn mask(&self, text: &str) -> String {
-        masked(&self.secrets, text.as_bytes())
-    }
-
-    /// Masks the secrets in the logs of a run that has ended.
-    pub fn mask_logs(&self, folder: &RunFolder) -> io::Result<()> {
-        if self.target.stack.compose_files.is_empty() {
-            return Ok(());
-        }
-        let of_nodes =
-            LogFile::all(&self.target).into_iter().map(|log| folder.nodes().join(log.path()));
-        of_nodes.chain([folder.command_log(), folder.log()]).try_for_each(|log| self.mask_log(&log))
-    }
-
-    /// Masks the secrets in a log, if it exists. Every line keeps its length, because the results refer to
-    /// logs by byte offsets.
-    fn mask_log(&self, path: &Path) -> io::Result<()> {
-        let log = match File::options().read(true).write(true).open(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-            log => log?,
-        };
-        let mut offset = 0;
-        for line in BufReader::new(&log).split(b'\n') {
-            let line = line?;
-            let masked = self.secrets.mask(&line);
-            if *masked != *line {
-                let mut masked = masked.into_owned();
-                masked.resize(line.len(), b' ');
-                log.write_all_at(&masked, offset)?;
-            }
-            offset += line.len() as u64 + 1;
-        }
-        Ok(())
-    }
-}
-
-/// The output of a server's command, without the secrets in its expanded environment and arguments.
-pub(super) fn masked_output(server: &ServerSpec, output: &[u8]) -> String {
-    let mut secrets = Secrets::default();
-    add_secrets(server, &mut secrets);
-    // Any of these values may have come from a variable.
-    server.environment.values().filter(|value| is_token(value)).for_each(|it| secrets.add(it));
-    masked(&secrets, output)
 }
 
 fn is_token(value: &str) -> bool {
     value.len() >= TOKEN_LENGTH && !value.contains([' ', '/', ':', ','])
-}
-
-fn masked(secrets: &Secrets, text: &[u8]) -> String {
-    String::from_utf8_lossy(&secrets.mask(text)).into_owned()
 }
 
 fn add_secrets(server: &ServerSpec, secrets: &mut Secrets) {
@@ -154,13 +125,13 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
             *path =
                 host_path(&references.origin.directory, &values.expand(&path.to_string_lossy())?);
             let is_small = |file: fs::Metadata| file.is_file() && file.len() <= LONGEST_SECRET;
-            if mount.target.starts_with(SECRETS) && path.metadata().is_ok_and(is_small) {
+            if references.secrets.contains(&mount.target) && path.metadata().is_ok_and(is_small) {
                 add_secret_file(&fs::read_to_string(path).unwrap_or_default(), secrets);
             }
         }
     }
     for (target, content) in &references.files {
-        if target.starts_with(SECRETS) {
+        if references.secrets.contains(target) {
             add_secret_file(content, secrets);
         }
     }
@@ -194,15 +165,16 @@ mod tests {
             ("/run/secrets/key".to_string(), "{\nlong-line-of-a-key\n}".to_string()),
             ("/config".to_string(), "plain".to_string()),
         ];
+        let secrets = ["/etc/db".to_string(), "/run/secrets/key".to_string()].into();
         let container = ContainerSpec {
-            mounts: vec![Mount { source, target: "/run/secrets/db".into(), read_only: true }],
-            references: Some(References { files: files.into(), ..References::default() }),
+            mounts: vec![Mount { source, target: "/etc/db".into(), read_only: true }],
+            references: Some(References { files: files.into(), secrets, ..References::default() }),
             ..ContainerSpec::default()
         };
         let mut server = ServerSpec { container: Some(container), ..ServerSpec::default() };
         let mut secrets = Secrets::default();
         expand(&mut server, &mut secrets).unwrap();
-        assert_eq!(masked(&secrets, b"hush { long-line-of-a-key } plain"), "*** { *** } plain");
+        assert_eq!(secrets.mask_text("hush { long-line-of-a-key } plain"), "*** { *** } plain");
     }
 
     #[test]
@@ -235,9 +207,8 @@ mod tests {
         target.nodes.all_mut()[0].site = Site::Sandbox(server);
 
         let expanded = Expanded::of(&target).unwrap();
-        let Site::Sandbox(server) = &expanded.target.nodes.all()[0].site else {
-            panic!("a server")
-        };
+        let applied = expanded.apply(&target).unwrap();
+        let Site::Sandbox(server) = &applied.nodes.all()[0].site else { panic!("a server") };
         let container = server.container.as_ref().unwrap();
         assert_eq!(
             container.command.as_ref().unwrap().join("|"),
@@ -246,9 +217,8 @@ mod tests {
         assert_eq!(container.mounts[0].source, MountSource::Bind("/app/conf".into()));
         assert_eq!(Vec::from_iter(server.environment.values()), ["own", "hush-long-value"]);
 
-        let log = file("log", "conf\nis hush!\nhush-long-value").path;
-        expanded.mask_log(&log).unwrap();
-        assert_eq!(fs::read_to_string(log).unwrap(), "conf\nis ***! \n***            ");
+        let log = expanded.secrets.mask_text("conf\nis hush!\nhush-long-value");
+        assert_eq!(log, "conf\nis ***!\n***");
 
         file(".env", "");
         assert!(Expanded::of(&target).is_err_and(|why| why.contains("had a value for SHOP_X")));

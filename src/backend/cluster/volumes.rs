@@ -15,7 +15,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::Base;
 
 use crate::image::{Graft, Tree, User};
-use crate::sandbox::container::{Blanks, KERNEL_DIRECTORIES, Layer};
+use crate::sandbox::container::{Blanks, KERNEL_DIRECTORIES, Layer, bind_source, is_mounted};
 use crate::sandbox::ids::Ids;
 use crate::spec::{Mount, MountSource};
 
@@ -116,18 +116,9 @@ impl<'a> Placer<'a> {
         let mut placed = Vec::new();
         for mount in mounts {
             let target = self.placement.trees[index].resolve(Path::new(&mount.target))?;
-            // Every container has its own.
-            if target == Path::new("dev/shm") {
-                continue;
+            if is_mounted(&target).map_err(io::Error::other)? {
+                placed.push(self.graft_mount((index, mount), target)?);
             }
-            if target.iter().next().is_none_or(|top| KERNEL_DIRECTORIES.iter().any(|it| top == *it))
-            {
-                return Err(io::Error::other(format!(
-                    "a mount on {} is not supported",
-                    mount.target
-                )));
-            }
-            placed.push(self.graft_mount((index, mount), target)?);
         }
         for (path, source, read_only) in &member.files {
             let (tree, path) = (&self.placement.trees[index], Path::new(path));
@@ -230,17 +221,8 @@ impl<'a> Placer<'a> {
         };
         let unreadable =
             |error| io::Error::other(format!("cannot mount {}: {error}", path.display()));
-        let source = match path.canonicalize() {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.blanks.directory.source().into()
-            }
-            source => source.map_err(unreadable)?,
-        };
-        if !source.is_dir() && !source.is_file() {
-            return Err(unreadable(io::Error::other(
-                "it is neither a regular file nor a directory",
-            )));
-        }
+        let source = bind_source(path).map_err(io::Error::other)?;
+        let source = source.unwrap_or_else(|| self.blanks.directory.source().into());
         let metadata = File::open(&source).and_then(|file| file.metadata()).map_err(unreadable)?;
         // Root may drop to the user that owns the files on the host. Any other user must be able to use them.
         let (uid, gid) = match self.members[index].user {

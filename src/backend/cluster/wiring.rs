@@ -1,15 +1,15 @@
 //! The network of a target with services: which names each node resolves, and which nodes it reaches.
 
 use std::fmt::Write as _;
-use std::io::{self, Write};
+use std::io;
 use std::net::{IpAddr, Ipv4Addr};
-use std::process::{Command, Stdio};
 
 use splitbrain_checkers::history::Name;
 
-use crate::faults::partition::restore_command;
+use crate::faults::partition::apply::{Armed, arm};
+use crate::faults::partition::rules::RuleText;
 use crate::sandbox::dns::{self, Zone};
-use crate::sandbox::{Family, Network, PROBE_PORT, ipv6_of, system_program};
+use crate::sandbox::{Family, Network, PROBE_PORT, ipv6_of};
 use crate::spec::{Deployment, NodeSpec, TargetSpec};
 
 /// The nodes of a target with their deployments.
@@ -24,14 +24,11 @@ pub fn apply(target: &TargetSpec, network: &mut Network) -> io::Result<()> {
     for (node, own) in &wiring.0 {
         network.set_names(&node.name, &own.host_name, &wiring.hosts_file(node, own))?;
     }
-    let ipv6 = network.ipv6();
+    wiring.isolate(network)?;
     let set_up = |host: &Name| {
         let own = target.stack.deployments.get(host);
         if let Some(own) = own {
             Network::set_sysctl(host, &own.sysctl).map_err(io::Error::other)?;
-            let isolated = wiring.isolated_from(host, own);
-            block(Family::Ipv4, isolated.iter().map(|ip| IpAddr::V4(*ip)))?;
-            block(Family::Ipv6, isolated.iter().filter(|_| ipv6).map(|ip| ipv6_of(*ip).into()))?;
         }
         Ok((dns::listen()?, wiring.zone(own)))
     };
@@ -92,36 +89,37 @@ impl<'a> Wiring<'a> {
         text
     }
 
+    /// Separates the nodes that share no network.
+    fn isolate(&self, network: &Network) -> io::Result<()> {
+        let mut texts = Vec::new();
+        for (node, own) in &self.0 {
+            let isolated = self.isolated_from(&node.name, own);
+            if !isolated.is_empty() {
+                let families =
+                    [Family::Ipv4].into_iter().chain(network.ipv6().then_some(Family::Ipv6));
+                texts.extend(families.map(|family| blocking(&node.name, family, &isolated)));
+            }
+        }
+        let applied = arm(network, &texts).and_then(Armed::fire);
+        applied.map_err(|error| io::Error::other(format!("cannot separate networks: {error}")))
+    }
+
     fn isolated_from(&self, name: &Name, own: &Deployment) -> Vec<Ipv4Addr> {
         let others = self.0.iter().filter(|(node, _)| node.name != *name);
         others.filter(|(_, it)| !own.shares_network_with(it)).map(|(node, _)| node.ip).collect()
     }
 }
 
-/// Drops the packets from these addresses in the calling thread's namespace. The rules follow those of
-/// partitions and let the probes pass, so that every fault is verified as usual.
-fn block(family: Family, sources: impl Iterator<Item = IpAddr>) -> io::Result<()> {
-    let rules = sources.map(|ip| {
-        format!(
-            "-A INPUT -s {ip} -p udp --dport {PROBE_PORT} -j ACCEPT\n-A INPUT -s {ip} -j DROP\n"
-        )
-    });
-    let rules: String = rules.collect();
-    if rules.is_empty() {
-        return Ok(());
+/// Drops the packets from these addresses. The rules follow those of partitions and let the probes pass,
+/// so that every fault is verified as usual.
+fn blocking(node: &Name, family: Family, sources: &[Ipv4Addr]) -> RuleText {
+    let mut text = String::from("*filter\n");
+    for ip in sources {
+        let ip: IpAddr = if family == Family::Ipv4 { (*ip).into() } else { ipv6_of(*ip).into() };
+        let _ = writeln!(text, "-A INPUT -s {ip} -p udp --dport {PROBE_PORT} -j ACCEPT");
+        let _ = writeln!(text, "-A INPUT -s {ip} -j DROP");
     }
-    let program = restore_command(family);
-    let failed =
-        |why: String| io::Error::other(format!("cannot separate networks: {program}: {why}"));
-    let mut command = Command::new(system_program(program));
-    command.args(["-w", "--noflush"]).stdin(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(|error| failed(error.to_string()))?;
-    let fed = write!(child.stdin.take().expect("piped"), "*filter\n{rules}COMMIT\n");
-    let output = child.wait_with_output()?;
-    match output.status.success() {
-        true => fed,
-        false => Err(failed(String::from_utf8_lossy(&output.stderr).trim().into())),
-    }
+    RuleText { node: node.clone(), family, text: text + "COMMIT\n" }
 }
 
 #[cfg(test)]

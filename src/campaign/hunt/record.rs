@@ -50,6 +50,9 @@ pub struct Asked {
     /// It is stored only to be printed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command: Option<UserCommand>,
+    /// The name of the Compose project that `target` is the file or directory of.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub project: Option<String>,
 }
 
 /// One of several hunts that share their seeds: `3/8`.

@@ -46,7 +46,8 @@ struct Page<'a> {
 /// `etcd (read=serializable)`.
 pub fn subject(asked: &Asked) -> String {
     let settings = (!asked.set.is_empty()).then(|| format!(" ({})", asked.set.join(", ")));
-    format!("{}{}", asked.target, settings.unwrap_or_default())
+    let target = asked.project.clone().unwrap_or_else(|| asked.target.to_string());
+    format!("{target}{}", settings.unwrap_or_default())
 }
 
 /// The status of a stored hunt, and its headline.

@@ -59,7 +59,7 @@ fn hunted(
     let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
     let is_planned = arguments.planning.plan.is_some();
     let part = arguments.part.unwrap_or(Part::WHOLE);
-    let asked = Asked {
+    let mut asked = Asked {
         workload: arguments.workload.clone(),
         target: target.unwrap_or_default(),
         set,
@@ -71,8 +71,11 @@ fn hunted(
         no_shrink: options.no_shrink,
         at_once: options.at_once,
         command: options.command.given(),
+        project: None,
     };
     let input = loaded(&asked, is_planned)?;
+    let target = &input.plan().target;
+    asked.project = (!target.stack.compose_files.is_empty()).then(|| target.name.clone());
     let input_copy = OnceCell::<String>::new();
     let request = || {
         let workload = input_copy.get().unwrap_or(&asked.workload).clone();
@@ -174,6 +177,13 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
             "splitbrain: note: only the command tests the target. To add clients and their checks, \
              name a data type: `hunt register`",
         );
+    }
+    if target.is_maelstrom() && asked.workload == DEFAULT {
+        let workload = target.settings.get("workload").map_or("", String::as_str);
+        say(format!(
+            "splitbrain: note: the program must implement `{workload}`. For another workload, name \
+             it: `hunt broadcast`"
+        ));
     }
     if !is_planned {
         programs_present(&target, &asked.target)?;

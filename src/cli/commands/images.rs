@@ -1,11 +1,11 @@
 //! Finds the images of a target and unpacks them, before the sandbox is entered.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::refuse;
 use crate::image::{self, ImageError, Tree, User, signal_number};
-use crate::sandbox::container::KERNEL_DIRECTORIES;
+use crate::sandbox::container::{bind_source, is_mounted};
 use crate::sandbox::ids::IdRange;
 use crate::spec::{ContainerSpec, ImageRef, Mount, MountSource, ServerSpec, Site, TargetSpec};
 use crate::support::exit::Exit;
@@ -29,7 +29,7 @@ pub(super) fn pin(target: &mut TargetSpec) -> Result<BTreeSet<String>, Exit> {
             Err(Problem::Missing(message)) => missing.extend([message.clone()]),
             Err(Problem::Unusable(message)) => unusable.extend([message.clone()]),
         }
-        unusable.extend(mounts.iter().filter_map(mount_problem));
+        unusable.extend(mounts.iter().filter_map(|mount| check_mount(mount).err()));
     }
     if unusable.is_empty() { Ok(missing) } else { Err(reject(target, &(&unusable | &missing))) }
 }
@@ -63,24 +63,18 @@ fn digest(image: &ImageRef) -> Result<String, Problem> {
     Ok(recorded.clone())
 }
 
-fn mount_problem(Mount { source, target, .. }: &Mount) -> Option<String> {
-    let path = Path::new(target);
-    if path == Path::new("/dev/shm") {
-        return None;
-    }
-    if KERNEL_DIRECTORIES.iter().any(|name| path.starts_with(Path::new("/").join(name))) {
-        return Some(format!("a mount on {target} is not supported. Remove it"));
-    }
-    let MountSource::Bind(source) = source else { return None };
-    let found = source.canonicalize().ok()?;
-    let reason = if !found.is_file() && !found.is_dir() {
-        "it is neither a regular file nor a directory. Remove the mount"
-    } else if found.starts_with("/run") || found.starts_with("/dev/shm") {
-        "the sandbox hides the host's /run and /dev/shm. Copy it elsewhere"
-    } else {
-        return None;
+fn check_mount(Mount { source, target, .. }: &Mount) -> Result<(), String> {
+    let (true, MountSource::Bind(source)) = (is_mounted(Path::new(target))?, source) else {
+        return Ok(());
     };
-    Some(format!("cannot mount {}: {reason}", source.display()))
+    let is_hidden = |real: PathBuf| real.starts_with("/run") || real.starts_with("/dev/shm");
+    match bind_source(source)?.is_some_and(is_hidden) {
+        true => Err(format!(
+            "cannot mount {}: the sandbox hides the host's /run and /dev/shm. Copy it elsewhere",
+            source.display()
+        )),
+        false => Ok(()),
+    }
 }
 
 fn describe(image: &ImageRef, error: &ImageError) -> String {

@@ -85,8 +85,8 @@ pub(super) fn play(
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
-    let variables = Expanded::of(&plan.target).map_err(refuse)?;
     images::prepare(&mut plan.target)?;
+    Expanded::of(&plan.target).map_err(refuse)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
     for told in if console.is_none() { outlook(&plan) } else { target_warnings(&plan.target) } {
@@ -142,7 +142,6 @@ pub(super) fn play(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
-    variables.mask_logs(&folder).map_err(fault)?;
     // The console has rewritten the plan with the faults that were injected.
     let plan = console.map_or(Ok(plan), |_| folder.spec().map_err(fault))?;
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {

@@ -355,6 +355,7 @@ fn container_lines(page: &mut Page, container: &ContainerSpec) {
         words.iter().for_each(|words| line(page, label, &words.join(" ")));
     }
     user.iter().for_each(|user| line(page, "  user", user));
+    let is_secret = |path: &String| references.is_some_and(|it| it.secrets.contains(path));
     for Mount { source, target, read_only } in mounts {
         let source = match source {
             MountSource::Volume(name) => format!("volume {name}"),
@@ -369,7 +370,15 @@ fn container_lines(page: &mut Page, container: &ContainerSpec) {
             MountSource::Tmpfs => "tmpfs".into(),
         };
         let mode = if *read_only { ", read-only" } else { "" };
-        line(page, "  mount", &format!("{target}: {source}{mode}"));
+        let label = if is_secret(target) { "  secret" } else { "  mount" };
+        line(page, label, &format!("{target}: {source}{mode}"));
+    }
+    for (target, content) in references.iter().flat_map(|references| &references.files) {
+        let label = if is_secret(target) { "  secret" } else { "  config" };
+        let lines = text::count(content.lines().count(), "line", "lines");
+        let variable = content.strip_prefix("${").and_then(|rest| rest.strip_suffix("?}"));
+        let source = variable.map_or(lines, |name| format!("the value of {name}"));
+        line(page, label, &format!("{target}: {source}"));
     }
 }
 

@@ -13,7 +13,7 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -34,6 +34,7 @@ use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLog, Stre
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::screen::say;
+use crate::support::secrets::{Masker, Secrets};
 use supervisor::Message;
 
 /// How often the time limit and the timeline's notices are checked, in milliseconds.
@@ -50,11 +51,13 @@ pub(super) struct RunningCommand {
 }
 
 impl RunningCommand {
-    /// Starts the plan's command, if it has one. `entry` leads to its host in the sandbox.
+    /// Starts the plan's command, if it has one. `entry` leads to its host in the sandbox, and `secrets` are
+    /// those of the sandbox's services.
     pub async fn start(
         plan: &RunSpec,
         session: &Session,
         entry: Option<NodeEntry>,
+        secrets: &Arc<Secrets>,
         fail_fast: &FailFast,
     ) -> Result<Option<RunningCommand>, HarnessFault> {
         let Some(command) = &plan.command else { return Ok(None) };
@@ -66,7 +69,10 @@ impl RunningCommand {
         let folder = &session.folder;
         let variables = environment::variables(plan, driver.client_port(), leader, folder);
         let stopper = plan.fail_fast.then(|| fail_fast.stopper(session));
-        let observer = Observer::spawn(command, variables, entry, stopper, session);
+        let of_engine =
+            session.handles.containers.as_ref().map(|it| Arc::new(it.secrets().clone()));
+        let secrets = of_engine.as_ref().unwrap_or(secrets);
+        let observer = Observer::spawn(command, variables, entry, secrets, stopper, session);
         if let (Ok(observer), Some(containers)) = (&observer, &session.handles.containers) {
             containers.follow_for_command(observer.supervisor.id());
         }
@@ -121,7 +127,7 @@ struct Observer {
     supervisor: Child,
     /// `None` once the supervisor has exited.
     socket: Option<File>,
-    pipes: Vec<(Stream, File)>,
+    pipes: Vec<(Stream, File, Masker)>,
     log: OutputLog<File>,
     folder: RunFolder,
     clock: Clock,
@@ -140,6 +146,7 @@ impl Observer {
         command: &UserCommand,
         variables: Vec<(String, std::ffi::OsString)>,
         entry: Option<NodeEntry>,
+        secrets: &Arc<Secrets>,
         stopper: Option<Stopper>,
         session: &Session,
     ) -> io::Result<Observer> {
@@ -164,7 +171,10 @@ impl Observer {
         drop(process);
         let stdout = supervisor.stdout.take().map(|pipe| (Stream::Stdout, OwnedFd::from(pipe)));
         let stderr = supervisor.stderr.take().map(|pipe| (Stream::Stderr, OwnedFd::from(pipe)));
-        let pipes = stdout.into_iter().chain(stderr).map(|(stream, pipe)| (stream, pipe.into()));
+        let pipes = stdout
+            .into_iter()
+            .chain(stderr)
+            .map(|(stream, pipe)| (stream, pipe.into(), Masker::new(secrets)));
         let mut observer = Observer {
             supervisor,
             socket: Some(ours.into()),
@@ -210,7 +220,12 @@ impl Observer {
         while !self.pipes.is_empty() && Instant::now() < until {
             self.read(&mut buffer)?;
         }
-        Ok(())
+        (0..self.pipes.len()).rev().try_for_each(|index| self.close_pipe(index))
+    }
+
+    fn close_pipe(&mut self, index: usize) -> io::Result<()> {
+        let (stream, _, mut masker) = self.pipes.remove(index);
+        self.log.add(self.clock.now(), stream, &masker.finish())
     }
 
     fn terminate(&mut self, why: CommandStatus) {
@@ -223,7 +238,7 @@ impl Observer {
 
     /// Waits for at most one tick, and reads once from everything that is ready.
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<()> {
-        let files = self.pipes.iter().map(|(_, pipe)| pipe).chain(&self.socket);
+        let files = self.pipes.iter().map(|(_, pipe, _)| pipe).chain(&self.socket);
         let mut polled: Vec<_> =
             files.map(|it| PollFd::new(it.as_fd(), PollFlags::POLLIN)).collect();
         match poll(&mut polled, TICK) {
@@ -233,10 +248,12 @@ impl Observer {
         let ready: Vec<bool> = polled.iter().map(|it| it.any().unwrap_or(true)).collect();
         let has_message = ready.get(self.pipes.len()) == Some(&true);
         for index in (0..self.pipes.len()).rev().filter(|&index| ready[index]) {
-            let (stream, pipe) = &mut self.pipes[index];
+            let (stream, pipe, masker) = &mut self.pipes[index];
             match pipe.read(buffer)? {
-                0 => drop(self.pipes.remove(index)),
-                length => self.log.add(self.clock.now(), *stream, &buffer[..length])?,
+                0 => self.close_pipe(index)?,
+                length => {
+                    self.log.add(self.clock.now(), *stream, &masker.feed(&buffer[..length]))?
+                }
             }
         }
         if has_message { self.read_message() } else { Ok(()) }

@@ -24,7 +24,7 @@ use super::network::hosts_of;
 use super::node::NodeEntry;
 use crate::image::User;
 pub(crate) use layer::{Blanks, Layer, keep_only_changes};
-pub(crate) use mounts::{KERNEL_DIRECTORIES, MountPoint};
+pub(crate) use mounts::{KERNEL_DIRECTORIES, MountPoint, bind_source, is_mounted};
 use step::{Step, c_string};
 
 /// On the sandbox's tmpfs.

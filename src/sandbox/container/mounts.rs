@@ -30,6 +30,35 @@ pub(crate) struct MountPoint {
     pub is_file: bool,
 }
 
+/// Whether a mount on this path of a container is made. Every container has its own /dev/shm.
+///
+/// # Errors
+/// If it would cover the root or a file system of the kernel.
+pub(crate) fn is_mounted(target: &Path) -> Result<bool, String> {
+    let target = Path::new("/").join(target);
+    if target == Path::new("/dev/shm") {
+        return Ok(false);
+    }
+    match target.iter().nth(1) {
+        Some(top) if KERNEL_DIRECTORIES.iter().all(|name| top != *name) => Ok(true),
+        _ => Err(format!("a mount on {} is not supported. Remove it", target.display())),
+    }
+}
+
+/// The real path of a bind mount's source. `None` if it is missing, which stands for an empty directory.
+///
+/// # Errors
+/// If it cannot be mounted.
+pub(crate) fn bind_source(source: &Path) -> Result<Option<PathBuf>, String> {
+    let reason = match source.canonicalize() {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => error.to_string(),
+        Ok(real) if real.is_file() || real.is_dir() => return Ok(Some(real)),
+        Ok(_) => "it is neither a regular file nor a directory. Remove the mount".into(),
+    };
+    Err(format!("cannot mount {}: {reason}", source.display()))
+}
+
 /// Assembles the root on `stage`, and makes it the root. `mounts` has parents before their children.
 pub(super) fn steps(
     root: &Path,
@@ -122,4 +151,18 @@ fn make_read_only(source: &Path, target: &Path) -> io::Result<Step> {
         target,
         MsFlags::from_iter(kept) | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY,
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kernels_directories_take_no_mount_and_a_device_is_no_source() {
+        let mounted = |path: &str| is_mounted(Path::new(path)).ok();
+        assert_eq!(["/data", "devices", "/dev/shm"].map(mounted), [true, true, false].map(Some));
+        assert_eq!(["", "/", "proc/a", "/dev/shm/a"].map(mounted), [None; 4]);
+        assert_eq!(bind_source(Path::new("/no/such/file")), Ok(None));
+        assert!(bind_source(Path::new("/dev/null")).unwrap_err().contains("neither"));
+    }
 }

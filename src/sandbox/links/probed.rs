@@ -135,7 +135,7 @@ impl ProbedLinks {
     }
 
     /// As [`ProbedLinks::heal`]. The links of the hosts that were `down` meanwhile lose probes anyway, so they
-    /// are measured but not verified.
+    /// are measured but not verified. A fault that no packet has met stays unverified.
     pub fn heal_with_outages(&self, fault: Worse, down: &[Name]) -> Result<Observed, LinksError> {
         let Worse { number, layer, impairments, began } = fault;
         let ended = self.clock.now();
@@ -170,6 +170,10 @@ impl ProbedLinks {
         }
         let packets: u64 =
             links.iter().map(|link| link.tally.counted.packets + link.tally.masked).sum();
+        if packets == 0 && doubts.is_empty() && !down.is_empty() {
+            doubts
+                .push(format!("no packet crossed its links, because {} was down", down.join(", ")));
+        }
         let doubt = match healed.missed {
             missed if missed > packets / MISSED_ONE_IN => {
                 Some(QualityError::Missed { missed, packets })

@@ -8,6 +8,7 @@ use std::time::Duration;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Deserializer};
 
+use crate::support::healthcheck::{self, Healthcheck};
 use crate::support::secrets::Secrets;
 
 /// One container, running or not.
@@ -73,21 +74,10 @@ pub struct Config {
     pub env: Vec<String>,
     #[serde(deserialize_with = "or_default")]
     pub labels: BTreeMap<String, String>,
+    #[serde(deserialize_with = "healthcheck::of_engine")]
     pub healthcheck: Option<Healthcheck>,
     /// In seconds: `stop_grace_period`.
     pub stop_timeout: Option<i64>,
-}
-
-/// The times are in nanoseconds. Zero selects the engine's default.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct Healthcheck {
-    #[serde(deserialize_with = "or_default")]
-    pub test: Vec<String>,
-    interval: u64,
-    timeout: u64,
-    start_period: u64,
-    retries: u32,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -211,21 +201,6 @@ impl Attachment {
         both.into_iter().filter_map(move |(ip, prefix)| {
             Some(Endpoint { network: network.into(), ip: ip.parse().ok()?, prefix })
         })
-    }
-}
-
-impl Healthcheck {
-    /// How long after a start the engine may take to call the container unhealthy, if each check fails at
-    /// once, plus one timeout. The defaults are those of the Dockerfile's `HEALTHCHECK`.
-    pub fn decided_within(&self) -> Duration {
-        let or_30s = |nanos: u64| match nanos {
-            0 => Duration::from_secs(30),
-            nanos => Duration::from_nanos(nanos),
-        };
-        let retries = if self.retries == 0 { 3 } else { self.retries };
-        Duration::from_nanos(self.start_period)
-            + or_30s(self.interval).saturating_mul(retries)
-            + or_30s(self.timeout)
     }
 }
 

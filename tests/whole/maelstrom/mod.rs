@@ -216,3 +216,27 @@ fn an_audit_gives_each_episode_its_own_cluster() {
         assert!(scene.results().join(run).is_file(), "{episode}");
     }
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_hunt_with_a_command_fails_only_with_it() {
+    let scene = Scene::new();
+    let node = install(scene.path(), "node", "lin-kv");
+    let connect = "curl -s -m 0.2 --noproxy '*' $SPLITBRAIN_N1_HOST:1";
+    // The closed port refuses connections (exit code 7), unless a fault drops the packets.
+    let hunt = |workload: &[&str], check: &str| {
+        let test = format!("until [ -e $SPLITBRAIN_DONE ]; do {connect}; {check}; sleep 0.1; done");
+        let mut command = splitbrain();
+        command.arg("hunt").args(workload).args(["--node", &node, "--for", "1ms", "--no-shrink"]);
+        command.args(["--seed", "1", "--", "sh", "-c", &test]);
+        command.current_dir(scene.path()).output().unwrap()
+    };
+    let drawn = hunt(&[], "true");
+    assert_eq!(drawn.status.code(), Some(0), "{drawn:?}");
+    assert!(String::from_utf8_lossy(&drawn.stderr).contains("must implement `lin-kv`"));
+    let workload = "type: register\nclients: 0\nphases: [{ healthy: 1s }, \
+                    { partition: { between: [[clients], [n1]] }, for: 1s }, { healthy: 1s }]";
+    let failed = hunt(&[&scene.file("w.yaml", workload)], "[ $? = 7 ] || exit 3");
+    assert_eq!(failed.status.code(), Some(1), "{failed:?}");
+    scene.assert_nothing_is_left();
+}

@@ -28,7 +28,7 @@ pub fn read(service: &Service) -> ServerSpec {
     let (entrypoint, splits_entrypoint) = arguments(service, "entrypoint").unzip();
     let (command, splits_command) = arguments(service, "command").unzip();
     let (user, working_dir) = (template("user"), template("working_dir"));
-    let Mounts { mounts, files } = mounts::read(service.project, keys);
+    let Mounts { mounts, files, secrets } = mounts::read(service.project, keys);
     let health = keys.get("healthcheck").map(|check| health(decoder, check));
     let (environment, env_files) = (environment(decoder, keys), env_files(decoder, keys));
     let references = References {
@@ -38,6 +38,7 @@ pub fn read(service: &Service) -> ServerSpec {
         splits_entrypoint: splits_entrypoint == Some(true),
         splits_command: splits_command == Some(true),
         files,
+        secrets,
     };
     let container = ContainerSpec {
         image,

@@ -13,7 +13,7 @@ use crate::support::names::instead_of;
 use crate::variables::read_text;
 
 /// The names that `docker compose` looks for, in its order.
-const DEFAULT_NAMES: [&str; 4] =
+pub const DEFAULT_NAMES: [&str; 4] =
     ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /// The limit for chains of `extends` and `include`, which only a cycle reaches.

@@ -26,7 +26,7 @@ use crate::document::{Kind, Node};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::NodeRole;
 use decoder::Warnings;
-pub use files::{default_file, with_override};
+pub use files::{DEFAULT_NAMES, default_file, with_override};
 use project::Project;
 pub use project::Request;
 use service::Service;

@@ -1,6 +1,6 @@
 //! `volumes`, `tmpfs`, `secrets` and `configs` of a service.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
@@ -25,6 +25,8 @@ pub struct Mounts {
     pub mounts: Vec<Mount>,
     /// The path and content template of each secret or config that has no file.
     pub files: BTreeMap<String, String>,
+    /// The paths of the secrets.
+    pub secrets: BTreeSet<String>,
 }
 
 pub fn read(project: &Project, service: &Value) -> Mounts {
@@ -43,7 +45,8 @@ pub fn read(project: &Project, service: &Value) -> Mounts {
     }
     for (key, directory) in [("secrets", "/run/secrets"), ("configs", "/")] {
         for item in decoder.items_of(service, key) {
-            all.grant(project, key, Path::new(directory), item);
+            let target = all.grant(project, key, Path::new(directory), item);
+            all.secrets.extend(target.filter(|_| key == "secrets"));
         }
     }
     all
@@ -86,18 +89,18 @@ impl Mounts {
         self.mounts.push(mount);
     }
 
-    /// Mounts a secret or a config. A relative target is in `directory`.
+    /// Mounts a secret or a config, and returns its path. A relative target is in `directory`.
     fn grant(
         &mut self,
         project: &Project,
         key: &str,
         directory: &Path,
         item: &Value,
-    ) -> Option<()> {
+    ) -> Option<String> {
         let decoder = &project.decoder;
         let name = decoder.text(item.get("source").unwrap_or(item), "`source`")?;
         let target = directory.join(decoder.text_of(item, "target").unwrap_or(name.clone()));
-        let target = target.to_string_lossy().into_owned();
+        let target = target.components().collect::<PathBuf>().to_string_lossy().into_owned();
         let definition = &project.definition(key, &name, item)?.value;
         if let Some(file) = definition.get("file") {
             let path = decoder.path(file, "`file`")?;
@@ -106,19 +109,23 @@ impl Mounts {
                 return decoder.reject(&file.place, message, "create it, or correct the path");
             }
             let source = bind(decoder, &decoder.template(file, "`file`")?, file);
-            self.add(decoder, item, source.map(|source| Mount { source, target, read_only: true }));
+            self.add(
+                decoder,
+                item,
+                source.map(|source| Mount { source, target: target.clone(), read_only: true }),
+            );
         } else if let Some(content) = definition.get("content") {
-            self.files.insert(target, decoder.template(content, "`content`")?);
+            self.files.insert(target.clone(), decoder.template(content, "`content`")?);
         } else if let Some(variable) = decoder.text_of(definition, "environment") {
             let template = format!("${{{variable}?}}");
             decoder.expand(&template, &definition.get("environment")?.place)?;
-            self.files.insert(target, template);
+            self.files.insert(target.clone(), template);
         } else {
             let place = definition.field("external").map_or(&item.place, |field| &field.place);
             let message = format!("`{name}` of `{key}` is `external` or has no content");
             return decoder.reject(place, message, "add `file` or `environment` to its definition");
         }
-        Some(())
+        Some(target)
     }
 }
 

@@ -177,6 +177,8 @@ secrets: { token: { environment: SHOP_SECRET } }
         [("compose.yaml", file), (".env", "\u{feff}SHOP_SECRET=hush-1\r\n"), ("a.env", "B=hush-2")];
     let target = Project::of(&files).load().unwrap();
     assert!(!format!("{target:?}").contains("hush"), "{target:?}");
+    let references = server(&target, "a").container.as_ref().unwrap().references.as_ref();
+    assert_eq!(references.unwrap().secrets, ["/run/secrets/token".to_string()].into());
     let expected =
         ["EMPTY=$SHOP_NOTHING", "SHOP_SECRET=${SHOP_SECRET}", "URL=x://${SHOP_SECRET:?}"];
     assert_eq!(environment(&target, "a"), expected);

@@ -5,15 +5,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::Rejection;
+use crate::plan::target::compose::DEFAULT_NAMES;
 use crate::support::engine::Listed;
 
 // Docker Compose and podman-compose both set these labels.
 const DIRECTORY: &str = "com.docker.compose.project.working_dir";
 /// Separated by commas. Compose 1 writes them relative to the directory.
 const FILES: &str = "com.docker.compose.project.config_files";
-/// The files that `docker compose` reads without `-f`.
-const DEFAULT_FILES: [&str; 4] =
-    ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 
 /// The name of the project that was started from a Compose file, or from one in a directory. `all` are the
 /// engine's containers.
@@ -28,7 +26,7 @@ pub fn started_from(path: &Path, all: &[Listed]) -> Result<String, Rejection> {
         own.filter_map(Listed::project).collect()
     };
     let is_default = |file: &Path| {
-        DEFAULT_FILES
+        DEFAULT_NAMES
             .iter()
             .any(|name| fs::canonicalize(path.join(name)).is_ok_and(|it| it == file))
     };
