@@ -3,6 +3,7 @@
 //! A driver translates operations into requests for one database, and each response or error into a
 //! [`Reply`]. It knows nothing about workloads, faults or checkers.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
@@ -239,6 +240,12 @@ pub struct MessageCounts {
     pub with_services: u64,
 }
 
+/// What a client has seen, in its driver's own form: the state behind session guarantees.
+pub type SessionToken = Box<dyn Any + Send>;
+
+/// Keeps part of a driver [suspended](Driver::suspend) until it is dropped.
+pub type Suspended = Box<dyn Send>;
+
 /// A driver for one database.
 #[async_trait]
 pub trait Driver: Send + Sync {
@@ -277,6 +284,15 @@ pub trait Driver: Send + Sync {
     /// Sets the clock from which the clients of `node` take the timestamps that they assign. Called before
     /// any of them connects, if the workload has a `clock` fault.
     fn set_clock(&self, _node: &Name, _clock: ClientClock) {}
+
+    /// Suspends what the clients of `node` run outside their thread, such as a process. Called on that
+    /// thread, which is then blocked for the same time.
+    ///
+    /// # Errors
+    /// It may still be running.
+    fn suspend(&self, _node: &Name) -> Result<Option<Suspended>, String> {
+        Ok(None)
+    }
 
     /// The version that a node reports, if any. Called from outside the nodes.
     async fn version(&self, _cluster: &Cluster, _node: &Node) -> Option<String> {
@@ -403,6 +419,15 @@ pub trait Client: Send {
     fn changed_nothing(&self) -> bool {
         false
     }
+
+    /// Removes and returns the client's session, if the database has session guarantees that outlast a
+    /// connection. It continues in another client, possibly of another node. Also called after a timeout.
+    fn take_session(&mut self) -> Option<SessionToken> {
+        None
+    }
+
+    /// Continues a session that was [taken](Client::take_session) from a client of the same driver.
+    fn resume_session(&mut self, _token: SessionToken) {}
 
     /// Deletes a key of this client's data type after a run on an existing cluster. A missing key is not an
     /// error. It must be cancel-safe, and the client is not used again after an error.

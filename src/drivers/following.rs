@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, TableState};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Suspended, TableState};
 use splitbrain_targets::sql::Session;
 
 use crate::support::moves::{AddressBook, Moves};
@@ -125,6 +125,10 @@ impl Driver for Following {
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         let (driver, cluster, node) = self.at(cluster, node)?;
         driver.drop_table(&cluster, &node, table).await
+    }
+
+    fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
+        self.latest.lock().unwrap_or_else(PoisonError::into_inner).driver.suspend(node)
     }
 
     fn client_port(&self) -> Option<u16> {

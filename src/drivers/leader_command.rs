@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::{
-    Client, ClientClock, Cluster, Driver, MessageCounts, Node, TableState,
+    Client, ClientClock, Cluster, Driver, MessageCounts, Node, Suspended, TableState,
 };
 use splitbrain_targets::sql::Session;
 use splitbrain_targets::{bounded, tools};
@@ -192,6 +192,10 @@ impl Driver for LeaderByCommand {
 
     fn set_clock(&self, node: &Name, clock: ClientClock) {
         self.driver.set_clock(node, clock);
+    }
+
+    fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
+        self.driver.suspend(node)
     }
 
     fn client_port(&self) -> Option<u16> {

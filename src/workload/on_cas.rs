@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken};
 use tokio::time::sleep;
 
 /// No client waits longer before it tries again.
@@ -157,6 +157,14 @@ impl Client for BuiltClient {
 
     fn changed_nothing(&self) -> bool {
         !self.is_changing || self.registers.changed_nothing()
+    }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        self.registers.take_session()
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.registers.resume_session(token);
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken};
 
 /// Needs no escaping in JSON, URLs or SQL.
 const ALPHABET: &[u8; 32] = b"abcdefghijklmnopqrstuvwxyz234567";
@@ -137,6 +137,14 @@ impl Client for PaddedClient {
 
     fn changed_nothing(&self) -> bool {
         self.client.changed_nothing()
+    }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        self.client.take_session()
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.client.resume_session(token);
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {

@@ -20,7 +20,9 @@ use splitbrain_checkers::history::{Name, Value};
 
 use self::program::Program;
 use self::protocol::{Asked, Of};
-use crate::driver::{Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request};
+use crate::driver::{
+    Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request, SessionToken, Suspended,
+};
 use crate::login::Login;
 use crate::section::{Mistake, Section};
 use crate::types::{self, Type, told};
@@ -142,7 +144,7 @@ impl Driver for ExternalDriver {
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let program = self.program(cluster, Some(node))?;
         program.ready().await;
-        Ok(Box::new(ExternalClient { program, of_type: None }))
+        Ok(Box::new(ExternalClient { program, of_type: None, session: None }))
     }
 
     fn types(&self) -> Vec<&str> {
@@ -160,7 +162,13 @@ impl Driver for ExternalDriver {
         let of_type = self.types.iter().find(|of_type| of_type.name == data_type);
         let client = self.clients.fetch_add(1, Ordering::Relaxed);
         let of_type = of_type.map(|of_type| (*of_type, client));
-        Ok(Box::new(ExternalClient { program, of_type }))
+        Ok(Box::new(ExternalClient { program, of_type, session: None }))
+    }
+
+    fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
+        let place = (tokio::runtime::Handle::current().id(), Some(node.clone()));
+        let programs = self.programs.lock().unwrap_or_else(PoisonError::into_inner);
+        programs.get(&place).map(|program| program.suspend()).transpose()
     }
 
     /// The protocol has no such request.
@@ -178,7 +186,8 @@ impl Driver for ExternalDriver {
         }
         let program = self.program(cluster, None)?;
         program.ready().await;
-        let ask = program.ask(Asked::Primary, None, None, Json::Null);
+        let session = &mut None;
+        let ask = program.ask(Asked::Primary, None, None, Json::Null, session);
         match tokio::time::timeout(PRIMARY_LIMIT, ask).await {
             Err(_) => Err(format!("the driver did not respond within {PRIMARY_LIMIT:?}")),
             Ok(Reply::Ok(Value::Nil)) => Ok(None),
@@ -201,6 +210,7 @@ struct ExternalClient {
     program: Arc<Program>,
     /// If not registers: the data type, and its own number.
     of_type: Option<(&'static Type, u64)>,
+    session: Option<Json>,
 }
 
 #[async_trait]
@@ -222,6 +232,14 @@ impl Client for ExternalClient {
             Err(error) => return Reply::Fail(format!("{}: {error}", request.value)),
         };
         let key = (!request.key.is_empty()).then(|| request.key.to_string());
-        told(request, self.program.ask(asked, of, key, value).await)
+        told(request, self.program.ask(asked, of, key, value, &mut self.session).await)
+    }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        Some(Box::new(self.session.take()?))
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.session = token.downcast().ok().map(|token| *token);
     }
 }

@@ -8,6 +8,8 @@ use std::process::{ExitStatus, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use serde::Serialize;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Name;
@@ -18,8 +20,8 @@ use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 
 use super::protocol::{Answer, Asked, Of, Request, Start};
-use super::waiting::{LATE, Waiting};
-use crate::driver::{Cluster, Node, Reply};
+use super::waiting::{LATE, Response, Waiting};
+use crate::driver::{Cluster, Node, Reply, Suspended};
 use crate::login::Login;
 use crate::tools;
 
@@ -38,9 +40,22 @@ const LONGEST_LINE: usize = 256 << 20;
 /// The program of a node. Dropping the runtime on which it was started ends it.
 pub struct Program {
     shared: Arc<Shared>,
+    /// Its process group.
+    group: Pid,
     /// Who is cut off from its node, if it wants to know.
     cuts: Option<(Cluster, Name)>,
     lines: mpsc::UnboundedSender<Vec<u8>>,
+}
+
+/// Resumes a program's process group when it is dropped.
+struct Stopped(Pid, Arc<Shared>);
+
+impl Drop for Stopped {
+    fn drop(&mut self) {
+        self.1.waiting().restart(Instant::now());
+        // An error means that the program has exited, which its listener reports.
+        let _ = killpg(self.0, Signal::SIGCONT);
+    }
 }
 
 struct Shared {
@@ -85,7 +100,9 @@ impl Program {
             .process_group(0)
             .kill_on_drop(true)
             .spawn()?;
-        let (Some(input), Some(output)) = (child.stdin.take(), child.stdout.take()) else {
+        let (Some(input), Some(output), Some(id)) =
+            (child.stdin.take(), child.stdout.take(), child.id())
+        else {
             return Err(io::Error::other("a child without pipes"));
         };
         let shared = Arc::new(Shared {
@@ -95,7 +112,8 @@ impl Program {
         });
         let (lines, queue) = mpsc::unbounded_channel();
         let cuts = node.filter(|_| wants_cuts).map(|node| (cluster.clone(), node.name.clone()));
-        let program = Program { shared: shared.clone(), cuts, lines };
+        let program =
+            Program { shared: shared.clone(), group: Pid::from_raw(id as i32), cuts, lines };
         program.send(&Start::new(login, cluster, node));
         tokio::spawn(write(input, queue));
         let patience = surroundings.timeout + LATE;
@@ -113,18 +131,36 @@ impl Program {
         let _ = self.shared.state.subscribe().wait_for(|state| *state != State::Starting).await;
     }
 
-    /// Asks and waits for the answer, which may come or not: the caller has the time-out.
+    /// Stops all its processes.
+    ///
+    /// # Errors
+    /// If it is broken, or cannot be signalled.
+    pub fn suspend(&self) -> Result<Suspended, String> {
+        if let State::Broken(why) = &*self.shared.state.borrow() {
+            return Err(why.clone());
+        }
+        killpg(self.group, Signal::SIGSTOP)
+            .map_err(|it| format!("cannot stop the driver: {it}"))?;
+        Ok(Box::new(Stopped(self.group, self.shared.clone())))
+    }
+
+    /// Asks and waits for the answer, which may come or not: the caller has the time-out. A token in the
+    /// response replaces `session`.
     pub async fn ask(
         &self,
         asked: Asked,
         of: Option<Of>,
         key: Option<String>,
         value: Json,
+        session: &mut Option<Json>,
     ) -> Reply {
-        let reply = self.begin(asked, of, key, value);
+        let reply = self.begin(asked, of, key, value, session.clone());
         tokio::select! {
             biased;
-            Ok(reply) = reply => reply,
+            Ok((reply, token)) = reply => {
+                *session = token.or(session.take());
+                reply
+            }
             why = self.broken() => Reply::Broken(why),
         }
     }
@@ -147,7 +183,8 @@ impl Program {
         of: Option<Of>,
         key: Option<String>,
         value: Json,
-    ) -> oneshot::Receiver<Reply> {
+        session: Option<Json>,
+    ) -> oneshot::Receiver<Response> {
         let (reply, answer) = oneshot::channel();
         // Held until the line is queued, so that ids grow from line to line.
         let mut waiting = self.shared.waiting();
@@ -156,7 +193,7 @@ impl Program {
             .cuts
             .as_ref()
             .map(|(cluster, own)| cluster.cut_off_from(own).iter().map(Name::to_string).collect());
-        self.send(&Request { id, f: asked, of, key, value, cut_off });
+        self.send(&Request { id, f: asked, of, key, value, cut_off, session });
         answer
     }
 
@@ -171,7 +208,7 @@ impl Program {
     /// reads because its writes hang. So it has to answer the last of many requests while the
     /// others sleep.
     fn prove_concurrent(&self) {
-        let sleep = |seconds: u64| self.begin(Asked::Sleep, None, None, seconds.into());
+        let sleep = |seconds: u64| self.begin(Asked::Sleep, None, None, seconds.into(), None);
         let mut slow: Vec<_> = (0..AT_ONCE).map(|_| sleep(SLEEP_SECONDS)).collect();
         let quick = sleep(0);
         let shared = self.shared.clone();
@@ -180,7 +217,7 @@ impl Program {
             let first = slow.swap_remove(0);
             let wrong = tokio::select! {
                 biased;
-                Ok(reply) = quick => match reply {
+                Ok((reply, _)) = quick => match reply {
                     Reply::Ok(_) => return shared.becomes(State::Ready),
                     _ => "the driver does not support the request `sleep`",
                 },
@@ -259,14 +296,14 @@ impl Shared {
     }
 
     fn take(&self, line: &str) -> Result<(), String> {
-        let answer: Answer = serde_json::from_str(line).map_err(|error| {
+        let mut answer: Answer = serde_json::from_str(line).map_err(|error| {
             format!(
                 "the driver wrote an invalid response ({error}): {}; accepted: \
                  {{\"id\": 7, \"type\": \"ok\", \"value\": 3}}, written as one line",
                 line.chars().take(200).collect::<String>()
             )
         })?;
-        let id = answer.id;
+        let (id, session) = (answer.id, answer.session.take());
         let waiter = self.waiting().answered(id, Instant::now())?;
         let reply = answer.reply(waiter.asked);
         let wrong = match &reply {
@@ -275,7 +312,7 @@ impl Shared {
         };
         if wrong.is_ok() {
             // A closed channel means that the caller has given up.
-            let _ = waiter.reply.send(reply);
+            let _ = waiter.reply.send((reply, session));
         }
         wrong
     }

@@ -96,6 +96,9 @@ pub struct Request {
     /// The nodes that are currently partitioned from this one. Present only with `cuts: true`.
     #[serde(rename = "cut-off", skip_serializing_if = "Option::is_none")]
     pub cut_off: Option<Vec<String>>,
+    /// The `session` of the latest response to this client that had one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session: Option<Json>,
 }
 
 /// The data type and client of an operation.
@@ -144,6 +147,8 @@ pub struct Answer {
     pub value: Option<Json>,
     /// The database's error message.
     pub error: Option<String>,
+    /// A session token, which the client's later requests carry to any node.
+    pub session: Option<Json>,
 }
 
 /// The outcome of a request.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use tokio::sync::oneshot;
 
 use super::protocol::Asked;
@@ -21,9 +21,12 @@ pub struct Waiting {
     last_answer: Option<LastAnswer>,
 }
 
+/// A reply, and the session token that came with it.
+pub type Response = (Reply, Option<Json>);
+
 pub struct Waiter {
     pub asked: Asked,
-    pub reply: oneshot::Sender<Reply>,
+    pub reply: oneshot::Sender<Response>,
     since: Instant,
 }
 
@@ -35,7 +38,7 @@ struct LastAnswer {
 
 impl Waiting {
     /// The number of a new request.
-    pub fn add(&mut self, asked: Asked, reply: oneshot::Sender<Reply>, now: Instant) -> u64 {
+    pub fn add(&mut self, asked: Asked, reply: oneshot::Sender<Response>, now: Instant) -> u64 {
         let id = self.next_id;
         self.next_id += 1;
         self.requests.insert(id, Waiter { asked, reply, since: now });
@@ -55,10 +58,15 @@ impl Waiting {
         })?;
         if self.last_answer.is_none() {
             // Until now it was starting.
-            self.requests.values_mut().for_each(|waiter| waiter.since = now);
+            self.restart(now);
         }
         self.last_answer = Some(LastAnswer { given: now, asked: waiter.since });
         Ok(waiter)
+    }
+
+    /// Counts the wait of every request from now.
+    pub fn restart(&mut self, now: Instant) {
+        self.requests.values_mut().for_each(|waiter| waiter.since = now);
     }
 
     /// What is wrong if the oldest request is not answered after so long.

@@ -11,9 +11,10 @@ settings:
   read-preference: [primary, nearest]      # nearest: read from the client's node
   cas: [command, transaction]              # transaction: read, compare and write in one transaction
   isolation: [local, snapshot]             # read concern of multi-statement transactions
+  session: [none, causal]                  # causal: a client's requests form a causally consistent session
   n: [3, 4, 5, 7]                          # nodes
 when:
-  - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command } }
+  - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command, session: none } }
 claim:
   verdict: CP
   says: "CP (PC/EC): refuses without a majority; some add that it depends on settings"

@@ -4,6 +4,7 @@
 //! knows members only by their internal names. The driver connects to each server directly and finds the
 //! primary itself. Retries are off, except for commits, where the library cannot turn them off.
 
+mod causal;
 mod outcome;
 mod transactions;
 mod view;
@@ -12,15 +13,17 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
-use mongodb::Collection;
+use mongodb::action::Action;
 use mongodb::bson::{Document, doc};
 use mongodb::options::{ReadConcern, WriteConcern};
+use mongodb::{ClientSession, Collection};
 use splitbrain_checkers::history::{Function, Name, Value};
 
+use self::causal::CausalSession;
 use self::outcome::{of_a_read, of_a_write};
 use self::transactions::Transactions;
 use self::view::{COLLECTION, Concerns, DATABASE, View};
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken, TableState};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -37,6 +40,8 @@ pub struct MongodbDriver {
     in_transactions: bool,
     /// Transactions of several commands read from a snapshot that a majority has.
     in_snapshots: bool,
+    /// The requests of a client form a causally consistent session.
+    is_causal: bool,
     /// What the clients beside each node see, and under no name what is seen from outside.
     /// A view only works on the runtime that opened it.
     views: Mutex<HashMap<Place, Arc<View>>>,
@@ -66,6 +71,7 @@ impl MongodbDriver {
         let preference = choose("read-preference", &["primary", "nearest"]);
         let cas = choose("cas", &["command", "transaction"]);
         let isolation = choose("isolation", &["local", "snapshot"]);
+        let session = choose("session", &["none", "causal"]);
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
@@ -83,6 +89,7 @@ impl MongodbDriver {
             reads_nearest: preference == Some(1),
             in_transactions: cas == Some(1),
             in_snapshots: isolation == Some(1),
+            is_causal: session == Some(1),
             views: Mutex::default(),
         })
     }
@@ -113,6 +120,7 @@ impl Driver for MongodbDriver {
             view,
             reads_nearest: self.reads_nearest,
             in_transactions: self.in_transactions,
+            session: CausalSession::new(self.is_causal),
         }))
     }
 
@@ -131,6 +139,7 @@ impl Driver for MongodbDriver {
             view: self.view(cluster, Some(&node.name))?,
             in_snapshots: self.in_snapshots,
             is_committing: false,
+            session: CausalSession::new(self.is_causal),
         }))
     }
 
@@ -177,6 +186,7 @@ struct MongodbClient {
     view: Arc<View>,
     reads_nearest: bool,
     in_transactions: bool,
+    session: CausalSession,
 }
 
 #[async_trait]
@@ -193,24 +203,48 @@ impl Client for MongodbClient {
             Err(why) => return Reply::Fail(format!("{}: {why}", self.node)),
         };
         let registers = self.view.registers(&server);
+        let needs_session = match request.f {
+            Function::ReplicaRead => false,
+            Function::Cas if self.in_transactions => true,
+            _ => self.session.is_causal(),
+        };
+        let mut session = match needs_session {
+            true => match self.session.start(registers.client()).await {
+                Ok(session) => Some(session),
+                Err(error) => return of_a_read(&error),
+            },
+            false => None,
+        };
         let name = &*request.key;
-        match &request.f {
+        let reply = match &request.f {
             Function::Read | Function::ReplicaRead => {
-                read(&registers, name, request.f == Function::ReplicaRead).await
+                read(&registers, name, request.f == Function::ReplicaRead, session.as_mut()).await
             }
             Function::Write => match value_text(&request.value) {
-                Some(value) => write(&registers, name, &value).await,
+                Some(value) => write(&registers, name, &value, session.as_mut()).await,
                 None => unsendable("mongodb", &request.value),
             },
-            Function::Cas => match pair_texts(&request.value) {
-                Some((expected, new)) if self.in_transactions => {
-                    cas_in_transaction(&registers, name, &expected, &new).await
+            Function::Cas => match (pair_texts(&request.value), session.as_mut()) {
+                (Some((expected, new)), Some(session)) if self.in_transactions => {
+                    cas_in_transaction(&registers, name, &expected, &new, session).await
                 }
-                Some((expected, new)) => cas(&registers, name, &expected, &new).await,
-                None => unsendable("mongodb", &request.value),
+                (Some((expected, new)), session) => {
+                    cas(&registers, name, &expected, &new, session).await
+                }
+                (None, _) => unsendable("mongodb", &request.value),
             },
             Function::Other(name) => Reply::Fail(format!("mongodb does not support `{name}`")),
-        }
+        };
+        session.iter().for_each(|session| self.session.advance(session));
+        reply
+    }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        self.session.take()
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.session.resume(token);
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
@@ -224,8 +258,15 @@ async fn delete(view: &View, key: &Name) -> Result<(), String> {
     deleted.map(drop).map_err(|error| error.kind.to_string())
 }
 
-async fn read(registers: &Collection<Document>, name: &str, is_replica_read: bool) -> Reply {
-    let mut find = registers.find_one(doc! { "_id": name });
+async fn read(
+    registers: &Collection<Document>,
+    name: &str,
+    is_replica_read: bool,
+    session: Option<&mut ClientSession>,
+) -> Reply {
+    let mut find = registers
+        .find_one(doc! { "_id": name })
+        .optional(session, |it, session| it.session(session));
     // A secondary rejects linearizable reads.
     if is_replica_read && registers.read_concern() == Some(&ReadConcern::linearizable()) {
         find = find.read_concern(ReadConcern::majority());
@@ -240,17 +281,30 @@ async fn read(registers: &Collection<Document>, name: &str, is_replica_read: boo
     }
 }
 
-async fn write(registers: &Collection<Document>, name: &str, value: &str) -> Reply {
+async fn write(
+    registers: &Collection<Document>,
+    name: &str,
+    value: &str,
+    session: Option<&mut ClientSession>,
+) -> Reply {
     let change = doc! { "$set": { "value": value } };
-    match registers.update_one(doc! { "_id": name }, change).upsert(true).await {
+    let update = registers.update_one(doc! { "_id": name }, change).upsert(true);
+    match update.optional(session, |it, session| it.session(session)).await {
         Ok(_) => Reply::Ok(Value::Nil),
         Err(error) => of_a_write(&error),
     }
 }
 
-async fn cas(registers: &Collection<Document>, name: &str, expected: &str, new: &str) -> Reply {
+async fn cas(
+    registers: &Collection<Document>,
+    name: &str,
+    expected: &str,
+    new: &str,
+    session: Option<&mut ClientSession>,
+) -> Reply {
     let same = doc! { "_id": name, "value": expected };
-    match registers.find_one_and_update(same, doc! { "$set": { "value": new } }).await {
+    let update = registers.find_one_and_update(same, doc! { "$set": { "value": new } });
+    match update.optional(session, |it, session| it.session(session)).await {
         Ok(Some(_)) => Reply::Ok(Value::Nil),
         Ok(None) => Reply::Mismatch,
         Err(error) => of_a_write(&error),
@@ -264,22 +318,21 @@ async fn cas_in_transaction(
     name: &str,
     expected: &str,
     new: &str,
+    session: &mut ClientSession,
 ) -> Reply {
     let begun = async {
-        let mut session = registers.client().start_session().await?;
         session.start_transaction().await?;
-        let found = registers.find_one(doc! { "_id": name }).session(&mut session).await?;
-        Ok((session, found))
+        registers.find_one(doc! { "_id": name }).session(&mut *session).await
     };
-    let (mut session, found) = match begun.await {
-        Ok(begun) => begun,
+    let found = match begun.await {
+        Ok(found) => found,
         Err(error) => return of_a_read(&error),
     };
     let same = |found: Document| found.get_str("value").is_ok_and(|value| value == expected);
     let is_expected = found.is_some_and(same);
     if is_expected {
         let change = doc! { "$set": { "value": new } };
-        let sent = registers.update_one(doc! { "_id": name }, change).session(&mut session);
+        let sent = registers.update_one(doc! { "_id": name }, change).session(&mut *session);
         if let Err(error) = sent.await {
             return of_a_write(&error);
         }

@@ -9,9 +9,10 @@ use mongodb::options::{ReadConcern, WriteConcern};
 use mongodb::{ClientSession, Collection};
 use splitbrain_checkers::history::Name;
 
+use super::causal::CausalSession;
 use super::outcome::{of_a_commit, of_a_read, of_an_abort};
 use super::view::View;
-use crate::driver::{Client, Reply, Request};
+use crate::driver::{Client, Reply, Request, SessionToken};
 use crate::transaction::{Statements, carry_out};
 
 /// A client whose operations are transactions.
@@ -22,6 +23,7 @@ pub struct Transactions {
     pub in_snapshots: bool,
     /// Whether a commit was sent.
     pub is_committing: bool,
+    pub session: CausalSession,
 }
 
 struct Open {
@@ -62,7 +64,7 @@ impl Client for Transactions {
             Err(why) => return Reply::Fail(format!("{}: {why}", self.node)),
         };
         let registers = self.view.registers(&server);
-        let mut open = match begin(registers, self.in_snapshots).await {
+        let mut open = match begin(registers, self.in_snapshots, &self.session).await {
             Ok(open) => open,
             Err(error) => return of_a_read(&error),
         };
@@ -76,6 +78,7 @@ impl Client for Transactions {
                 Ok(())
             }
         };
+        self.session.advance(&open.session);
         match (answer, ended) {
             (Ok(reply), Ok(())) => reply,
             (Err(error), _) => of_an_abort(&error),
@@ -90,10 +93,22 @@ impl Client for Transactions {
     fn changed_nothing(&self) -> bool {
         !self.is_committing
     }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        self.session.take()
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.session.resume(token);
+    }
 }
 
-async fn begin(registers: Collection<Document>, in_snapshots: bool) -> Result<Open, Error> {
-    let mut session = registers.client().start_session().await?;
+async fn begin(
+    registers: Collection<Document>,
+    in_snapshots: bool,
+    session: &CausalSession,
+) -> Result<Open, Error> {
+    let mut session = session.start(registers.client()).await?;
     let begin = session.start_transaction();
     match in_snapshots {
         true => {

@@ -17,7 +17,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use super::http::{Front, Response, failure, success};
 use super::mode::{self, Mode};
 use super::operation::Answer;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken};
 use crate::http::{HttpDriver, NoAnswer, Pool};
 use crate::login::Login;
 use crate::section::Mistake;
@@ -109,7 +109,8 @@ impl Driver for ReferenceDriver {
         let address = node.address(super::PORT);
         let pool = Pool::new(cluster.surroundings.connect_limit(), &Login::default());
         let url = format!("http://{address}/objects/{data_type}");
-        Ok(Box::new(ObjectClient { pool, url, seen: Seen::new() }))
+        let has_session = data_type == "register";
+        Ok(Box::new(ObjectClient { pool, url, seen: Seen::new(), has_session }))
     }
 }
 
@@ -117,6 +118,8 @@ struct ObjectClient {
     pool: Pool,
     url: String,
     seen: Seen,
+    /// Otherwise `seen` is the cursor of a subscription, which ends with its client.
+    has_session: bool,
 }
 
 #[async_trait]
@@ -144,6 +147,14 @@ impl Client for ObjectClient {
             Ok(StatusCode::BAD_REQUEST) => Reply::Broken(reason(body)),
             _ => request.unknown(reason(body)),
         }
+    }
+
+    fn take_session(&mut self) -> Option<SessionToken> {
+        self.has_session.then(|| Box::new(std::mem::take(&mut self.seen)) as SessionToken)
+    }
+
+    fn resume_session(&mut self, token: SessionToken) {
+        self.seen = token.downcast().map(|seen| *seen).unwrap_or_default();
     }
 }
 

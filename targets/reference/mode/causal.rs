@@ -32,8 +32,8 @@ fn start(node: Node) -> Starting {
 }
 
 impl Causal {
-    fn carry_out(&self, operation: Operation, seen: &mut Seen) -> Answer {
-        if !self.0.has(seen) {
+    async fn carry_out(&self, operation: Operation, seen: &mut Seen) -> Answer {
+        if !self.0.catches_up(seen).await {
             return operation.not_done("this node is behind the client's session");
         }
         match operation {
@@ -58,7 +58,7 @@ impl Causal {
 #[async_trait]
 impl Replica for Causal {
     async fn execute(&self, operation: Operation) -> Answer {
-        self.carry_out(operation, &mut Seen::new())
+        self.carry_out(operation, &mut Seen::new()).await
     }
 
     fn replica_read(&self, key: &str) -> Option<Value> {
@@ -67,7 +67,9 @@ impl Replica for Causal {
 
     async fn object(&self, data_type: &str, request: &Request, seen: &mut Seen) -> Reply {
         match Operation::of(request) {
-            Some(operation) if request.f != Function::Cas => self.carry_out(operation, seen).into(),
+            Some(operation) if request.f != Function::Cas => {
+                self.carry_out(operation, seen).await.into()
+            }
             _ => self.register(data_type, request).await,
         }
     }

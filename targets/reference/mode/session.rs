@@ -72,7 +72,7 @@ fn start(node: Node) -> Starting {
 
 impl Session {
     async fn carry_out(&self, operation: Operation, seen: &mut Seen) -> Answer {
-        if !self.writes.has(seen) {
+        if !self.writes.catches_up(seen).await {
             return operation.not_done("this node is behind the client's session");
         }
         match operation {

@@ -20,6 +20,8 @@ use crate::reference::replica::Node;
 
 /// The pause between two messages to a node.
 const INTERVAL: Duration = Duration::from_millis(50);
+/// How long a request waits for the writes that its client has seen at other nodes.
+const CATCH_UP: Duration = Duration::from_millis(400);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Written {
@@ -90,6 +92,16 @@ impl Writes {
     /// Whether all of that is here.
     pub fn has(&self, seen: &Seen) -> bool {
         self.state().has(seen)
+    }
+
+    /// Whether all of that is here, or arrives soon.
+    pub async fn catches_up(&self, seen: &Seen) -> bool {
+        let caught_up = async {
+            while !self.has(seen) {
+                tokio::time::sleep(INTERVAL / 10).await;
+            }
+        };
+        self.has(seen) || tokio::time::timeout(CATCH_UP, caught_up).await.is_ok()
     }
 
     /// Takes a client's write, which nobody gets before what is `after`.
