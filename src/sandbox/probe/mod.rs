@@ -1,4 +1,5 @@
-//! The prober: every 10 ms, a small datagram from every node to every other, in each family.
+//! The prober: every 10 ms, a small datagram from every node to every other, in each family. A large cluster
+//! is probed less often.
 //!
 //! One thread serves all nodes' sockets, each of which lives in its node's namespace. The
 //! receiving kernel stamps every arrival, so instants do not depend on when that thread gets to
@@ -37,10 +38,15 @@ use socket::Arrival;
 use state::LinkWatch;
 use station::{Ends, Peer};
 
-/// From one probe to the next.
+/// From one probe to the next, in a cluster of up to six hosts.
 pub const TICK: Duration = Duration::from_millis(10);
-/// The same while somebody waits for links to come back, and for how long at most.
-const HASTY_TICK: Duration = Duration::from_millis(1);
+/// The streams that are probed every [`TICK`]. With more, the interval grows so that the packet rate does not:
+/// 25 nodes would otherwise send 120,000 probes per second.
+const STREAMS_PER_TICK: u32 = 60;
+/// Partition verification needs several probes in the second before a partition.
+const LONGEST_TICK: Duration = Duration::from_millis(200);
+/// How many times faster links are probed while a heal is awaited, and for how long at most.
+const HASTE: u32 = 10;
 const HASTY: Duration = Duration::from_millis(100);
 /// In `arrived`: not yet, or never.
 const NEVER: Time = Time::MAX;
@@ -66,6 +72,8 @@ struct Shared {
     stopping: AtomicBool,
     /// Until when (nanoseconds of the run) ticks are hasty.
     hasty_until: AtomicU64,
+    /// The next tick is due at once.
+    is_due: AtomicBool,
     nodes: Vec<Name>,
     families: Vec<Family>,
     records: Mutex<Records>,
@@ -128,6 +136,7 @@ impl Prober {
             clock,
             stopping,
             hasty_until,
+            is_due: AtomicBool::new(false),
             nodes,
             families,
             records,
@@ -159,17 +168,23 @@ impl Prober {
         &self.shared.families
     }
 
-    /// Probes every link now and every millisecond from now on, for a tenth of a second or until
+    /// Probes every link now and ten times as often as usual, for a tenth of a second or until
     /// [`Prober::take_time`].
     pub fn hurry(&self) {
         let until = self.shared.clock.now() + HASTY;
         self.shared.hasty_until.store(until.0, Ordering::Relaxed);
+        self.probe_now();
+    }
+
+    /// Probes every link without waiting for the next tick.
+    pub(crate) fn probe_now(&self) {
+        self.shared.is_due.store(true, Ordering::Relaxed);
         if let Some(thread) = &*unpoisoned(&self.thread) {
             thread.thread().unpark();
         }
     }
 
-    /// Back to a probe every 10 ms.
+    /// Back to the usual interval.
     pub fn take_time(&self) {
         self.shared.hasty_until.store(0, Ordering::Relaxed);
     }
@@ -314,6 +329,11 @@ impl Records {
     }
 }
 
+/// The time between two probes of each of these streams.
+fn interval(streams: usize) -> Duration {
+    (TICK * streams as u32 / STREAMS_PER_TICK).clamp(TICK, LONGEST_TICK)
+}
+
 /// The prober's thread.
 struct Worker {
     shared: Arc<Shared>,
@@ -328,10 +348,12 @@ impl Worker {
     fn run(mut self) -> Result<(), ProbeError> {
         let clock = self.shared.clock;
         let start = clock.now();
+        let interval = interval(self.peers.iter().map(Vec::len).sum());
         ask_for_short_slices();
         while !self.shared.stopping.load(Ordering::Relaxed) {
             let hasty = clock.now().0 < self.shared.hasty_until.load(Ordering::Relaxed);
-            let tick = if hasty { HASTY_TICK } else { TICK };
+            let tick = if hasty { interval / HASTE } else { interval };
+            self.shared.is_due.store(false, Ordering::Relaxed);
             let relocations = mem::take(&mut *unpoisoned(&self.shared.relocations));
             for (ends, moves) in relocations {
                 ends.into_iter().for_each(|(index, ends)| self.ends[index] = ends);
@@ -353,8 +375,11 @@ impl Worker {
         let clock = self.shared.clock;
         let until = clock.now() + length;
         while !self.shared.lock().held_back.is_empty() && clock.now() < until {
+            if self.shared.is_due.load(Ordering::Relaxed) {
+                break;
+            }
             let sockets = self.ends.iter().flat_map(BTreeMap::values);
-            socket::wait(sockets, until.since(clock.now()));
+            socket::wait(sockets, until.since(clock.now()).min(TICK));
             self.look()?;
         }
         thread::park_timeout(until.since(clock.now()));
@@ -457,5 +482,17 @@ impl Worker {
         };
         let readings = (0..3).map(|_| read());
         readings.min_by_key(|(width, _)| *width).expect("three readings").1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_large_clusters_are_probed_less_often() {
+        let millis =
+            [1, 3, 6, 10, 25, 100].map(|hosts| interval(2 * hosts * (hosts - 1)).as_millis());
+        assert_eq!(millis, [10, 10, 10, 30, 200, 200]);
     }
 }
