@@ -1,4 +1,4 @@
-//! The TCP connections of a link that have lost a response. Pure.
+//! The TCP connections of a link that have lost a response or hang. Pure.
 //!
 //! TCP would retransmit a dropped segment, so all later data of the connection is dropped too. Bare ACKs
 //! pass, and requests in the other direction keep arriving.
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::tcp::{FIN, SYN, Segment};
+use super::tcp::{FIN, RST, SYN, Segment};
 
 /// A connection that is silent for this long has stopped retransmitting: Linux waits at most 120 s.
 const EXPIRY: Duration = Duration::from_secs(130);
@@ -19,9 +19,16 @@ pub(super) struct Blackholes(BTreeMap<(SocketAddr, SocketAddr), Blackhole>);
 struct Blackhole {
     /// The first dropped segment, with the sender's latest acknowledgment number.
     lost: Segment,
-    /// `None` once the layer has been removed.
-    layer: Option<u64>,
+    state: State,
     last_seen: Duration,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// Until the layer with this number is removed.
+    Losing(u64),
+    Hung,
+    Reset,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -38,7 +45,16 @@ impl Blackholes {
     }
 
     pub fn add(&mut self, lost: Segment, layer: u64, now: Duration) {
-        self.0.insert((lost.from, lost.to), Blackhole { lost, layer: Some(layer), last_seen: now });
+        self.insert(lost, State::Losing(layer), now);
+    }
+
+    /// Adds a connection that outlasts its layer.
+    pub fn hang(&mut self, lost: Segment, now: Duration) {
+        self.insert(lost, State::Hung, now);
+    }
+
+    fn insert(&mut self, lost: Segment, state: State, last_seen: Duration) {
+        self.0.insert((lost.from, lost.to), Blackhole { lost, state, last_seen });
     }
 
     pub fn filter(&mut self, segment: &Segment, now: Duration) -> Verdict {
@@ -49,23 +65,33 @@ impl Blackholes {
         }
         let Some(blackhole) = self.0.get_mut(&ends) else { return Verdict::Pass };
         (blackhole.lost.ack, blackhole.last_seen) = (segment.ack, now);
-        match blackhole.layer {
+        match blackhole.state {
+            State::Hung if segment.has(RST) => Verdict::Drop,
             _ if !segment.has_data && !segment.has(FIN) => Verdict::Pass,
-            Some(_) => Verdict::Drop,
-            None => Verdict::Reset(blackhole.lost),
+            State::Losing(_) | State::Hung => Verdict::Drop,
+            State::Reset => Verdict::Reset(blackhole.lost),
         }
     }
 
     /// Returns the connections to reset because their layer is gone. They stay until they expire, because
     /// another fault may drop the reset.
     pub fn heal(&mut self, is_active: impl Fn(u64) -> bool, now: Duration) -> Vec<Segment> {
+        self.reset(|state| matches!(state, State::Losing(layer) if !is_active(layer)), now)
+    }
+
+    /// Returns the hung connections, which are to be reset.
+    pub fn end_hangs(&mut self, now: Duration) -> Vec<Segment> {
+        self.reset(|state| state == State::Hung, now)
+    }
+
+    fn reset(&mut self, is_over: impl Fn(State) -> bool, now: Duration) -> Vec<Segment> {
         let mut healed = Vec::new();
         self.0.retain(|_, blackhole| {
-            if blackhole.layer.take_if(|layer| !is_active(*layer)).is_some() {
+            if is_over(blackhole.state) {
                 healed.push(blackhole.lost);
-                blackhole.last_seen = now;
+                (blackhole.state, blackhole.last_seen) = (State::Reset, now);
             }
-            blackhole.layer.is_some() || now < blackhole.last_seen + EXPIRY
+            blackhole.state != State::Reset || now < blackhole.last_seen + EXPIRY
         });
         healed
     }
@@ -75,6 +101,21 @@ impl Blackholes {
 mod tests {
     use super::super::tcp::PSH;
     use super::*;
+
+    #[test]
+    fn a_hung_connection_outlasts_its_layer_and_delivers_no_reset() {
+        let [from, to] = ["10.77.0.1:80", "10.77.0.129:40000"].map(|end| end.parse().unwrap());
+        let lost = Segment { from, to, seq: 100, ack: 5, flags: PSH, has_data: true };
+        let (mut all, later) = (Blackholes::default(), EXPIRY * 2);
+        all.hang(lost, Duration::ZERO);
+        assert_eq!(all.heal(|_| false, later), []);
+        for (flags, verdict) in [(FIN, Verdict::Drop), (RST, Verdict::Drop), (0, Verdict::Pass)] {
+            assert_eq!(all.filter(&Segment { flags, has_data: false, ..lost }, later), verdict);
+        }
+        assert_eq!(all.filter(&lost, later), Verdict::Drop);
+        assert_eq!(all.end_hangs(later), [lost]);
+        assert_eq!(all.filter(&lost, later), Verdict::Reset(lost));
+    }
 
     #[test]
     fn a_lost_response_never_passes() {

@@ -21,6 +21,10 @@ pub struct Impairment {
     /// The probability, from 0 to 1, that a message is dropped with all later data of its connection in
     /// this direction, retransmissions included. The connection is reset when the layer is removed.
     pub lost_responses: f64,
+    /// A TCP connection that was opened before the layer and sends data during it delivers no more data, FIN
+    /// or RST in this direction, even after the layer is removed. Bare ACKs pass.
+    #[serde(default)]
+    pub hang: bool,
 }
 
 impl From<Quality> for Impairment {
@@ -45,6 +49,9 @@ pub struct Tally {
     pub resets: u64,
     /// Connections that stopped delivering data.
     pub lost_responses: u64,
+    /// Connections that [hang](Impairment::hang).
+    #[serde(default)]
+    pub hung: u64,
 }
 
 /// The counts of a removed layer.

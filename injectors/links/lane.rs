@@ -73,6 +73,13 @@ impl Lane {
         }
     }
 
+    /// Resets the connections that hang.
+    pub fn end_hangs(&mut self, now: Duration) {
+        for lost in self.blackholes.end_hangs(now) {
+            self.reset(&lost, now);
+        }
+    }
+
     /// Whether packets may bypass it.
     pub fn is_idle(&self) -> bool {
         self.layers.is_empty() && self.delayed.is_empty() && self.blackholes.is_empty()
@@ -167,6 +174,9 @@ impl Lane {
         match self.blackholes.filter(segment, now) {
             Verdict::Drop => {}
             Verdict::Reset(lost) => self.reset(&lost, at),
+            Verdict::Pass if self.layers.iter_mut().any(|(_, line)| line.hangs(segment)) => {
+                self.blackholes.hang(*segment, now);
+            }
             Verdict::Pass if !segment.is_message() => return false,
             Verdict::Pass => {
                 let mut layers = self.layers.iter_mut();

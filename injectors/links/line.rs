@@ -1,5 +1,7 @@
 //! When a packet may go on, if at all. Pure: instants come in, as time since some origin, and go out.
 
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use rand::{Rng, SeedableRng};
@@ -7,6 +9,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::impairment::{Impairment, Tally};
 use super::quality::{OVERTAKEN, backlog, time_for};
+use super::tcp::{SYN, Segment};
 
 /// What Ethernet adds to a packet.
 const FRAME: u64 = 14;
@@ -37,6 +40,8 @@ pub(super) struct Line {
     free_at: Duration,
     wave: Wave,
     random: ChaCha8Rng,
+    /// With `hang`: the connections that were opened during the layer.
+    opened: BTreeSet<(SocketAddr, SocketAddr)>,
     pub tally: Tally,
 }
 
@@ -48,12 +53,27 @@ impl Line {
             began,
             free_at: began,
             random: ChaCha8Rng::seed_from_u64(seed),
+            opened: BTreeSet::new(),
             tally: Tally::default(),
         }
     }
 
     pub fn holds(&self) -> bool {
         self.impairment.hold
+    }
+
+    /// Whether the segment's connection hangs from now on.
+    pub fn hangs(&mut self, segment: &Segment) -> bool {
+        if !self.impairment.hang {
+            return false;
+        }
+        let ends = (segment.from, segment.to);
+        if segment.has(SYN) {
+            self.opened.insert(ends);
+        }
+        let hangs = segment.has_data && !self.opened.contains(&ends);
+        self.tally.hung += u64::from(hangs);
+        hangs
     }
 
     /// Draws the fate of a TCP message.
@@ -247,6 +267,17 @@ mod tests {
         let up: Vec<u32> = (0..65).filter(|i| line.take((1_000 + i) * MS, 100).is_some()).collect();
         assert_eq!(up, (10..30).chain(40..60).collect::<Vec<u32>>());
         assert_eq!(line.tally.counted.down, 25);
+    }
+
+    #[test]
+    fn only_connections_from_before_the_layer_hang() {
+        let mut line = Line::new(Impairment { hang: true, ..Impairment::default() }, MS, 7);
+        let [from, to] = ["10.77.0.1:80", "10.77.0.129:40000"].map(|end| end.parse().unwrap());
+        let old = Segment { from, to, seq: 1, ack: 1, flags: 0, has_data: true };
+        let new = Segment { from: to, ..old };
+        let syn = Segment { flags: SYN, has_data: false, ..new };
+        let hangs = [syn, new, Segment { has_data: false, ..old }, old].map(|it| line.hangs(&it));
+        assert_eq!((hangs, line.tally.hung), ([false, false, false, true], 1));
     }
 
     #[test]

@@ -204,8 +204,8 @@ impl Links {
         Ok(Healed { links, missed: engine.missed() - layer.missed })
     }
 
-    /// Removes all layers and delivers every held or delayed packet at once. Healing such a layer returns
-    /// no counts.
+    /// Removes all layers, resets the connections that hang, and delivers every held or delayed packet at
+    /// once. Healing such a layer returns no counts.
     ///
     /// # Errors
     /// If the kernel rejects a verdict.

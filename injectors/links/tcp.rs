@@ -9,7 +9,7 @@ const HEADER: usize = 20;
 const HOP_LIMIT: u8 = 64;
 pub(super) const FIN: u8 = 0x01;
 pub(super) const SYN: u8 = 0x02;
-const RST: u8 = 0x04;
+pub(super) const RST: u8 = 0x04;
 pub(super) const PSH: u8 = 0x08;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

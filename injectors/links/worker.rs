@@ -93,6 +93,7 @@ impl Engine {
             for layer in self.lanes[link].1.layers() {
                 self.remove(link, layer, now)?;
             }
+            self.lanes[link].1.end_hangs(now);
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use crate::sandbox::{LinkSeen, QualityError, SandboxLinks, Worse};
 impl SandboxLinks {
     pub fn worsen(&self, qualities: Vec<(Link, Quality)>) -> Result<Worse, QualityError> {
         let impairments = qualities.into_iter().map(|(link, quality)| (link, quality.into()));
-        Ok(self.inject(&impairments.collect::<Vec<_>>())?)
+        Ok(self.inject(self.with_client_hosts(&Vec::from_iter(impairments)))?)
     }
 
     pub fn mend(&self, worse: Worse) -> Result<Vec<LinkSeen>, QualityError> {

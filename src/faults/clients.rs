@@ -7,7 +7,7 @@ use super::{Choice, FaultSpec, FaultTarget};
 use crate::sandbox::hosts::{CLIENTS, is_clients};
 
 impl FaultSpec {
-    /// Whether the clients are one of its ends. They need their own hosts then.
+    /// Whether it distinguishes clients from servers, which requires that they have their own hosts.
     pub(crate) fn names_clients(&self, cluster: &[Name]) -> bool {
         let is_named = match &self.target {
             FaultTarget::Links(shape) => shape.names().iter().any(|name| name.as_str() == CLIENTS),
@@ -17,7 +17,9 @@ impl FaultSpec {
             }
             FaultTarget::Nodes(_) => false,
         };
-        let is_named = is_named || self.options.iter().any(|(_, value)| mentions_clients(value));
+        let is_named = is_named
+            || self.spares_clients()
+            || self.options.iter().any(|(_, value)| mentions_clients(value));
         is_named && is_clients(CLIENTS, cluster)
     }
 }

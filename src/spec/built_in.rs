@@ -54,6 +54,7 @@ const OTHERS: &[(&str, &str)] = &[
     ("permissions", include_str!("../../workloads/scenarios/permissions.yaml")),
     ("dns-record", include_str!("../../workloads/scenarios/dns-record.yaml")),
     ("session", include_str!("../../workloads/scenarios/session.yaml")),
+    ("replica-lag", include_str!("../../workloads/scenarios/replica-lag.yaml")),
     ("single", include_str!("../../workloads/single.yaml")),
     ("demo", include_str!("../../workloads/demo.yaml")),
     ("pause", include_str!("../../workloads/pause.yaml")),

@@ -5,6 +5,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{Impairment, Quality};
 
+use super::SPARE_CLIENTS;
 use super::regions::Regions;
 use super::selection::{Selection, is_clients};
 use super::values::{DELAY_MOST, Refusal, flaky, groups, names, rate, share, time, yes_or_no};
@@ -16,6 +17,7 @@ pub struct Asked {
     /// The distance between regions adds to the delay.
     pub regions: Regions,
     pub selection: Selection,
+    pub spares_clients: bool,
 }
 
 impl Asked {
@@ -46,6 +48,8 @@ impl Asked {
         impairment.hold = read.value("hold", yes_or_no);
         impairment.reset = read.value("reset", share);
         impairment.lost_responses = read.value("lost-responses", share);
+        impairment.hang = read.value("hang", yes_or_no);
+        let spares_clients = read.value(SPARE_CLIENTS, yes_or_no);
         let selection = Selection {
             between: read.value("between", groups),
             to: read.value("to", names),
@@ -70,7 +74,8 @@ impl Asked {
                             `flaky: { up: 2s, down: 1s }` (see `splitbrain list faults`)";
             invalid.push(InvalidOption { option: "delay", message, accepted: accepted.into() });
         }
-        if invalid.is_empty() { Ok(Asked { impairment, regions, selection }) } else { Err(invalid) }
+        let asked = Asked { impairment, regions, selection, spares_clients };
+        if invalid.is_empty() { Ok(asked) } else { Err(invalid) }
     }
 
     /// The impairment of each selected link. `nodes` are the affected nodes.
@@ -136,7 +141,8 @@ mod tests {
             "delay": "50ms", "jitter": "5ms", "loss": "1%", "duplicate": "0.5 %", "reorder": "2%",
             "corrupt": "100%", "rate": "10Mbit/s", "flaky": { "up": "2s", "down": "1s" },
             "between": ["n1", ["n2", "n3"]], "one-way": true, "to": "n2",
-            "hold": true, "reset": "5%", "lost-responses": "10%"
+            "hold": true, "reset": "5%", "lost-responses": "10%", "hang": true,
+            "spare-clients": true
         }));
         let ms = Duration::from_millis;
         let quality = Quality {
@@ -153,8 +159,10 @@ mod tests {
         let selection = Selection { between, to: vec!["n2".into()], one_way: true };
         let mut impairment = Impairment::from(quality);
         (impairment.hold, impairment.reset, impairment.lost_responses) = (true, 0.05, 0.1);
-        let regions = Regions::default();
-        assert_eq!(Asked::read(&all), Ok(Asked { impairment, regions, selection }));
+        impairment.hang = true;
+        let asked =
+            Asked { impairment, regions: Regions::default(), selection, spares_clients: true };
+        assert_eq!(Asked::read(&all), Ok(asked));
         for (written, bits) in [("1.5 gbit", 1_500_000_000), ("8000bit/s", 8_000)] {
             assert_eq!(rate(&json!(written)), Ok(bits));
         }

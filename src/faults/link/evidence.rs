@@ -30,6 +30,9 @@ pub fn unverified(asked: &Impairment, has_clients: bool, seen: &Observed) -> Opt
     if has_clients && total(links, |all| all.traffic) == 0 {
         return no_evidence("no client traffic crossed the selected links".into());
     }
+    if asked.hang && total(links, |all| all.hung) == 0 {
+        return no_evidence("no connection from before the fault sent data, so none hung".into());
+    }
     let quality = &asked.quality;
     let options = [
         ("loss", quality.loss > 0.0, total(links, |all| all.counted.lost)),
@@ -75,6 +78,7 @@ fn describe(asked: &Impairment, links: &[ObservedLink]) -> String {
         (sum(|all| all.counted.reordered), "reordered"),
         (sum(|all| all.resets), "replaced by a TCP reset"),
         (sum(|all| all.lost_responses), "lost as responses"),
+        (sum(|all| all.hung), "lost on connections that now hang"),
         (sum(|all| all.masked), "dropped by another link fault"),
     ];
     let fates = fates.into_iter().filter(|(count, _)| *count > 0);
@@ -140,6 +144,8 @@ mod tests {
         assert!(reason(&asked, true, &links).unwrap().starts_with("no client traffic"));
         asked.reset = 0.05;
         assert!(reason(&asked, false, &links).unwrap().starts_with("`reset` affected no"));
+        asked.hang = true;
+        assert!(reason(&asked, false, &links).unwrap().ends_with("so none hung"));
         let masked = ObservedLink { is_masked: true, ..link(0, none) };
         assert!(reason(&asked, false, &[masked.clone(), link(0, none)]).is_some());
         assert_eq!(reason(&asked, true, &[masked]), None);

@@ -15,15 +15,27 @@ use crate::sandbox::{Observed, SandboxLinks};
 pub(crate) type Heal = BoxFuture<'static, io::Result<Observed>>;
 
 #[async_trait]
-pub(crate) trait Impairer: Send + Sync {
+pub(crate) trait Impairer: Send + Sync + 'static {
     /// Impairs these links at one instant, on top of other faults.
     async fn impair(self: Arc<Self>, impairments: Vec<(Link, Impairment)>) -> io::Result<Heal>;
+
+    /// As [`impair`](Self::impair), but spares the traffic of clients. The default suits a backend whose
+    /// clients are outside the nodes.
+    async fn impair_servers(self: Arc<Self>, links: Vec<(Link, Impairment)>) -> io::Result<Heal> {
+        self.impair(links).await
+    }
 }
 
 #[async_trait]
 impl Impairer for SandboxLinks {
     async fn impair(self: Arc<Self>, impairments: Vec<(Link, Impairment)>) -> io::Result<Heal> {
-        let fault = self.inject(&impairments).map_err(io::Error::other)?;
+        let links = self.with_client_hosts(&impairments);
+        self.impair_servers(links).await
+    }
+
+    /// A node's name is also that of its server's host.
+    async fn impair_servers(self: Arc<Self>, links: Vec<(Link, Impairment)>) -> io::Result<Heal> {
+        let fault = self.inject(links).map_err(io::Error::other)?;
         Ok(Box::pin(async move {
             spawn_blocking(move || self.heal(fault)).await?.map_err(io::Error::other)
         }))

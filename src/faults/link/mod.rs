@@ -26,6 +26,9 @@ pub(crate) use impairer::{Heal, Impairer};
 pub use regions::Regions;
 use selection::{ALL, is_clients};
 
+/// The option that limits a fault to the traffic between servers.
+pub(super) const SPARE_CLIENTS: &str = "spare-clients";
+
 pub const LINK: Fault = Fault {
     name: "link",
     about: "degrades the network between nodes or to `clients`: one-way `delay`, packet `loss`, a `hold`, \
@@ -44,11 +47,13 @@ pub const LINK: Fault = Fault {
         ("hold", "true"),
         ("reset", "5%"),
         ("lost-responses", "5%"),
+        ("hang", "true"),
         ("regions", "[frankfurt, virginia, tokyo]"),
         ("distances", "{ office: { shop: 8ms } }"),
         ("between", "[[n1], [n2, n3]]"),
         ("to", "primary"),
         ("one-way", "true"),
+        (SPARE_CLIENTS, "true"),
     ],
     subject: None,
     leaves: NodeState::Up,
@@ -59,6 +64,10 @@ impl FaultSpec {
     /// Whether it is a `link` fault.
     pub(crate) fn is_link(&self) -> bool {
         self.fault == LINK.name
+    }
+
+    pub(super) fn spares_clients(&self) -> bool {
+        self.is_link() && self.options.value(SPARE_CLIENTS).is_some_and(|value| *value == true)
     }
 }
 
@@ -96,7 +105,7 @@ impl Injector for BadLinks {
         topology: &Topology,
     ) -> Vec<InvalidOption> {
         let cluster = topology.all();
-        let Ok(Asked { selection, impairment, .. }) = Asked::read(options) else {
+        let Ok(Asked { selection, impairment, spares_clients, .. }) = Asked::read(options) else {
             return Vec::new();
         };
         let is_known =
@@ -131,6 +140,11 @@ impl Injector for BadLinks {
                 "`link` selects no link of this cluster".into(),
                 accepted,
             )];
+        }
+        let has_clients = |link: &Link| is_clients(&link.from) || is_clients(&link.to);
+        if spares_clients && outcomes.iter().flatten().any(has_clients) {
+            let message = format!("`{SPARE_CLIENTS}` contradicts `clients`");
+            return vec![invalid(SPARE_CLIENTS, message, "remove one of the two")];
         }
         let has_responses = |links: &Vec<Link>| links.iter().any(|link| is_clients(&link.to));
         if impairment.lost_responses > 0.0 && !outcomes.iter().all(has_responses) {
@@ -170,7 +184,10 @@ impl Injector for BadLinks {
             .ok_or_else(|| io::Error::other("the cluster was not prepared for link faults"))?;
         let has_clients =
             impairments.iter().any(|(link, _)| is_clients(&link.from) || is_clients(&link.to));
-        let heal = links.impair(impairments).await?;
+        let heal = match asked.spares_clients {
+            true => links.impair_servers(impairments).await?,
+            false => links.impair(impairments).await?,
+        };
         Ok(Box::new(Impaired { heal, asked, has_clients }))
     }
 }
@@ -273,6 +290,8 @@ mod tests {
             (json!({ "between": ["primary", "n1"] }), Some("between")),
             (json!({ "between": ["n1", ["n1", "n2"]] }), Some("between")),
             (json!({ "lost-responses": "1%" }), Some("lost-responses")),
+            (json!({ "to": "replicas", "spare-clients": true }), None),
+            (json!({ "to": "clients", "spare-clients": true }), Some("spare-clients")),
         ] {
             assert_eq!(told(all(), written.clone()), expected.as_slice(), "{written}");
         }

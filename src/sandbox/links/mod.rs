@@ -65,13 +65,24 @@ impl SandboxLinks {
         Ok(Arc::clone(opened.insert(Arc::new(links))))
     }
 
-    /// Impairs these links at one instant, on top of other faults. An end is a node or `clients`.
-    pub(crate) fn inject(&self, impairments: &[(Link, Impairment)]) -> Result<Worse, LinksError> {
+    /// The links between hosts that make up these links, whose ends are nodes or `clients`.
+    pub(crate) fn with_client_hosts(
+        &self,
+        impairments: &[(Link, Impairment)],
+    ) -> Vec<(Link, Impairment)> {
         let hosts = self.network.hosts();
         let between_hosts = impairments.iter().flat_map(|(link, it)| {
             hosts.links(link).into_iter().map(move |link| (link, it.clone()))
         });
-        self.injector()?.inject(between_hosts.collect())
+        between_hosts.collect()
+    }
+
+    /// Impairs these links between hosts at one instant, on top of other faults.
+    pub(crate) fn inject(&self, impairments: Vec<(Link, Impairment)>) -> Result<Worse, LinksError> {
+        let fault = self.injector()?.inject(impairments)?;
+        // In a large cluster, a short fault could fall between two ticks.
+        self.prober.probe_now();
+        Ok(fault)
     }
 
     /// Heals a fault, waits for the packets that it delayed, and verifies it.

@@ -1,0 +1,17 @@
+# yaml-language-server: $schema=../schema.json
+# Replica lag: does a client that writes to the leader and reads from a replica
+# see its own write?
+# Holds: --target postgres --set read=own --set replication=remote-apply. Breaks: --target postgres --set read=own
+type: register
+promise: clients read their own writes
+operations: { read: 1, write: 1 }
+keys: 2                               # few keys, so that each client revisits them soon
+clients: 2
+rate: 20/s
+
+phases:
+  - healthy: 2s
+  - link: { node: primary, one-way: true, delay: 100ms, spare-clients: true }
+    for: 6s
+  - healthy: 1s
+check: [read-your-writes]
