@@ -1,20 +1,22 @@
 # yaml-language-server: $schema=../schema.json
 driver: cassandra
 about: wide-column store without a leader; consistency levels one, quorum, all and serial (Paxos)
-nodes: 3
+nodes: "{n}"
 operations: [read, write]
 failover-allowance: 5s
 max-value-size: 1MB  # a mutation has at most half a commit log segment
 warm-up: 10s                         # JIT warm-up
 primary: false
 settings:
-  read: [quorum, one, all, serial]   # read consistency level
-  write: [quorum, one, all, serial]  # write consistency level; serial: a lightweight transaction
+  n: [3, 4, 5, 7]                    # nodes; each is a replica
+  datacenters: [1, 2]                # 2: odd nodes are in dc1, even nodes in dc2
+  read: [quorum, one, all, serial, local-quorum]   # read consistency level
+  write: [quorum, one, all, serial, local-quorum]  # write consistency level; serial: a lightweight transaction
   hints: ["true", "false"]           # hinted handoff
   columns: ["1", "2"]                # 2: each write sets two columns to the same value
   times: [microseconds, milliseconds]     # precision of client timestamps; the latest wins
 when:
-  - { setting: { columns: "2" }, operations: [read, write], requires: { write: [quorum, one, all] } }
+  - { setting: { columns: "2" }, operations: [read, write], requires: { write: [quorum, one, all, local-quorum] } }
   # Lightweight transactions are not ordered with plain writes.
   - { setting: { write: serial }, operations: [read, write, cas], warm-up: 20s }
   - { setting: { read: serial }, requires: { write: serial } }
@@ -75,7 +77,7 @@ files:
     listen_address: {ip}
     rpc_address: {ip}
     # Puts the coordinator's own replica first; SimpleSnitch does not.
-    endpoint_snitch: RackInferringSnitch
+    endpoint_snitch: GossipingPropertyFileSnitch
     auto_bootstrap: false
     seed_provider:
       - class_name: org.apache.cassandra.locator.SimpleSeedProvider
@@ -151,6 +153,7 @@ files:
     exec java @{data}/jvm.options -Xms16m -XX:-AlwaysPreTouch -Duser.home={data} \
       -cp '{tools}/lib/cassandra-5.0.6/*' org.apache.cassandra.tools.NodeTool "$@"
 start: >
+  printf 'dc=dc%s\nrack=rack1\n' $(( ({index} - 1) % {datacenters} + 1 )) > {data}/cassandra-rackdc.properties;
   exec java @{data}/jvm.options -cp '{data}:{tools}/lib/cassandra-5.0.6/*'
   org.apache.cassandra.service.CassandraDaemon
 errors:
@@ -164,6 +167,8 @@ errors:
 # first node knows all others. A busy node may time out and still create it.
 prepare: >
   set -- {addresses}; first=$1;
+  half=$(( {nodes} / 2 )); replicas="'dc1': {nodes}";
+  [ {datacenters} = 1 ] || replicas="'dc1': $(( {nodes} - half )), 'dc2': $half";
   console() {{ printf '%s\n' STARTUP "$@" | java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
   -cp '{tools}/lib/cassandra-5.0.6/*' org.apache.cassandra.transport.Client $first 9042 4; }};
   for attempt in $(seq 60); do
@@ -171,7 +176,7 @@ prepare: >
   [ "$known" = $# ] && break; sleep 2; done;
   for attempt in $(seq 5); do
   console "QUERY CREATE KEYSPACE IF NOT EXISTS splitbrain WITH replication =
-  {{'class': 'SimpleStrategy', 'replication_factor': 3}}"
+  {{'class': 'NetworkTopologyStrategy', $replicas}}"
   'QUERY CREATE TABLE IF NOT EXISTS splitbrain.registers
   (key text PRIMARY KEY, value text, nothing boolean)'
   'QUERY SELECT key FROM splitbrain.registers' | grep ROWS && exit; done; exit 1

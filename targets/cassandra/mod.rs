@@ -35,11 +35,12 @@ use crate::text::{pair_texts, text_value, unsendable, value_text};
 /// Where a node listens for clients unless it says otherwise.
 const PORT: u16 = 9042;
 /// The values of the settings `read` and `write`, and what they are called on the wire.
-const LEVELS: [(&str, Consistency); 4] = [
+const LEVELS: [(&str, Consistency); 5] = [
     ("one", Consistency::One),
     ("quorum", Consistency::Quorum),
     ("all", Consistency::All),
     ("serial", Consistency::Serial),
+    ("local-quorum", Consistency::LocalQuorum),
 ];
 
 /// Cassandra.

@@ -165,7 +165,7 @@ fn errors_say_what_to_do() {
 
 #[test]
 fn every_replicated_recipe_takes_the_number_of_nodes() {
-    for original in recipes().filter(|it| it.nodes.all().len() > 1 && it.name != "cassandra") {
+    for original in recipes().filter(|it| it.nodes.all().len() > 1) {
         let count = if original.nodes.all().len() == 6 { 8 } else { 5 };
         let target = load(&original.name, &[&format!("n={count}")]);
         assert_eq!(target.map(|it| it.nodes.all().len()), Ok(count), "{}", original.name);
