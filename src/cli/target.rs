@@ -6,7 +6,7 @@ use clap::builder::Resettable;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use splitbrain_targets::maelstrom;
 
-use crate::spec::{TargetRef, TargetSource as Source};
+use crate::spec::{TargetRef, TargetSource as Source, quoted};
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -26,7 +26,7 @@ pub(crate) struct TargetArgs {
 pub struct TargetSource {
     #[command(flatten)]
     pub existing: ExistingCluster,
-    /// Run this Maelstrom program as every node
+    /// Run this Maelstrom program as every node. Quote it together with its arguments
     #[arg(long, value_name = "PROGRAM", group = "source")]
     pub node: Option<String>,
 }
@@ -215,11 +215,21 @@ impl TargetSource {
     }
 }
 
-/// A replay may start in another directory. A bare name is left for a lookup in `PATH`.
-fn absolute(program: &str) -> String {
-    let is_path = program.contains('/') || Path::new(program).is_file();
-    let absolute = is_path.then(|| path::absolute(program).ok()).flatten();
-    absolute.map_or(program.into(), |path| path.to_string_lossy().into_owned())
+/// Makes the files in a value of `--node` absolute, because nodes and replays start in other directories. A
+/// bare name is left for a lookup in `PATH`.
+fn absolute(command: &str) -> String {
+    let words = Source::node_command(command).unwrap_or_default();
+    let resolve = |(position, word): (usize, &String)| {
+        let is_path = (position == 0 && word.contains('/')) || Path::new(word).is_file();
+        let absolute = is_path.then(|| path::absolute(word).ok()).flatten();
+        absolute.map_or(word.clone(), |path| path.to_string_lossy().into_owned())
+    };
+    match &Vec::from_iter(words.iter().enumerate().map(resolve))[..] {
+        // The planner reports the error.
+        [] => command.into(),
+        [program] => program.clone(),
+        words => Vec::from_iter(words.iter().map(|word| quoted(word))).join(" "),
+    }
 }
 
 /// The arguments of a command whose released struct declares some of the target flags itself.
@@ -268,6 +278,14 @@ fn add_missing_flags(mut command: Command) -> Command {
 #[cfg(test)]
 mod tests {
     use crate::cli::{Invocation, parse};
+
+    #[test]
+    fn files_in_the_command_of_a_node_become_absolute() {
+        let manifest = super::quoted(concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml"));
+        let command = super::absolute("python3 Cargo.toml --url a/b 'x y'");
+        assert_eq!(command, format!("python3 {manifest} --url a/b 'x y'"));
+        assert_eq!(super::absolute("node 'open"), "node 'open");
+    }
 
     #[test]
     fn an_existing_cluster_has_one_flag_and_addresses_need_a_target() {

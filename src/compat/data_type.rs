@@ -119,7 +119,7 @@ mod tests {
         let names = |has: fn(&DataType) -> bool| {
             TYPES.iter().filter(|it| has(it)).map(|it| it.name).collect::<Vec<_>>().join(" ")
         };
-        assert_eq!(names(|it| !it.stores_data()), "watch lock sql");
+        assert_eq!(names(|it| !it.stores_data()), "watch lock sql echo");
         assert_eq!(names(DataType::overwrites), "register rw-register causal");
         assert_eq!(
             names(DataType::can_hide_loss),

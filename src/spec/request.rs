@@ -3,6 +3,8 @@
 use std::fmt;
 use std::path::Path;
 
+use crate::variables::words;
+
 /// The arguments of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RunRequest {
@@ -64,11 +66,22 @@ pub(crate) enum TargetSource {
     Attach(String),
     /// `--compose PROJECT`
     Compose(String),
-    /// `--node PROGRAM`
+    /// `--node 'PROGRAM ARGUMENTS'`
     Node(String),
 }
 
 impl TargetSource {
+    /// The program and the arguments in a value of `--node`. The path of an existing file is never split.
+    pub fn node_command(value: &str) -> Result<Vec<String>, String> {
+        if !value.contains(char::is_whitespace) || Path::new(value).exists() {
+            return Ok(vec![value.into()]);
+        }
+        match words::split(value)? {
+            (_, Some(operator)) => Err(format!("`{operator}` requires a shell")),
+            (words, None) => Ok(words),
+        }
+    }
+
     /// Whether a value of `--compose` is a file or directory. A project's name has no dot, and a bare name
     /// stays a project even if a directory has it too.
     pub fn is_compose_path(value: &str) -> bool {

@@ -10,6 +10,7 @@ mod bank;
 mod causal;
 mod counter;
 mod create;
+mod echo;
 pub(crate) mod final_reads;
 mod ids;
 mod keys;

@@ -1,8 +1,8 @@
 //! The list of the built-in data types.
 
 use super::{
-    DataType, WorkloadType, bank, causal, counter, ids, lists, lock, log, names, priority_queue,
-    queue, register, rw_registers, set, sql, stock, watch,
+    DataType, WorkloadType, bank, causal, counter, echo, ids, lists, lock, log, names,
+    priority_queue, queue, register, rw_registers, set, sql, stock, watch,
 };
 
 /// Each implementation is `Copy` and has a field `info`. A static cannot call [`WorkloadType::info`].
@@ -45,6 +45,7 @@ built_in![
     rw_registers::RW_REGISTER,
     causal::CAUSAL,
     sql::SQL,
+    echo::ECHO,
 ];
 
 /// The built-in type with this name.

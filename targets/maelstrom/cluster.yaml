@@ -2,15 +2,15 @@
 # Runs a program that speaks Maelstrom's protocol as every node. See docs/maelstrom.md.
 driver: maelstrom
 about: your own Maelstrom program, given with `--node PROGRAM`
-nodes: 3
+nodes: "{n}"
 primary: false
 keeps-data: false
 warm-up: 0s
 settings:
   program: [none]                    # `--node` replaces it
   # Defaults to the one that fits the workload's data type.
-  workload: [lin-kv, broadcast, g-set, g-counter, pn-counter, unique-ids, kafka, txn-list-append, txn-rw-register]
-  n: [3, 1, 2, 4, 5, 6, 7, 10, 25]
+  workload: [lin-kv, broadcast, g-set, g-counter, pn-counter, unique-ids, kafka, txn-list-append, txn-rw-register, echo]
+  n: [3, 1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]
   keeps-data: [false, true]
   topology: [grid, line, total, tree2, tree3, tree4]
   first-id: [n1, n0]
@@ -21,14 +21,6 @@ settings:
     26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50,
     51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75]
 when:
-  - { setting: { n: 1 }, nodes: 1 }
-  - { setting: { n: 2 }, nodes: 2 }
-  - { setting: { n: 4 }, nodes: 4 }
-  - { setting: { n: 5 }, nodes: 5 }
-  - { setting: { n: 6 }, nodes: 6 }
-  - { setting: { n: 7 }, nodes: 7 }
-  - { setting: { n: 10 }, nodes: 10 }
-  - { setting: { n: 25 }, nodes: 25 }
   - { setting: { keeps-data: true }, keeps-data: true }
 lists:
   addresses: { each: "{ip}", join: "," }

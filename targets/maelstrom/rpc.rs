@@ -19,6 +19,7 @@ pub enum Workload {
     Kafka,
     TxnListAppend,
     TxnRwRegister,
+    Echo,
 }
 
 use Workload::*;
@@ -45,7 +46,7 @@ const ERRORS: [(i64, &str, bool); 11] = [
 ];
 
 impl Workload {
-    pub const ALL: [Workload; 9] = [
+    pub const ALL: [Workload; 10] = [
         LinKv,
         Broadcast,
         GSet,
@@ -55,6 +56,7 @@ impl Workload {
         Kafka,
         TxnListAppend,
         TxnRwRegister,
+        Echo,
     ];
 
     pub fn name(self) -> &'static str {
@@ -68,6 +70,7 @@ impl Workload {
             Kafka => "kafka",
             TxnListAppend => "txn-list-append",
             TxnRwRegister => "txn-rw-register",
+            Echo => "echo",
         }
     }
 
@@ -81,6 +84,7 @@ impl Workload {
             Kafka => &["log"],
             TxnListAppend => &["list-append"],
             TxnRwRegister => &["rw-register"],
+            Echo => &["echo"],
         }
     }
 
@@ -104,6 +108,7 @@ impl Workload {
             (Broadcast, "add") => json!({ "type": "broadcast", "message": value }),
             (GSet, "add") => json!({ "type": "add", "element": value }),
             (GCounter | PnCounter, "add") => json!({ "type": "add", "delta": value }),
+            (Echo, "echo") => json!({ "type": "echo", "echo": value }),
             (UniqueIds, "generate") => json!({ "type": "generate" }),
             (Kafka, "send") => json!({ "type": "send", "key": key().to_string(), "msg": value }),
             (Kafka, "poll") => json!({ "type": "poll", "offsets": { key().to_string(): value } }),
@@ -137,6 +142,7 @@ impl Workload {
             (Broadcast, "read") => elements(response, "messages")?,
             (GSet, "read") => elements(response, "value")?,
             (_, "read") => integer(response, "value")?.into(),
+            (_, "echo") => value(field("echo")?),
             (_, "generate") => id(field("id")?),
             (_, "send") => Value::pair(integer(response, "offset")?.into(), request.value.clone()),
             (_, "poll") => {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::history::History;
+use splitbrain_checkers::history::{Function, History};
 use splitbrain_targets::driver::MessageCounts;
 
 use crate::support::text;
@@ -14,15 +14,16 @@ pub struct Messages {
     pub per_operation: f64,
     #[serde(flatten)]
     pub counts: MessageCounts,
-    /// All invocations, including the final reads.
+    /// All invocations, with the final read at each node but without the polls before it, as in Maelstrom.
     pub operations: usize,
 }
 
 impl Messages {
     /// `None` without operations.
     pub fn of(counts: MessageCounts, history: &History) -> Option<Messages> {
-        let (all, operations) =
-            (counts.between_nodes + counts.with_services, history.operations.len());
+        let all = counts.between_nodes + counts.with_services;
+        let operations =
+            history.operations.iter().filter(|it| it.f != Function::ReplicaRead).count();
         let per_operation = all as f64 / operations as f64;
         (operations > 0).then_some(Messages { per_operation, counts, operations })
     }

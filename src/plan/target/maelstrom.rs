@@ -1,7 +1,7 @@
 //! Puts the program of `--node` into the Maelstrom recipe.
 
 use std::ops::Range;
-use std::path::{self, Path, PathBuf};
+use std::path::{self, PathBuf};
 
 use splitbrain_targets::maelstrom::NAME;
 
@@ -9,16 +9,16 @@ use super::program;
 use super::program::ExecError;
 use super::recipe::Recipe;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::quoted;
+use crate::spec::{TargetSource, quoted};
 
-/// The setting that holds the program.
+/// The setting that holds the program and its arguments.
 pub const PROGRAM: &str = "program";
 
 /// Puts the program of `--node`, written at `bytes`, into the recipe. Returns the name for the target.
 pub(crate) fn use_program(
     line: &Reader,
     bytes: &Range<usize>,
-    program: &str,
+    command: &str,
     recipe: &mut Recipe,
 ) -> Option<String> {
     let Some(values) = recipe.settings.get_mut(PROGRAM).filter(|_| recipe.driver == NAME) else {
@@ -29,17 +29,29 @@ pub(crate) fn use_program(
         line.refuse(bytes, "this target does not run Maelstrom programs", advice);
         return None;
     };
-    let found = executable(program);
-    *values = vec![quoted(&found.as_deref().map_or(program.into(), Path::to_string_lossy))];
+    *values = vec![quoted(command)];
     recipe.base.keeps_data.get_or_insert(false);
-    let found = found.map_err(|(message, advice)| line.refuse(bytes, message, advice)).ok()?;
-    Some(found.file_name()?.to_string_lossy().into_owned())
+    let found = split(command).map_err(|(message, advice)| line.refuse(bytes, message, advice));
+    let (program, arguments) = found.ok()?;
+    let words = [program.to_string_lossy().into_owned()].into_iter().chain(arguments);
+    *values = vec![Vec::from_iter(words.map(|word| quoted(&word))).join(" ")];
+    Some(program.file_name()?.to_string_lossy().into_owned())
+}
+
+/// The executable and its arguments, or an error with advice.
+fn split(command: &str) -> Result<(PathBuf, Vec<String>), (String, String)> {
+    let invalid = |why| {
+        let advice = "a program with its arguments, such as `--node './node --fanout 4'`";
+        (format!("invalid `--node`: {why}"), advice.to_string())
+    };
+    let mut words = TargetSource::node_command(command).map_err(invalid)?.into_iter();
+    Ok((executable(&words.next().unwrap_or_default())?, words.collect()))
 }
 
 /// The absolute path of a program, or an error with advice. A bare name is looked up in `PATH`.
 fn executable(program: &str) -> Result<PathBuf, (String, String)> {
     let missing = || {
-        let advice = "the path of an executable file. Use a shell script to pass arguments";
+        let advice = "the path of an executable file, or a name on `PATH`";
         (format!("there is no program `{program}`"), advice.into())
     };
     match program::resolve(program) {

@@ -155,9 +155,9 @@ async fn assert_all(cells: impl Iterator<Item = Cell>) {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
-/// The cells of every type but `sql`, which the store does not have.
+/// The cells of every type but `sql` and `echo`, which the store does not have.
 fn cells(fault: Fault, sabotages: &[Sabotage]) -> impl Iterator<Item = Cell> {
-    let types = TYPES.iter().filter(|data_type| data_type.name != "sql");
+    let types = TYPES.iter().filter(|data_type| !["sql", "echo"].contains(&data_type.name));
     types.flat_map(move |&it| sabotages.iter().map(move |&sabotage| (it, it, fault, sabotage)))
 }
 

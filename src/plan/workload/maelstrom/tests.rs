@@ -61,11 +61,24 @@ fn each_workload_selects_its_own_rpcs() {
 }
 
 #[test]
+fn the_program_gets_its_arguments_on_any_number_of_nodes() {
+    for count in 1..=25 {
+        let plan = planned_for("/bin/sh -c 'a; b'", &format!("echo n={count}")).unwrap();
+        let nodes = plan.target.nodes.all();
+        let Site::Sandbox(server) = &nodes[0].site else { panic!("no server") };
+        assert!(server.start.trim_end().ends_with("-- /bin/sh -c 'a; b'"), "{}", server.start);
+        assert_eq!(nodes.len(), count);
+    }
+}
+
+#[test]
 fn invalid_requests_are_rejected_with_advice() {
     let file = tempfile::NamedTempFile::new().unwrap();
     for (program, line, expected) in [
         ("/no/such/node", "broadcast", "there is no program `/no/such/node`"),
         ("/bin", "broadcast", "there is no program"),
+        ("sh 'a b", "broadcast", "is never closed"),
+        ("sh > log", "broadcast", "`>` requires a shell"),
         (file.path().to_str().unwrap(), "broadcast", "chmod +x"),
         ("sh", "set", "--set workload=broadcast|g-set"),
         ("sh", "broadcast isolation=serializable", "checks no isolation level"),
