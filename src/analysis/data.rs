@@ -14,6 +14,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::checks::{self, CheckDef};
 use super::limits::LimitView;
+use super::measurements::Measurements;
 use super::{CheckResult, Cost, Isolation, Outcome, Role, TriggerNote, window};
 use crate::analysis::check::Promises;
 use crate::faults::FaultRecord;
@@ -59,6 +60,7 @@ pub struct RunData {
     pub promises: Option<Promises>,
     /// How isolated transactions were; `None` if the run had none.
     pub isolation: Option<Isolation>,
+    pub(crate) measurements: Measurements,
     /// Every limit that was set, with what was measured.
     pub limits: Vec<LimitView>,
     /// What consistency costs; `None` if the run was not made to tell.

@@ -22,6 +22,7 @@ mod faults;
 mod invented;
 pub mod isolation;
 pub mod limits;
+mod measurements;
 pub(crate) mod nemesis;
 mod outcome;
 mod regions;

@@ -256,6 +256,7 @@ impl Invented {
         decided(RunData {
             unverified: Vec::new(),
             unchecked_loss: None,
+            measurements: Default::default(),
             triggers: Vec::new(),
             purpose: Purpose::Test,
             outcome: Default::default(),

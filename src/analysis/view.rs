@@ -5,6 +5,7 @@ use std::path::Path;
 use splitbrain_checkers::history::{Event, History};
 use splitbrain_checkers::verdict::{Exercise, Kind};
 
+use super::measurements::Measurements;
 use super::{
     Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, Role, RunData, Scope, VerdictView, cost,
     faults, limits, longest_use, stale, triggers, wall_clock, window,
@@ -27,6 +28,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         scope,
         plan: recorded.plan,
         phases: phases(&history),
+        measurements: Measurements::read(folder, &history),
         history,
         partitions: judged.windows,
         triggers: triggers::notes(&recorded.triggers),

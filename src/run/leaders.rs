@@ -18,6 +18,7 @@ use super::feed::Feed;
 use crate::drivers;
 use crate::faults::TriggerEvent;
 use crate::spec::RunSpec;
+use crate::spec::expect::Quantity;
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::moves::AddressBook;
@@ -46,7 +47,7 @@ struct Pauses(Duration, Duration);
 
 const SANDBOX: Pauses = Pauses(Duration::from_millis(200), Duration::from_secs(1));
 const ATTACHED: Pauses = Pauses(Duration::from_secs(1), Duration::from_secs(4));
-/// A fault waits for the next sample.
+/// A fault waits for the next sample, or elections are counted.
 const TRIGGERS: Pauses = Pauses(Duration::from_millis(25), Duration::from_millis(250));
 
 /// Samples until it is dropped.
@@ -66,14 +67,20 @@ impl LeaderSampler {
         let nodes = target.nodes.database_names();
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         let has_command = !target.hooks.leader.is_empty();
+        let counts_elections = plan.workload.limits(Quantity::Elections);
         // An external driver need not implement `primary` unless the workload uses it.
         let driver = drivers::following(target, addresses).ok().filter(|driver| {
-            driver.knows_primary() && (has_primary || has_command || !target.has_driver("external"))
+            driver.knows_primary()
+                && (has_primary
+                    || counts_elections
+                    || has_command
+                    || !target.has_driver("external"))
         });
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
         let mut cluster = drivers::cluster(target);
         cluster.surroundings.logs = Some(folder.driver_logs());
         let pauses = match target.is_attached() {
+            _ if counts_elections => TRIGGERS,
             _ if plan
                 .workload
                 .triggers()

@@ -7,7 +7,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::Function;
 
 use super::data::Data;
-use super::expect::Expectation;
+use super::expect::{self, Expectation, Quantity};
 use super::{Check, Partition, PhaseSpec};
 use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
 use crate::workload::sql::Script;
@@ -78,6 +78,11 @@ impl WorkloadSpec {
     /// The `when` and `until` of all faults.
     pub fn triggers(&self) -> impl Iterator<Item = &Trigger> {
         self.faults().flat_map(|fault| fault.timing.when.iter().chain(&fault.timing.until))
+    }
+
+    /// Whether it has a limit on this metric.
+    pub fn limits(&self, quantity: Quantity) -> bool {
+        expect::limits(&self.expect).any(|limit| limit.figure.quantity == quantity)
     }
 
     /// The first operation of this class that it uses. Each type lists its plainest operations first, such

@@ -10,7 +10,9 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::staleness::{StaleRead, Staleness};
 
+use super::elections::elections;
 use super::latency::latency;
+use super::propagation::propagation;
 use crate::analysis::evidence::missing_work;
 use crate::analysis::{Downtime, Role, RunData, downtime, durable};
 use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
@@ -59,6 +61,10 @@ pub(super) fn measure_in(
         Quantity::Agreed => agreed(run),
         Quantity::Lost => lost(run),
         Quantity::MadeUp => made_up(run),
+        Quantity::Elections => elections(run),
+        Quantity::MessagesPerOp => messages_per_op(run),
+        Quantity::PropagationP50 => propagation(&run.history, 50),
+        Quantity::PropagationMax => propagation(&run.history, 100),
     }
 }
 
@@ -304,6 +310,14 @@ fn made_up(run: &RunData) -> Answer {
     let (held, open) = held(run)?;
     let cells: usize = held.keys.iter().map(|key| key.cells.len()).sum();
     final_count(held.phantoms.len(), &text::count(cells, "value", "values"), open)
+}
+
+fn messages_per_op(run: &RunData) -> Answer {
+    let messages = run.measurements.messages.ok_or("the run counted no messages")?;
+    let all = (messages.counts.between_nodes + messages.counts.with_services) as usize;
+    let operations = text::count(messages.operations, "operation", "operations");
+    let place = format!("{} for {operations}", text::count(all, "message", "messages"));
+    Ok(Measured { amount: Amount::share(all, messages.operations), place, open: None })
 }
 
 /// A count from the final reads. Zero says nothing if they are incomplete.

@@ -1,8 +1,10 @@
 //! Compares the metrics of a run with its limits. A metric that was not measured completely never
 //! passes.
 
+mod elections;
 mod latency;
 mod measure;
+mod propagation;
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 

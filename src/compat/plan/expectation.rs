@@ -6,7 +6,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 
-use crate::spec::expect::{self, Amount, Comparison, Figure, LatencyWindow, NotExpected, Part};
+use super::figures::Figure;
+use crate::spec::expect::{self, Amount, Comparison, LatencyWindow, NotExpected, Part};
 
 /// One thing that is expected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -32,7 +33,7 @@ pub struct Limit {
 impl From<&expect::Limit> for Limit {
     fn from(limit: &expect::Limit) -> Limit {
         let expect::Limit { text, figure, part, comparison, bound, window: _ } = limit.clone();
-        Limit { text, figure, part, comparison, bound }
+        Limit { text, figure: Figure::of(figure), part, comparison, bound }
     }
 }
 
@@ -41,7 +42,7 @@ impl From<&Limit> for expect::Limit {
         let Limit { text, figure, part, comparison, bound } = limit.clone();
         let words = text.split(['(', ')']).nth(1).unwrap_or_default();
         let window = LatencyWindow::all_in(words).next().unwrap_or_default();
-        expect::Limit { text, figure, part, comparison, bound, window }
+        expect::Limit { text, figure: figure.internal(), part, comparison, bound, window }
     }
 }
 

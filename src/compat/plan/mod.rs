@@ -7,6 +7,7 @@
 mod convert;
 mod expectation;
 mod extras;
+mod figures;
 mod functions;
 mod model;
 mod modules;

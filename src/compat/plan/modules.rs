@@ -62,11 +62,10 @@ pub mod enough {
 /// alternatives, and all limits must hold.
 pub mod expect {
     pub use crate::compat::plan::expectation::{Expectation, Limit, limits, verdicts};
+    pub use crate::compat::plan::figures::{FIGURES, Figure, Quantity};
     use crate::plan::{self, Mistakes, Plan};
     use crate::spec::RunSpec;
-    pub use crate::spec::expect::{
-        Amount, FIGURES, Figure, Needs, NotExpected, Part, Quantity, Side, Takes,
-    };
+    pub use crate::spec::expect::{Amount, Needs, NotExpected, Part, Side, Takes};
 
     /// Adds each `--expect` to an existing plan.
     ///

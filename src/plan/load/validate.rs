@@ -12,6 +12,7 @@ use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::adapt::partition_length;
 use crate::plan::workload::{Draft, expectations, fault_flag, sql};
 use crate::spec::WorkloadSpec;
+use crate::spec::expect::Quantity;
 
 /// Fault options and `--expect` are validated as they are applied, so this also completes the workload.
 pub fn validate(
@@ -41,6 +42,13 @@ pub fn validate(
 
     let cluster = &configured.cluster;
     expectations::add(line, &arguments.expect, &mut draft.workload, draft.unclear, cluster);
+    if draft.workload.limits(Quantity::MessagesPerOp)
+        && recipe.is_some()
+        && context.maelstrom().is_none()
+    {
+        let message = "`messages-per-op` cannot be measured: only the messages of a Maelstrom program are counted";
+        line.refuse(&arguments.target, message, "use `--node PROGRAM`, or remove the limit");
+    }
     if let Some(allowance) = cluster.failover_allowance {
         let may_exceed = context.is_built_in && arguments.time.is_none();
         partition_length::lengthen_for_limit(&mut draft.workload, allowance, may_exceed);

@@ -1,6 +1,7 @@
 //! Rejects expectations that a workload can never measure.
 
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::convergence::DataType;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::verdict::Kind;
 
@@ -48,6 +49,10 @@ pub fn problems(
         let message = format!("`{limit}` cannot be measured: the workload has no {class}");
         problems.push((message, format!("add {class} to `operations`, or remove the limit")));
     }
+    if let Some((why, accepted)) = unsupported(limit.figure.quantity, workload, cluster) {
+        problems.push((format!("`{limit}` cannot be measured: {why}"), accepted.into()));
+        return problems;
+    }
     let goes_on =
         |pair: &[PhaseSpec]| pair[0].is_fault() && matches!(pair[1], PhaseSpec::Healthy { .. });
     let is_loss = limit.figure.quantity == Quantity::Lost;
@@ -93,6 +98,27 @@ pub fn problems(
         problems.push((format!("`{limit}` cannot be measured: {why}"), accepted.to_string()));
     }
     problems
+}
+
+/// Why the target or the data type lacks this metric, with advice.
+fn unsupported(
+    quantity: Quantity,
+    workload: &WorkloadSpec,
+    cluster: &Cluster,
+) -> Option<(String, &'static str)> {
+    let removes = workload.operations.get(&Function::from_name("remove")).is_some_and(|it| *it > 0);
+    let is_grow_only = matches!(workload.data_type.copies, Some(DataType::Set)) && !removes;
+    match quantity {
+        Quantity::Elections if cluster.no_primary => Some((
+            format!("{} has no known leader", cluster.description),
+            "use a target that reports its leader, or remove the limit",
+        )),
+        Quantity::PropagationP50 | Quantity::PropagationMax if !is_grow_only => Some((
+            "the workload is not a grow-only set".into(),
+            "use `broadcast`, or `type: set` with only `add` and `read`",
+        )),
+        _ => None,
+    }
 }
 
 /// Why the workload cannot get a CAP verdict.

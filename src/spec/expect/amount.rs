@@ -14,6 +14,8 @@ pub enum Unit {
     Share,
     Duration,
     Count,
+    /// A number that may have a fraction.
+    Ratio,
 }
 
 /// A whole number, of nanoseconds if it is a duration; of a share a part and its whole.
@@ -48,6 +50,7 @@ impl Amount {
         let (less, more) = (number(less), number(more));
         match unit {
             Unit::Share => more - less >= 0.05,
+            Unit::Ratio => more >= 1.5 * less,
             _ => more >= 2.0 * less && more - less >= 1e8,
         }
     }
@@ -58,6 +61,7 @@ impl Amount {
             Unit::Share => format!("{} %", text::percent(self.part as f64 / self.whole as f64)),
             Unit::Duration => text::duration(Duration::from_nanos(self.part)),
             Unit::Count => text::thousands(self.part),
+            Unit::Ratio => format!("{:.2}", self.part as f64 / self.whole as f64),
         }
     }
 }
@@ -101,6 +105,12 @@ impl Unit {
                 let message = format!("`{written}` is not a percentage");
                 NotExpected::new(message, format!("a number with `%`: {}", limits.join(" or ")))
             }),
+            Unit::Ratio => {
+                decimal(written).map(|(part, whole)| Amount { part, whole }).ok_or_else(|| {
+                    let message = format!("`{written}` is not a number");
+                    NotExpected::new(message, format!("a number without a unit: `{before}2.5`"))
+                })
+            }
             Unit::Duration => duration::parse(written)
                 .map(Amount::from)
                 .map_err(|error| NotExpected::new(error.to_string(), error.accepted())),

@@ -39,6 +39,10 @@ pub enum Quantity {
     Agreed,
     Lost,
     MadeUp,
+    Elections,
+    MessagesPerOp,
+    PropagationP50,
+    PropagationMax,
 }
 
 /// What may stand in brackets behind its name.
@@ -64,7 +68,8 @@ pub enum Needs {
     Convergent,
 }
 
-pub const FIGURES: [Figure; 15] = [
+/// Add new ones at the end: the first 15 are the released table.
+pub const FIGURES: [Figure; 19] = [
     Figure {
         quantity: Quantity::Available,
         name: "available",
@@ -214,5 +219,45 @@ pub const FIGURES: [Figure; 15] = [
         worse: Greater,
         about: "values in the final reads that no client wrote",
         example: "made-up=0",
+    },
+    Figure {
+        quantity: Quantity::Elections,
+        name: "elections",
+        unit: Unit::Count,
+        takes: Takes::Nothing,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "times that a node became the leader, not counting the first leader",
+        example: "elections<=1",
+    },
+    Figure {
+        quantity: Quantity::MessagesPerOp,
+        name: "messages-per-op",
+        unit: Unit::Ratio,
+        takes: Takes::Nothing,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "messages of a Maelstrom program per operation",
+        example: "messages-per-op<30",
+    },
+    Figure {
+        quantity: Quantity::PropagationP50,
+        name: "propagation-p50",
+        unit: Unit::Duration,
+        takes: Takes::Nothing,
+        needs: Needs::Convergent,
+        worse: Greater,
+        about: "median time until a broadcast or set element is visible on every node",
+        example: "propagation-p50<400ms",
+    },
+    Figure {
+        quantity: Quantity::PropagationMax,
+        name: "propagation-max",
+        unit: Unit::Duration,
+        takes: Takes::Nothing,
+        needs: Needs::Convergent,
+        worse: Greater,
+        about: "longest time until a broadcast or set element is visible on every node",
+        example: "propagation-max<600ms",
     },
 ];

@@ -223,7 +223,7 @@ fn sensible(
     let mut possible = vec![Amount::ZERO.cmp(&bound)];
     possible.push(match figure.unit {
         Unit::Share => Amount::ALL.cmp(&bound),
-        Unit::Duration | Unit::Count => Greater,
+        Unit::Duration | Unit::Count | Unit::Ratio => Greater,
     });
     if possible == [Less, Greater] && figure.unit == Unit::Count {
         possible.push(Equal);

@@ -16,7 +16,7 @@ use std::str::FromStr;
 
 use splitbrain_checkers::verdict::Kind;
 
-pub use amount::Amount;
+pub use amount::{Amount, Unit};
 pub use figures::{FIGURES, Figure, Needs, Quantity, Takes};
 pub use limit::{Comparison, Limit, Part, Side};
 pub use window::LatencyWindow;

@@ -1,0 +1,168 @@
+//! Counts elections from the leader samples. The count is a lower bound, and is open wherever the samples could
+//! have missed one.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Name, Time};
+
+use super::measure::{Answer, Measured};
+use crate::analysis::RunData;
+use crate::faults::FaultRecord;
+use crate::spec::expect::Amount;
+use crate::store::LeaderSample;
+
+/// The longest time from a response to the next request: twice the sampler's longest pause.
+const LONGEST_GAP: Duration = Duration::from_millis(500);
+/// A node that took longer to name no leader may not have responded at all. The sampler waits for 1 s.
+const SLOW: Duration = Duration::from_millis(900);
+/// The most time at the start and at the end of a run that may be without a known leader.
+const MARGIN: Duration = Duration::from_secs(2);
+/// This many responses in a row without a leader show that it lost its role. One may be a network error.
+const DENIALS: usize = 2;
+/// The elections that the result names.
+const SHOWN: usize = 3;
+
+pub(super) fn elections(run: &RunData) -> Answer {
+    let start = run.history.operations.first().map_or(run.history.end, |first| first.invoke);
+    let first_fault = run.partitions.first().map_or(Time::MAX, |window| window.commanded);
+    let period = (first_fault.min(start + MARGIN), run.history.end);
+    count(&run.measurements.leaders, &run.faults, period)
+}
+
+/// The samples of one node, or of the whole cluster.
+#[derive(Default)]
+struct Series<'a> {
+    /// The last leader that it named.
+    leader: Option<&'a Name>,
+    /// Its prompt responses without a leader since then.
+    denials: usize,
+    responded: Option<Time>,
+}
+
+/// The first leader must be known at `start`. `samples` are in the order of their responses.
+fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, Time)) -> Answer {
+    let samples = || samples.iter().filter(|sample| sample.asked <= end);
+    let first = samples().find(|it| it.leader.is_some()).ok_or("no leader was observed")?;
+    let mut doubts = Vec::new();
+    if first.responded > start {
+        doubts.push(format!("no leader was observed before {}", first.responded));
+    }
+    let (mut all, mut elected, mut latest) = (BTreeMap::new(), Vec::new(), None);
+    for sample @ LeaderSample { asked, responded, node, leader } in samples() {
+        let series: &mut Series = all.entry(node).or_default();
+        if let Some(since) = series.responded.filter(|it| asked.since(*it) > LONGEST_GAP) {
+            doubts.push(format!("the leader was not sampled from {since} to {asked}"));
+        }
+        series.responded = Some(*responded);
+        match leader {
+            None if responded.since(*asked) < SLOW => series.denials += 1,
+            None if is_silenced(sample, faults) => {}
+            None => {
+                let who = node.as_deref().unwrap_or("the cluster");
+                doubts.push(format!("{who} did not report its leader at {asked}"));
+            }
+            Some(leader) => {
+                if series.leader != Some(leader) || series.denials >= DENIALS {
+                    elected.extend(latest.map(|_| format!("{leader} at {responded}")));
+                    latest = Some(leader);
+                } else if series.denials > 0 {
+                    doubts.push(format!("{leader} may have been elected again at {responded}"));
+                }
+                (series.leader, series.denials) = (Some(leader), 0);
+            }
+        }
+    }
+    let is_current = |series: &Series| series.responded.is_some_and(|last| end <= last + MARGIN);
+    let leads = |series: &Series| series.leader.is_some() && series.denials < DENIALS;
+    if !all.values().all(is_current) || !all.values().any(leads) {
+        doubts.push("no leader was observed at the end of the run".into());
+    }
+    let place = match elected.len() {
+        0 => format!("only {} led", first.leader.as_deref().unwrap_or_default()),
+        1..=SHOWN => elected.join(", "),
+        count => format!("{} and {} more", elected[..SHOWN].join(", "), count - SHOWN),
+    };
+    Ok(Measured { amount: Amount::count(elected.len()), place, open: doubts.into_iter().next() })
+}
+
+/// Whether a fault had paused or stopped the node that was asked, which therefore won no election.
+fn is_silenced(sample: &LeaderSample, faults: &[FaultRecord]) -> bool {
+    faults.iter().any(|fault| {
+        sample.node.as_ref().is_some_and(|node| fault.silences(node))
+            && fault.commanded <= sample.responded
+            && sample.asked <= fault.healed
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::cost;
+
+    const STEP: Duration = Duration::from_millis(200);
+
+    /// A string per node, with a character per step: `L` leads, `-` does not, `?` times out, and a space is
+    /// not asked.
+    fn counted(nodes: &[&str], faults: &[FaultRecord]) -> (usize, Option<String>) {
+        let at = |step: usize| Time(0) + STEP * step as u32;
+        let mut samples = Vec::new();
+        for (number, steps) in (1..).zip(nodes) {
+            let node = Some(Name::from(format!("n{number}")));
+            for (step, mark) in steps.chars().enumerate().filter(|(_, mark)| *mark != ' ') {
+                let responded = at(if mark == '?' { step + 5 } else { step });
+                let (node, leader) = (node.clone(), node.clone().filter(|_| mark == 'L'));
+                samples.push(LeaderSample { asked: at(step), responded, node, leader });
+            }
+        }
+        samples.sort_by_key(|sample| sample.responded);
+        let Measured { amount, open, .. } =
+            count(&samples, faults, (at(1), at(nodes[0].len()))).unwrap();
+        ((0..9).find(|count| amount == Amount::count(*count)).unwrap(), open)
+    }
+
+    #[test]
+    fn new_leaders_and_re_elections_count_but_a_stale_leader_does_not() {
+        for (nodes, expected) in [
+            (["LLLLLLLL", "--------"], 0),
+            (["LLL-----", "-----LLL"], 1),
+            (["LLLLLL--", "---LLLLL"], 1),
+            (["LLL--LLL", "--------"], 1),
+            (["LL----LL", "---LL---"], 2),
+        ] {
+            assert_eq!(counted(&nodes, &[]), (expected, None), "{nodes:?}");
+        }
+    }
+
+    #[test]
+    fn whatever_could_hide_an_election_leaves_the_count_open() {
+        for (nodes, reason) in [
+            (["---LLLLL", "--------"], "no leader was observed before"),
+            (["LLL-LLLL", "--------"], "may have been elected again"),
+            (["LL    LL", "--------"], "was not sampled"),
+            (["LLLLLLLL", "-?     -"], "n2 did not report"),
+            (["LLLLL---", "--------"], "at the end"),
+            (["LL              ", "--"], "at the end"),
+        ] {
+            let (count, open) = counted(&nodes, &[]);
+            assert!(
+                count == 0 && open.as_ref().is_some_and(|it| it.contains(reason)),
+                "{nodes:?}: {open:?}"
+            );
+        }
+        assert!(count(&[], &[], (Time(0), Time(1))).is_err());
+    }
+
+    #[test]
+    fn a_paused_leader_that_resumes_was_not_elected_again() {
+        let (fault, nodes) = ("pause".into(), vec!["n1".into()]);
+        let pause = FaultRecord {
+            fault,
+            nodes,
+            commanded: Time(0),
+            healed: Time::MAX,
+            ..cost::tests::slow(0, 5)
+        };
+        assert_eq!(counted(&["L?     L-", "---LLLLLL"], &[pause]), (1, None));
+    }
+}
