@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::Command;
-use clap::error::{ContextKind, ContextValue, Error};
+use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 
 use crate::support::names::hint;
 
@@ -20,9 +20,10 @@ pub(super) fn improve(mut error: Error, mut program: Command, arguments: &[OsStr
         hint(word, &visible.map(Command::get_name).collect::<Vec<_>>())
     } else if let Some(ContextValue::Strings(values)) = error.get(ContextKind::ValidValue) {
         let values: Vec<&str> = values.iter().map(String::as_str).collect();
-        written(ContextKind::InvalidValue).and_then(|word| hint(word, &values))
+        let word = written(ContextKind::InvalidValue).filter(|word| !word.is_empty());
+        word.and_then(|word| for_value(word, &values, &command))
     } else if let Some(word) = written(ContextKind::InvalidArg)
-        && error.kind() == clap::error::ErrorKind::UnknownArgument
+        && error.kind() == ErrorKind::UnknownArgument
     {
         for_argument(word, &command)
     } else {
@@ -34,6 +35,8 @@ pub(super) fn improve(mut error: Error, mut program: Command, arguments: &[OsStr
     }
     error.remove(ContextKind::SuggestedSubcommand);
     error.remove(ContextKind::SuggestedValue);
+    // "To pass it as a value, use `--`" would make a mistyped flag the user's command.
+    error.remove(ContextKind::Suggested);
     if let Some(tip) = tip {
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     }
@@ -50,6 +53,18 @@ fn innermost<'a>(program: &'a Command, arguments: &[OsString]) -> &'a Command {
     command
 }
 
+fn for_value(word: &str, values: &[&str], command: &Command) -> Option<String> {
+    match command.get_name() {
+        "list" if splitbrain_targets::target(word).is_some() => {
+            Some(format!("for its settings, use `splitbrain list targets {word}`"))
+        }
+        "init" => hint(word, values).or_else(|| {
+            Some(format!("to write into a directory, use `splitbrain init http {word}`"))
+        }),
+        _ => hint(word, values),
+    }
+}
+
 fn for_argument(word: &str, command: &Command) -> Option<String> {
     let visible = command.get_arguments().filter(|flag| !flag.is_hide_set());
     let flags: Vec<String> =
@@ -62,7 +77,8 @@ fn for_argument(word: &str, command: &Command) -> Option<String> {
     } else if flags.contains(&"--set") && word.contains('=') {
         Some(format!("to choose a setting, use `--set {word}`"))
     } else {
-        None
+        let takes_command = command.get_positionals().any(clap::Arg::is_last_set);
+        takes_command.then(|| format!("to run a command, put it last, as in `-- {word}`"))
     }
 }
 
@@ -96,7 +112,11 @@ mod tests {
             ("run register --nodes 5", "`--set n=5`"),
             ("run register --dry-run", "`splitbrain plan`"),
             ("run register --targt etcd", "`--target`"),
+            ("run register pytest", "`-- pytest`"),
             ("list nemeses", "`faults`"),
+            ("list etcd", "`splitbrain list targets etcd`"),
+            ("init docker", "`compose`"),
+            ("init my-store", "`splitbrain init http my-store`"),
         ] {
             let error = error(line);
             assert!(error.contains(meant), "{line}: {error}");
@@ -108,8 +128,7 @@ mod tests {
     fn nothing_hidden_or_unsupported_is_suggested() {
         for line in ["sweap", "supervize", "list runs etcd etcd", "run register --progress"] {
             let error = error(line);
-            assert!(!error.contains("did you mean") && !error.contains("similar"), "{error}");
-            assert!(!error.contains("--target"), "{error}");
+            assert!(!error.contains("tip:"), "{error}");
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Parses the error texts of our own drivers. A released `Reply`, like a stored history, holds only text.
 
 use splitbrain_checkers::invariants::SQL_ERROR;
-use splitbrain_targets::Mistake;
 use splitbrain_targets::driver::SHADOWED;
+
+use crate::plan::SectionMistake;
 
 /// Splits the error of a `Reply::Broken` into what the driver did and what is accepted instead.
 pub(crate) fn split_accepted(error: &str) -> (&str, Option<&str>) {
@@ -21,14 +22,14 @@ pub(crate) fn is_statement_error(error: &str) -> bool {
 
 /// For the error about an unknown field in a driver's section: the path of its map, its name, and the
 /// fields that the driver reads there.
-pub(crate) fn unknown_field(mistake: &Mistake) -> Option<(&[String], &str, Vec<&str>)> {
+pub(crate) fn unknown_field(mistake: &SectionMistake) -> Option<(&[String], &str, Vec<&str>)> {
     let (name, path) = mistake.path.split_last()?;
     let known = mistake.accepted.split(", ").filter(|known| !known.is_empty());
     (mistake.message == format!("unknown field `{name}`")).then(|| (path, &**name, known.collect()))
 }
 
 /// The field that an error about a driver's section reports as missing.
-pub(crate) fn missing_field(mistake: &Mistake) -> Option<&str> {
+pub(crate) fn missing_field(mistake: &SectionMistake) -> Option<&str> {
     Some(mistake.message.strip_prefix('`')?.split_once("` is missing")?.0)
 }
 

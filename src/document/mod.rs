@@ -69,6 +69,12 @@ impl Node {
         }
     }
 
+    /// The entry at the end of a path of keys.
+    pub fn entry_at(&self, path: &[String]) -> Option<&Entry> {
+        let (first, rest) = path.split_first()?;
+        rest.iter().try_fold(self.entry(first)?, |entry, key| entry.value.entry(key))
+    }
+
     /// Says that all of it was written there: what another source has cannot be shown in this one.
     pub fn place_at(&mut self, bytes: &Range<usize>) {
         self.bytes = bytes.clone();
@@ -238,6 +244,8 @@ pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error, what: &st
     let curly = place.line_text().chars().find(|c| "“”„‘’‚".contains(*c));
     let accepted = if let Some(quote) = curly {
         format!("use straight quotes: YAML does not treat `{quote}` as a quote")
+    } else if place.line_text().starts_with("```") {
+        "remove the lines of the Markdown code fence".to_string()
     } else if message.starts_with("tabs ") {
         "use spaces: YAML does not allow tabs in indentation".to_string()
     } else {

@@ -84,9 +84,9 @@ fn workloads() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/workloads"))
 }
 
-/// The output of `plan`, without the source of the node agent that it ends with for an attached cluster.
+/// The output of `plan --rules`, without the source of the node agent that it ends with for an attached cluster.
 fn printed(directory: &Path, arguments: &[&str]) -> String {
-    let text = transcript(&splitbrain(directory, &[&["plan"], arguments].concat()));
+    let text = transcript(&splitbrain(directory, &[&["plan", "--rules"], arguments].concat()));
     text.split("KEEPER, the node agent").next().unwrap().to_string()
 }
 

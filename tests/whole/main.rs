@@ -26,6 +26,7 @@ mod fail_fast;
 mod faults;
 mod hunt;
 mod images;
+mod init;
 mod interrupt;
 mod kill;
 mod links;

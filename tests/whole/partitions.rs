@@ -170,7 +170,7 @@ fn the_plan_shows_the_rules() {
     let phase = "{ partition: { between: [[clients], [n1]], mode: reject, port: 8000 }, for: 3s }";
     let workload = scene.workload(&[phase, "settle: 2s"]);
     let mut command = crate::support::splitbrain();
-    let output = command.args(["plan", &workload, "--target", "reference"]).output().unwrap();
+    let output = command.args(["plan", &workload, "-t", "reference", "--rules"]).output().unwrap();
     let plan = String::from_utf8_lossy(&output.stdout);
     let rule = "-s 10.77.0.130 -p tcp -m multiport --ports 8000 -m comment \
                 --comment \"clients@n2 -> n1\" -j REJECT --reject-with tcp-reset";

@@ -44,8 +44,10 @@ fn a_plan_shows_the_exact_rules_and_starts_nothing() {
     let workload = scene.workload(&PHASES);
     let elsewhere = scene.path().join("elsewhere");
     std::fs::create_dir(&elsewhere).unwrap();
+    let brief = say(&["plan", &workload, "--target", "reference"]).stdout;
+    assert!(brief.contains("isolate n3\n") && !brief.contains("iptables"), "{brief}");
     let mut command = splitbrain();
-    command.args(["plan", &workload, "--target", "reference", "--seed", "7"]);
+    command.args(["plan", &workload, "--target", "reference", "--seed", "7", "--rules"]);
     command.current_dir(&elsewhere);
     let mut plan = scene.start_as(command);
     assert_eq!(plan.end(), 0, "{}", plan.stderr());
@@ -117,7 +119,7 @@ fn a_plan_fits_80_columns() {
                 if parts.iter().all(|part| planned.contains(part)) {
                     continue;
                 }
-                let arguments = [&["plan", &name, "--target", target], size].concat();
+                let arguments = [&["plan", &name, "--target", target, "--rules"], size].concat();
                 let said = say(&arguments);
                 if said.exit == 0 {
                     planned.extend(parts);
@@ -152,6 +154,8 @@ fn everything_that_there_is_can_be_listed() {
         ("faults", "partition: ring"),
         ("checkers", "linearizable"),
         ("types", "queue"),
+        ("metrics", "uptime"),
+        ("figures", "uptime"),
     ] {
         let said = say(&["list", what]);
         assert_eq!(said.exit, 0, "{}", said.stderr);
@@ -161,6 +165,7 @@ fn everything_that_there_is_can_be_listed() {
         assert!(said.stdout.lines().any(|line| line.starts_with(some)), "{}", said.stdout);
         assert!(said.stdout.lines().all(|line| line.chars().count() <= 80), "{}", said.stdout);
     }
+    assert!(names(&["list", "targets", "etcd", "--json"]).contains(&"read".to_string()));
     let said = say(&["list", "dishes"]);
     assert_eq!(said.exit, 254);
     assert!(said.stderr.contains("targets, workloads, faults, checkers"), "{}", said.stderr);

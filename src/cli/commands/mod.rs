@@ -31,7 +31,6 @@ pub mod reference_node;
 pub mod report;
 pub mod run;
 pub mod schema;
-mod section_hints;
 pub mod shell;
 pub(super) mod show;
 pub mod targets;

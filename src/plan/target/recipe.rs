@@ -158,7 +158,7 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let known: Vec<Field> = OTHERS.into_iter().chain(LAYER).chain(sections).collect();
     let schema = Schema { what: "a target", fields: &known };
     let Some(fields) = reader.fields(root, &head, &schema) else {
-        return recipe;
+        return Recipe::default();
     };
     if let Some(entry) = fields.get("about") {
         reader.text(&entry.value, "about", "one-line description of the target");

@@ -28,6 +28,9 @@ fn one_cause_is_one_mistake() {
     ] {
         only(load_texts(&with(WORKLOAD, part, instead), TARGET, &[], None));
     }
+    only(load_texts(&with(WORKLOAD, "isolate: one", "isolate: primary"), "", &[], None));
+    let (_, accepted) = only(load_texts(&format!("```yaml\n{WORKLOAD}```\n"), TARGET, &[], None));
+    assert!(accepted.contains("code fence"), "{accepted}");
 }
 
 #[test]

@@ -40,7 +40,7 @@ impl<'a> Suggestion<'a> {
 
     /// The names in a compound word: `num-clients`, `crash-leader`.
     fn of_parts(word: &str, known: &[&'a str]) -> Option<Self> {
-        let parts = parts(word);
+        let parts = Some(parts(word)).filter(|parts| parts.len() > 1)?;
         let parts = parts.iter().take_while(|part| !is_negation(part));
         let mut names: Vec<&str> = Vec::new();
         for part in parts.filter_map(|part| Self::translate(part, known)) {
@@ -61,7 +61,12 @@ impl<'a> Suggestion<'a> {
     }
 
     fn into_hint(self) -> String {
-        self.advice.unwrap_or_else(|| format!("did you mean `{}`?", self.names.join("` or `")))
+        self.advice.unwrap_or_else(|| match &self.names[..] {
+            [first @ .., last] if !first.is_empty() => {
+                format!("did you mean `{}` or `{last}`?", first.join("`, `"))
+            }
+            names => format!("did you mean `{}`?", names.concat()),
+        })
     }
 }
 

@@ -13,7 +13,7 @@
       advice: "move it into `phases`, as in `phases: [{ healthy: 3s }, { kill: one, for: 8s }, { settle: 10s }]`"
     - words: nemesis-interval interval
       advice: "use a random schedule in `phases`: `{ random: { faults: [partition], each: 10s, rest: 10s }, for: 1m }`"
-    - words: concurrency vu thread worker process user connection parallelism
+    - words: concurrency vus thread worker process user connection parallelism
       means: clients
       advice: use `clients`, the number of clients per node
     - words: time-limit time duration length runtime run-time for max-duration test-time iteration
@@ -32,7 +32,7 @@
     - { words: checker model consistency-model consistency verify validate, means: check }
     - { words: isolation isolation-level, means: check, advice: "use `check: [{ isolation: serializable }]`" }
     - { words: threshold assert assertion limit slo verdict availability expected expectation, means: expect }
-    - { words: op mix weight ratio read write cas read-ratio, means: operations }
+    - { words: ops mix weight ratio read write cas read-ratio, means: operations }
     - { words: key-count key-space, means: keys }
     - { words: ops-per-key max-writes-per-key per-key-limit, means: writes-per-key }
     - { words: max-txn-length min-txn-length txn, means: transaction }
@@ -300,10 +300,17 @@
     - { words: test scenario finding, means: workloads }
     - { words: result, means: runs }
 
+# Templates of `init`
+- has: [http, external, compose]
+  entries:
+    - { words: docker docker-compose container podman, means: compose }
+    - { words: driver tcp grpc, means: external }
+
 # Flags
 - has: [--help]
   entries:
     - { words: time-limit time duration for d timeout, means: --time --for --time-limit }
+    - { words: d detach, means: --target, advice: remove it. The command stays in the foreground }
     - { words: nemesis nemeses toxic chaos inject, means: --fault, advice: "use `--fault`, as in `--fault 'kill: one'`" }
     - words: nemesis-interval
       means: --fault
@@ -317,7 +324,7 @@
     - words: nodes-file username password ssh ssh-private-key
       means: --attach
       advice: "use a target file with `access: ssh`, `nodes`, `user` and `password`"
-    - { words: client vu u thread worker c, means: --concurrency }
+    - { words: client vus u thread worker c, means: --concurrency }
     - { words: rps qps throughput, means: --rate }
     - { words: test-count iteration repeat run, means: --times }
     - { words: test-count iteration repeat, means: --fault, advice: use `splitbrain hunt` for many runs with different seeds }
@@ -397,7 +404,8 @@
     - { words: sync synchronous, means: remote-write remote-apply any-1 first-1 semi-sync semi-sync-strict }
     - { words: asynchronous, means: async }
     - { words: strong consistent strict, means: linearizable consistent strong }
-    - { words: stale eventual weak, means: stale eventual best-effort }
+    - { words: stale eventual weak, means: stale eventual best-effort weak }
+    - { words: replica follower standby secondary local, means: own local nearest }
     - { words: quorum raft paxos, means: majority }
     - { words: majority, means: quorum }
     - { words: "-1", means: all }

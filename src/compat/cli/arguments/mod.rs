@@ -50,7 +50,7 @@ pub struct PlanArguments {
     #[arg(long, value_name = "DURATION")]
     pub time: Option<String>,
     /// Fail unless the run has this CAP verdict, such as CP, or meets this limit, such as
-    /// 'writes-back<2s' (see `splitbrain list figures`). If repeated, any verdict may match and all
+    /// 'writes-back<2s' (see `splitbrain list metrics`). If repeated, any verdict may match and all
     /// limits must hold
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,

@@ -157,7 +157,21 @@ http:
     types:
       type: object
       description: The data types that the database supports natively, each with one request per operation.
-      additionalProperties: { type: object, additionalProperties: { is: operation } }
+      additionalProperties:
+        properties:
+          add: { is: operation, description: "Adds {value} to a set or a counter." }
+          remove: { is: operation, description: "Removes {value} from a set. Without it, the set is grow-only." }
+          read: { is: operation, description: "Reads the elements of a set, or a counter." }
+          replica-read: { is: operation, description: "Reads the node's local replica. Default: `read`." }
+          enqueue: { is: operation, description: "Adds {value} to a queue." }
+          dequeue: { is: operation, description: "Removes and returns the next item of a queue. Requires `missing`." }
+          send: { is: operation, description: "Appends {value} to a log." }
+          poll: { is: operation, description: "Reads a log from the offset {value}." }
+          acquire: { is: operation, description: "Acquires a lock. `mismatch` is the response if it is held." }
+          release: { is: operation, description: "Releases a lock." }
+          generate: { is: operation, description: "Returns an ID that is unique for {key}." }
+          claim: { is: operation, description: "Claims the name {value}. `mismatch` is the response if it is taken." }
+          take: { is: operation, description: "Takes the item {value}. `mismatch` is the response if none is left." }
       examples: [{ queue: { enqueue: {}, dequeue: {} } }]
     primary:
       description: The request that finds the leader, so that faults can select it. It is sent to every node.
@@ -240,3 +254,5 @@ http:
                     key: { is: value, description: "Where an event has its key." }
                     value: { is: value, description: "Where an event has its value." }
                     deleted: { is: condition, description: "Matches the event of a deletion." }
+
+reference-store: { is: http }

@@ -11,7 +11,7 @@ recipe attached when:
   failover-allowance: "Time after the start of a partition that does not count against availability. Default: 5s."
   warm-up: "Duration of the unrecorded operations before the first phase. Default: 1s."
   max-value-size: "The largest `value-size` that the database accepts. Default: no limit."
-  primary: "Whether the cluster has a leader. Default: true if the driver can find it."
+  primary: "`false` if the cluster has no leader, or a command that finds it. Default: the driver finds it."
   claim: What textbooks and the vendor say of the system, shown by `splitbrain matrix`.
   matrix: The settings that `splitbrain matrix` tests, with their expected results.
   user: Database user name.
@@ -22,7 +22,12 @@ recipe attached when services:
   errors: Strings that fail the run if they occur in a log, such as a panic message.
 
 recipe when services:
-  nodes: Number of nodes.
+  nodes: Number of nodes, or "{NAME}" for the value of a setting.
+  extends: A built-in target that this file changes. {inherited} in a command or file is the inherited text.
+  programs: With `extends`, programs to run in place of those in the inherited `needs`, each as a name or a path.
+  flags: Further arguments of the server, as a list or a string. Appended to `start`, unless the recipe has {flags}.
+  setup: Shell command run once outside the nodes, before any starts. It can leave files in {shared}.
+  after-start: Shell command run on each node after its first start, and retried until it succeeds.
   hunt: Stress settings that `splitbrain hunt` draws, and faults that it leaves out.
   services: Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.
   compose: >-
@@ -79,6 +84,11 @@ when:
 lists:
   each: The text for one node, with placeholders such as {node}, {index} and {ip}.
   join: The separator between two nodes.
+  except: "The node that the list leaves out: the first, or the one that uses the list."
+
+primary:
+  command: Shell command run on this host for each node. Its output is the leader's name or address.
+  contains: The node is the leader if the command's output contains this text.
 
 ready:
   http: URL that responds with status 2xx when the node is ready.
@@ -89,7 +99,7 @@ ready:
 members:
   remove: Shell command that removes {node}. It runs on another node, whose address is {at}.
   add: Shell command that adds {node} before it starts. It runs on another node, whose address is {at}.
-  start: Replaces `start` for the new member's first start. {start} is the recipe's own.
+  start: Replaces `start` for the new member's first start. {start} is the recipe's own, {added} the output of `add`.
 
 admin:
   command: Shell command that waits for the operation, and exits with 0 only if it succeeded.

@@ -1,9 +1,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_targets::{DriverError, TARGETS, make_driver};
+use splitbrain_targets::TARGETS;
 
 use super::validator::{resolve, violations};
 use super::*;
+use crate::cli::commands::with_registry;
 use crate::compat::driver_errors::unknown_field;
 use crate::document::{self, source::Source};
 use crate::spec::built_in::{OWN_TARGETS, WORKLOADS};
@@ -130,11 +131,9 @@ fn the_schema_has_every_field_that_a_driver_reads() {
         for (pointer, _) in objects(&section, String::new()) {
             let mut section = section.clone();
             section.pointer_mut(&pointer).unwrap()["no-such-field"] = json!(1);
-            let Err(DriverError::Mistakes(mistakes)) =
-                make_driver(driver, &section, &BTreeMap::new())
-            else {
-                continue;
-            };
+            let read =
+                with_registry(|it| Ok((it.check_section)(driver, &section, &BTreeMap::new())));
+            let mistakes = read.unwrap().err().unwrap_or_default();
             for mistake in &mistakes {
                 let Some((path, _, known)) = unknown_field(mistake) else { continue };
                 let forms = at(&schema, &schema["else"]["properties"][driver], path);

@@ -159,6 +159,7 @@ disk:
   full: Calls that need more space fail with ENOSPC.
   slow: Delay of each sync and each uncached read.
   errors: "The calls that fail with EIO: read, write or fsync."
+  truncate: Removes this many bytes from the end of a file that matches a pattern, permanently.
   flip: Flips this many bits in the files that match a pattern, permanently.
 
 load:

@@ -1,9 +1,12 @@
 //! Reads the driver of a target and its section, and inherits from a built-in target that it names.
 
+mod hints;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{Recipe, built_in};
+use crate::compat::driver_errors::unknown_field;
 use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
 use crate::plan::registry::{Registry, SectionMistake};
@@ -168,8 +171,14 @@ impl Recipe {
                 }
             }
             Err(mistakes) => {
-                for SectionMistake { mut path, message, accepted } in mistakes {
+                for mistake in hints::with_hints(&mistakes) {
+                    let is_of_key = unknown_field(&mistake).is_some();
+                    let SectionMistake { mut path, message, accepted } = mistake;
                     path.insert(0, self.driver.clone());
+                    if let Some(entry) = whole.entry_at(&path).filter(|_| is_of_key) {
+                        reader.refuse(&entry.key_bytes, message, accepted);
+                        continue;
+                    }
                     match whole.unquoted(&path, &message) {
                         Some((node, name)) => reader.refuse_unquoted(node, name),
                         None => reader.refuse(&whole.find(&path), message, accepted),

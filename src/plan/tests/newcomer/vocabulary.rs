@@ -112,6 +112,20 @@ fn fields_of_a_target() {
 }
 
 #[test]
+fn the_section_of_the_http_driver() {
+    let cases = [
+        ("methd: PUT, url: 'http://{ip}/{key}/{value}'", "did you mean `method`?"),
+        ("method: PUT, uri: 'http://{ip}/{key}/{value}'", "did you mean `url`?"),
+        (r#"method: PUT, url: 'http://{ip}/{key}', body: '{"value": {value}}'"#, "use a map"),
+        (r#"method: PUT, url: 'http://{ip}/', body: '[{ "{key}": "{value}" }]'"#, "use a map"),
+        ("method: PUT, url: 'http://{ip}/{key}', body: '{valu}'", "key, value"),
+    ];
+    let target = "driver: http\nnodes: 3\nstart: exec store\nhttp:\n  \
+                  read: { method: GET, url: 'http://{ip}/{key}', missing: 404 }\n  write:";
+    check(&cases, |write, file| run("register", &file(&format!("{target} {{ {write} }}"))));
+}
+
+#[test]
 fn names_and_settings() {
     let cases = [
         ("cas-register", "did you mean `register`?"),
@@ -122,7 +136,7 @@ fn names_and_settings() {
     check(&cases, |workload, _| run(workload, "reference"));
     check(&[("zk", "`zookeeper`"), ("mongo", "`mongodb`")], |target, _| run("register", target));
     let cases = [
-        ("postgres replication=sync", "did you mean `remote-write` or `remote-apply` or"),
+        ("postgres replication=sync", "did you mean `remote-write`, `remote-apply`, `any-1` or"),
         ("etcd read=stale", "did you mean `serializable`?"),
         ("reference nodes=5", "did you mean `n`?"),
         ("redis appendonly=true", "did you mean `yes`?"),

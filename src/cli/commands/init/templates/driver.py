@@ -94,7 +94,7 @@ def execute(f: str, key: str, value: Any) -> Response:
 def respond(request: dict[str, Any]) -> None:
     try:
         response = execute(request["f"], request["key"], request["value"])
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 - every request needs a response
         response = {"type": "info", "error": repr(error)}
     # A single write, so that lines do not interleave.
     print(json.dumps({"id": request["id"], **response}) + "\n", end="", flush=True)

@@ -6,8 +6,10 @@
 target: cluster.yaml
 type: register                   # see `splitbrain list types`
 operations: { read: 1, write: 1 }  # weights; add `cas: 1` if the target has it
-clients: 3                       # per node
-rate: 20/s                       # per client; lower it for a slow store
+
+# Without these two, the rate is lowered to what the store serves.
+# clients: 5                     # per node
+# rate: 20/s                     # per client
 
 phases:                          # see `splitbrain list faults`
   - healthy: 3s

@@ -1,0 +1,22 @@
+//! Adds suggestions to a driver's errors about its section.
+
+use crate::compat::driver_errors::{missing_field, unknown_field};
+use crate::plan::registry::SectionMistake;
+use crate::support::names::{instead_of, nearest};
+
+/// An unknown field gets the usual hint. The field that it stands for is then not reported as missing.
+pub(super) fn with_hints(mistakes: &[SectionMistake]) -> Vec<SectionMistake> {
+    let unknown = mistakes.iter().filter_map(unknown_field);
+    let meant: Vec<(&[String], &str)> =
+        unknown.filter_map(|(path, name, known)| Some((path, nearest(name, known)?))).collect();
+    let is_consequence = |mistake: &SectionMistake| {
+        missing_field(mistake).is_some_and(|name| meant.contains(&(&mistake.path[..], name)))
+    };
+    let hinted = |mistake: &SectionMistake| match unknown_field(mistake) {
+        Some((_, name, known)) => {
+            SectionMistake { accepted: instead_of(name, known), ..mistake.clone() }
+        }
+        None => mistake.clone(),
+    };
+    mistakes.iter().filter(|mistake| !is_consequence(mistake)).map(hinted).collect()
+}
