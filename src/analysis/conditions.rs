@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::{Partition, Pulse};
 
 use super::{RunData, faults_of};
 use crate::faults::FaultRecord;
+use crate::spec::fail_fast::hunt;
 use crate::support::{duration, text};
 
 /// A link is much slower if its p99 delay exceeds twice the requested delay by this margin.
@@ -17,7 +18,14 @@ const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
 
 /// One sentence each.
 pub(crate) fn conditions(data: &RunData) -> Vec<String> {
-    overload(data).into_iter().chain(slow_link(data)).collect()
+    overload(data).into_iter().chain(light_load(data)).chain(slow_link(data)).collect()
+}
+
+fn light_load(data: &RunData) -> Option<String> {
+    let time = hunt::light_load_recovery(&data.history)?.as_secs_f64();
+    Some(format!(
+        "the cluster recovered at {time:.1} s only under light load. It may be overloaded."
+    ))
 }
 
 fn overload(data: &RunData) -> Option<String> {
@@ -27,7 +35,8 @@ fn overload(data: &RunData) -> Option<String> {
     };
     let weak: Vec<Pulse> = data.partitions.iter().filter_map(weak_pulse).collect();
     let during = weak.first().map(|pulse| {
-        let windows = text::count(data.partitions.len(), "fault", "faults");
+        // Faults that overlap share a window, so a run may have more faults than windows.
+        let windows = text::count(data.partitions.len(), "fault window", "fault windows");
         format!(" during {} of {windows} ({pulse})", weak.len())
     });
     let paces = data.history.nemesis.iter().filter(|event| event.f.as_str() == "pace");
@@ -91,7 +100,9 @@ mod tests {
             .push(Event { value: Value::Int(50), ..synthetic::mark("pace", Time(1)) });
         assert!(conditions(&data)[0].ends_with("Clients slowed to 50 % of their rate."));
         data.partitions[1].pulse = Some(Pulse { wanted: 100, kept: 40, idle_percent: Some(1) });
-        assert!(conditions(&data)[0].contains("during 1 of 2 faults (60 of 100 timer wakeups"));
+        assert!(
+            conditions(&data)[0].contains("during 1 of 2 fault windows (60 of 100 timer wakeups")
+        );
     }
 
     #[test]

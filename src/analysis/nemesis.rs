@@ -7,10 +7,20 @@ use splitbrain_checkers::partition::{Partition, Proof};
 
 use crate::faults::SKIPPED;
 use crate::spec::fail_fast;
+use crate::spec::fail_fast::hunt;
 use crate::support::text;
 
 /// Events of splitbrain that are no faults.
-const MARKS: [&str; 7] = ["healthy", "healed", "settle", "end", "pace", fail_fast::MARK, SKIPPED];
+const MARKS: &[&str] = &[
+    hunt::LIGHT_LOAD_MARK,
+    "healthy",
+    "healed",
+    "settle",
+    "end",
+    "pace",
+    fail_fast::MARK,
+    SKIPPED,
+];
 /// The prefix of an event that starts a fault, and of the event that ends it.
 const PAIRS: [(&str, &str); 8] = [
     ("start", "stop"),

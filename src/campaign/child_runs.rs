@@ -1,29 +1,23 @@
-//! Runs as processes of their own, several at once, with a bar for each.
+//! Runs as child processes. The [`Pool`] starts and follows them.
 //!
 //! Every `splitbrain run` enters a sandbox of its own, which a process can do only once.
 
-use std::collections::VecDeque;
-use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{ChildStderr, Command, Stdio};
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
-use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget};
 use nix::errno::Errno;
 use nix::sys::prctl::set_pdeathsig;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use splitbrain_checkers::verdict::Kind;
 
+use super::interrupt::Interrupt;
+use super::pool::{AtOnce, Event, Pool};
 use crate::analysis::Summary;
-use crate::campaign::interrupt::Interrupt;
 use crate::plan;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
-use crate::support::progress::{self, Update};
-use crate::support::screen::shows_progress;
 
 /// With more runs than this only those that are up have a bar.
 const SCREENFUL: usize = 20;
@@ -54,82 +48,33 @@ pub fn play(
     runs: &[ChildRun],
     at_once: usize,
     interrupt: &Interrupt,
-    ended: &(dyn Fn(&ChildRun, &Outcome) + Sync),
+    ended: &dyn Fn(&ChildRun, &Outcome),
 ) -> Vec<Option<Outcome>> {
-    play_timed(runs, at_once, interrupt, None, &|position, outcome, _| {
-        ended(&runs[position], outcome)
-    })
-}
-
-/// A line above the bars of the runs.
-pub struct Status<'a> {
-    pub bar: &'a ProgressBar,
-    /// Its message, which is renewed whenever a run has ended.
-    pub text: &'a (dyn Fn() -> String + Sync),
-}
-
-/// [`play`] with a status line. `ended` gets the position of the run and its duration.
-pub fn play_timed(
-    runs: &[ChildRun],
-    at_once: usize,
-    interrupt: &Interrupt,
-    status: Option<Status<'_>>,
-    ended: &(dyn Fn(usize, &Outcome, Duration) + Sync),
-) -> Vec<Option<Outcome>> {
-    let bars = MultiProgress::new();
-    if !shows_progress() {
-        bars.set_draw_target(ProgressDrawTarget::hidden());
-    }
-    let show_status = || status.iter().for_each(|status| status.bar.set_message((status.text)()));
-    if let Some(status) = &status {
-        bars.add(status.bar.clone()).enable_steady_tick(Duration::from_secs(1));
-    }
-    show_status();
-    // With a status line, `ended` prints the results, so finished bars would repeat them.
-    let all_fit = runs.len() <= SCREENFUL && status.is_none();
-    let waiting = runs.iter().enumerate();
-    let waiting: Mutex<VecDeque<(usize, &ChildRun, Option<ProgressBar>)>> =
-        Mutex::new(waiting.map(|(at, run)| (at, run, all_fit.then(|| bar(&bars, run)))).collect());
-    let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
-    let worker = || {
-        let mut outcomes = Vec::new();
-        while let Some((position, run, its_bar)) = next() {
-            let bar = its_bar.unwrap_or_else(|| bar(&bars, run));
-            let started = Instant::now();
-            let outcome = run.play(&bar, interrupt);
-            match &outcome {
-                _ if !all_fit => bar.finish_and_clear(),
-                Some(Ok(summary)) => bar.finish_with_message(summary.behaviour().to_string()),
-                Some(Err(_)) => bar.finish_with_message("failed"),
-                None => bar.finish_with_message("interrupted"),
-            }
-            if let Some(outcome) = &outcome {
-                bars.suspend(|| ended(position, outcome, started.elapsed()));
-                show_status();
-            }
-            outcomes.push((position, outcome));
+    // The caller has chosen the number, so the runs start without waiting for room.
+    let mut pool = Pool::new(AtOnce::ONE, interrupt);
+    let bars: Vec<_> =
+        runs.iter().filter(|_| runs.len() <= SCREENFUL).map(|it| pool.bar(it)).collect();
+    let (mut waiting, mut outcomes) = (runs.iter().enumerate(), vec![None; runs.len()]);
+    loop {
+        for (number, run) in waiting.by_ref().take(at_once.max(1) - pool.running()) {
+            let bar = bars.get(number).cloned().unwrap_or_else(|| pool.bar(run));
+            pool.start_on(bar, number, run, &[]);
         }
-        outcomes
-    };
-    let mut outcomes: Vec<(usize, Option<Outcome>)> = std::thread::scope(|scope| {
-        let workers: Vec<_> =
-            (0..at_once.clamp(1, runs.len().max(1))).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().flat_map(|worker| worker.join().unwrap_or_default()).collect()
-    });
-    status.iter().for_each(|status| status.bar.finish_and_clear());
-    if shows_progress() {
-        // Nothing is lost if the bars stay.
-        let _ = bars.clear();
+        let Some(event) = pool.next(false) else { return outcomes };
+        let Event::Ended(number, finished) = event else { continue };
+        let outcome = (!finished.was_stopped).then_some(finished.outcome);
+        if let Some(bar) = bars.get(number) {
+            bar.finish_with_message(match &outcome {
+                Some(Ok(summary)) => summary.behaviour().to_string(),
+                Some(Err(_)) => "failed".into(),
+                None => "interrupted".into(),
+            });
+        }
+        if let Some(outcome) = &outcome {
+            pool.bars().suspend(|| ended(&runs[number], outcome));
+        }
+        outcomes[number] = outcome;
     }
-    outcomes.sort_by_key(|(position, _)| *position);
-    outcomes.into_iter().map(|(_, outcome)| outcome).collect()
-}
-
-fn bar(bars: &MultiProgress, run: &ChildRun) -> ProgressBar {
-    let bar = bars.add(progress::bar());
-    bar.set_prefix(run.name.clone());
-    bar.set_message("waiting");
-    bar
 }
 
 impl ChildRun {
@@ -141,21 +86,6 @@ impl ChildRun {
         }
         words.extend(["--results".to_string(), self.results.to_string_lossy().into_owned()]);
         words
-    }
-
-    /// `None` if an interrupt came before it had ended.
-    fn play(&self, bar: &ProgressBar, interrupt: &Interrupt) -> Option<Outcome> {
-        let mut command = command(&self.words());
-        command.args(["--json", "--progress-json"]).stderr(Stdio::piped());
-        command.args(self.command.iter().flat_map(UserCommand::words));
-        let outcome = interrupt.start(&mut command)?.and_then(|mut child| {
-            let said = child.stderr.take().map(|stderr| follow(stderr, bar)).unwrap_or_default();
-            let printed = interrupt.wait(child)?;
-            Ok(serde_json::from_slice::<Summary>(&printed).map_err(|_| said))
-        });
-        let outcome = outcome.unwrap_or_else(|error| Err(error.to_string()));
-        let is_whole = outcome.as_ref().is_ok_and(|summary| summary.incomplete.is_none());
-        (is_whole || !interrupt.came()).then_some(outcome)
     }
 }
 
@@ -177,19 +107,4 @@ pub fn command(words: &[String]) -> Command {
     // SAFETY: two system calls. The run ends with this process, however that ends.
     unsafe { command.pre_exec(end_with_the_parent) };
     command
-}
-
-/// Shows the run's progress; returns whatever else it said.
-fn follow(stderr: ChildStderr, bar: &ProgressBar) -> String {
-    let mut said = String::new();
-    for line in BufReader::new(stderr).lines().map_while(Result::ok) {
-        match serde_json::from_str::<Update>(&line) {
-            Ok(update) => progress::show(bar, &update),
-            Err(_) => {
-                said += &line;
-                said.push('\n');
-            }
-        }
-    }
-    said
 }

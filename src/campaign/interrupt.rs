@@ -82,6 +82,14 @@ impl Interrupt {
         Some(child)
     }
 
+    /// Stops one run as an interrupt does. After an interrupt it is stopping already.
+    pub fn stop(&self, child: &Child) {
+        if !self.came() {
+            // One that has just ended needs no signal.
+            let _ = kill(pid(child), Signal::SIGINT);
+        }
+    }
+
     /// Waits for a run that was started; what it printed is read first.
     ///
     /// # Errors

@@ -6,4 +6,5 @@ pub mod control;
 pub mod hunt;
 pub mod interrupt;
 pub mod matrix;
+pub mod pool;
 pub mod schedulers;

@@ -40,6 +40,9 @@ pub struct RunOptions {
     /// so far. Requires a register workload or a command
     #[arg(long)]
     pub fail_fast: bool,
+    /// Play the schedule as `hunt` does
+    #[arg(long, hide = true)]
+    pub(crate) for_hunt: bool,
     /// Time limit of the command, from its start [default: until 60s after the schedule]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
     pub command_timeout: Option<Duration>,
@@ -88,8 +91,8 @@ pub struct HuntOptions {
     /// Keep each failing schedule as it is
     #[arg(long)]
     pub no_shrink: bool,
-    /// Number of clusters to run in parallel while shrinking [default: one per CPU, at most 3;
-    /// always 1 for an existing cluster or with COMMAND]
+    /// Number of clusters to run in parallel [default: as many as fit into the spare CPU and memory;
+    /// 1 for an existing cluster, with COMMAND or with `expect`]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub at_once: Option<u16>,
     /// Do not draw these faults (repeatable)

@@ -1,5 +1,6 @@
 //! Plays the phases of a workload on a session, and sets the pace of the clients.
 
+mod episodes;
 mod status;
 
 use std::cell::RefCell;
@@ -18,6 +19,7 @@ use super::pace::Pace;
 use super::schedule::Schedule;
 use super::session::{Session, is_missing_leader};
 use super::{recovery, stopped};
+use crate::spec::fail_fast::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec, WorkloadSpec};
 use crate::store::{Ending, MESSAGES};
 use crate::support::duration;
@@ -27,6 +29,8 @@ use status::Status;
 
 /// How much longer the healthy beginning may take until the cluster is well.
 const WELL_WITHIN: Duration = Duration::from_secs(10);
+/// How often a hunt's run checks whether a wait is over. Other runs check when they report progress.
+const HUNT_INTERVAL: Duration = Duration::from_millis(50);
 /// How often the pace of the clients is set.
 const PACE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -50,6 +54,13 @@ pub struct Timeline<'a> {
     /// `None` if this is only the end of a run, which has no live status.
     whole: Option<&'a RunSpec>,
     status: Option<RefCell<Status>>,
+    for_hunt: bool,
+    /// For how long replicas may differ between two episodes, if they are compared.
+    comparison_limit: Option<Duration>,
+    /// How many keys had retired at the last comparison.
+    compared_keys: usize,
+    /// See [`Update::suspicion`].
+    suspicion: RefCell<Option<String>>,
 }
 
 /// How long something lasts: until enough was seen, but no less and no more than this.
@@ -76,6 +87,10 @@ impl<'a> Timeline<'a> {
             command: None,
             whole: Some(plan),
             status: None,
+            for_hunt: plan.for_hunt,
+            comparison_limit: hunt::comparison_limit(plan),
+            compared_keys: 0,
+            suspicion: RefCell::default(),
         }
     }
 
@@ -96,11 +111,17 @@ impl<'a> Timeline<'a> {
         let phases = self.phases.clone();
         let first_cut = phases.iter().position(PhaseSpec::is_fault);
         for (number, phase) in phases.iter().enumerate() {
+            let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
+                PhaseSpec::Healthy { length } if is_after_fault && self.for_hunt => {
+                    let ended = self.end_episode(*length, phases.get(number + 1), progress, &stop);
+                    if let Some(shortcut) = ended.await? {
+                        return self.cut_short(shortcut, progress, &stop).await;
+                    }
+                }
                 PhaseSpec::Healthy { length } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
-                    let is_after_fault = first_cut.is_some_and(|first| first < number);
                     if is_after_fault {
                         self.await_readiness(progress, &stop).await;
                     }
@@ -120,7 +141,7 @@ impl<'a> Timeline<'a> {
                 PhaseSpec::Faults { .. } => {
                     self.resume();
                     match self.faults((number, phase), progress, &stop).await {
-                        Err(error) if is_missing_leader(&error) && first_cut < Some(number) => {
+                        Err(error) if is_missing_leader(&error) && is_after_fault => {
                             return self.end_without_leader(error, progress, &stop).await;
                         }
                         played => played?,
@@ -128,7 +149,9 @@ impl<'a> Timeline<'a> {
                 }
                 PhaseSpec::Settle { limit } => {
                     self.finish_command(progress, &stop).await?;
-                    self.settle(*limit, progress, &stop).await?;
+                    // It waits for a disagreement with fewer reads than the final ones.
+                    let compared = self.compare_replicas(progress, &stop).await;
+                    self.settle(compared.map_or(*limit, |it| it.left), progress, &stop).await?;
                 }
             }
             if *stop.borrow() {
@@ -141,22 +164,23 @@ impl<'a> Timeline<'a> {
         Ok(confirmed.map_or(Ending::Interrupted, |_| Ending::Complete))
     }
 
-    /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. A node that
-    /// is never ready is judged at the end of the run.
-    async fn await_readiness(&mut self, progress: &Progress, stop: &watch::Receiver<bool>) {
+    /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. False if it
+    /// expires: a node that is never ready is judged at the end of the run.
+    async fn await_readiness(&mut self, progress: &Progress, stop: &watch::Receiver<bool>) -> bool {
         if self.recovery.is_zero() {
-            return;
+            return true;
         }
         let topology = self.target.nodes.topology();
         let with_clients =
             if self.session.shared.workload.clients > 0 { topology.database().len() } else { 0 };
         let (nodes, began) = (&topology.long_running()[with_clients..], Instant::now());
         self.report("waiting for recovery", progress);
-        tokio::select! {
-            _ = self.session.until_ready(nodes, self.recovery) => {}
-            () = stopped(stop) => {}
-        }
+        let is_ready = tokio::select! {
+            waited = self.session.until_ready(nodes, self.recovery) => waited.is_ok(),
+            () = stopped(stop) => true,
+        };
         self.total += began.elapsed();
+        is_ready
     }
 
     /// Waits for the operations in flight and closes the history. Later probes add no messages to its count.
@@ -316,7 +340,8 @@ impl<'a> Timeline<'a> {
                 tracing::info!(name, "phase ended with too few operations to judge");
                 return Ok(());
             }
-            let next = (until + INTERVAL).min(began + most);
+            let interval = if self.for_hunt { HUNT_INTERVAL } else { INTERVAL };
+            let next = (until + interval).min(began + most);
             self.total += next - until;
             until = next;
         }
@@ -339,6 +364,12 @@ impl<'a> Timeline<'a> {
         self.session.mark("pace", Value::Int(next.percent().into()))
     }
 
+    fn set_light_load(&self, is_light: bool) {
+        let slowest = self.pace.0.next(Some(0), true).next(Some(0), true);
+        let pace = if is_light { slowest } else { self.pace.0 };
+        self.session.clients.iter().for_each(|clients| clients.set_pace(pace));
+    }
+
     fn report(&self, phase: &str, progress: &Progress) {
         let tally = &self.session.shared.tally;
         let update = Update {
@@ -348,6 +379,7 @@ impl<'a> Timeline<'a> {
             ok: tally.ok.load(Ordering::Relaxed),
             fail: tally.fail.load(Ordering::Relaxed),
             info: tally.info.load(Ordering::Relaxed),
+            suspicion: self.suspicion.borrow().clone(),
         };
         match &self.status {
             Some(status) => status.borrow_mut().show(&update, self.session),

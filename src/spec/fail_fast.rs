@@ -1,5 +1,7 @@
 //! Where `--fail-fast` applies.
 
+pub(crate) mod hunt;
+
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Check, RunSpec, WorkloadSpec, expect};
@@ -12,7 +14,7 @@ pub(crate) const MARK: &str = "fail-fast";
 /// # Errors
 /// If the plan has no command, and no check that can be made during the run.
 pub(crate) fn enable(plan: &mut RunSpec) -> Result<(), String> {
-    if let Some(lack) = lack(&plan.workload).filter(|_| plan.command.is_none()) {
+    if let Some(lack) = lack(&plan.workload).filter(|_| !applies(plan)) {
         return Err(format!(
             "`--fail-fast` requires a register workload that checks `linearizable`, but `{}` {lack}. \
              Remove `--fail-fast`",
@@ -21,6 +23,11 @@ pub(crate) fn enable(plan: &mut RunSpec) -> Result<(), String> {
     }
     plan.fail_fast = true;
     Ok(())
+}
+
+/// Whether the plan accepts the option.
+pub(crate) fn applies(plan: &RunSpec) -> bool {
+    plan.command.is_some() || lack(&plan.workload).is_none()
 }
 
 /// Why linearizability cannot be checked during the run, if it cannot.

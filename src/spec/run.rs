@@ -20,6 +20,9 @@ pub(crate) struct RunSpec {
     pub command: Option<UserCommand>,
     /// `--fail-fast`.
     pub fail_fast: bool,
+    /// A hunt's run compares the replicas between episodes, and ends when they keep disagreeing or the
+    /// cluster does not recover.
+    pub for_hunt: bool,
 }
 
 impl RunSpec {

@@ -18,6 +18,9 @@ pub struct Update {
     pub ok: u64,
     pub fail: u64,
     pub info: u64,
+    /// What a hunt's run is confirming with little or no load, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suspicion: Option<String>,
 }
 
 /// Where updates go.

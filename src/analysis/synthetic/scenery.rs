@@ -136,6 +136,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         seed: 42,
         command: None,
         fail_fast: false,
+        for_hunt: false,
         workload: crate::spec::WorkloadSpec {
             name: "register".to_string(),
             data_type: &REGISTER_TYPE,

@@ -1,7 +1,7 @@
 //! Runs the schedules of an audit, each as a child process, and keeps the scorecard up to date.
 
+use std::cell::{RefCell, RefMut};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
@@ -13,9 +13,10 @@ use super::report;
 use super::result::{Anomaly, Cause, Finding, ScheduleResult, Unsupported};
 use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
-use crate::campaign::child_runs::{self, ChildRun, Outcome};
+use crate::campaign::child_runs::{ChildRun, Outcome};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
 use crate::compat::messages::run_errors;
 use crate::plan::maelstrom;
 use crate::report::conclude::conclude;
@@ -33,8 +34,7 @@ pub struct Audit<'a> {
     /// Those that need the leader, planned once more for a leader query that finds none.
     pub without_leader: &'a [Planned],
     pub folder: &'a RunFolder,
-    /// How many clusters run in parallel.
-    pub at_once: usize,
+    pub at_once: AtOnce,
     pub interrupt: &'a Interrupt,
 }
 
@@ -69,7 +69,7 @@ impl Job<'_> {
 struct Execution<'a> {
     audit: &'a Audit<'a>,
     started: Instant,
-    state: Mutex<State>,
+    state: RefCell<State>,
 }
 
 struct State {
@@ -77,6 +77,8 @@ struct State {
     /// By schedule and run.
     results: Vec<Vec<ScheduleResult>>,
     remaining: Remaining,
+    /// About how many clusters run in parallel.
+    clusters: usize,
     /// A run ended because the target's leader query never found a leader.
     found_no_leader: bool,
 }
@@ -108,9 +110,10 @@ impl Audit<'_> {
             results.push(vec![result; runs]);
         }
         let (subject, remaining) = (self.subject.clone(), Remaining::default());
-        let state = State { subject, results, remaining, found_no_leader: false };
+        let clusters = Pool::new(self.at_once, self.interrupt).size();
+        let state = State { subject, results, remaining, clusters, found_no_leader: false };
         let execution =
-            Execution { audit: self, started: Instant::now(), state: Mutex::new(state) };
+            Execution { audit: self, started: Instant::now(), state: RefCell::new(state) };
         if let Err(stop) = execution.run(&jobs) {
             execution.abandon(&jobs, &stop);
         }
@@ -119,8 +122,8 @@ impl Audit<'_> {
 }
 
 impl<'a> Execution<'a> {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> RefMut<'_, State> {
+        self.state.borrow_mut()
     }
 
     fn scorecard(&self) -> Scorecard {
@@ -138,17 +141,21 @@ impl<'a> Execution<'a> {
             let earliest = jobs.iter().map(|job| time_before_faults(&job.plan.workload)).min();
             controls.baseline(earliest.unwrap_or_default())?;
         }
-        // A second cluster on the same CPUs could distort the measurement of availability.
         let (first, mut others): (Vec<Job<'a>>, Vec<Job<'a>>) =
             jobs.iter().partition(|job| job.schedule.measures_availability());
-        self.attempt_with_controls(&first, 1)?;
+        // With the longest first, the parallel runs end at about the same time.
+        others.sort_by_key(|job| std::cmp::Reverse(job.guess()));
+        // An overload makes the verdict unknown, and the retry runs alone. But it could violate a limit.
+        let has_limits = first.iter().any(|job| !job.plan.request.expect.is_empty());
+        let beside =
+            if has_limits || self.audit.at_once == AtOnce::ONE { &[][..] } else { &others };
+        self.attempt_with_controls(&[&first, beside].concat())?;
         // A cluster that does not start would fail every schedule in the same way.
         if first.iter().any(|job| self.cause(job) == Some(Cause::Error)) {
             return Ok(());
         }
-        // With the longest first, the parallel runs end at about the same time.
-        others.sort_by_key(|job| std::cmp::Reverse(job.guess()));
-        self.attempt_with_controls(&others, self.audit.at_once)
+        others.retain(|job| self.cause(job) == Some(Cause::Interrupted));
+        self.attempt_with_controls(&others)
     }
 
     /// `None` without a command: the clients of each run have keys of their own.
@@ -160,11 +167,11 @@ impl<'a> Execution<'a> {
 
     /// On an existing cluster, a schedule may break the command for all later ones, so each is followed
     /// by its control runs.
-    fn attempt_with_controls(&self, jobs: &[Job<'a>], at_once: usize) -> Result<(), Stop> {
+    fn attempt_with_controls(&self, jobs: &[Job<'a>]) -> Result<(), Stop> {
         let Some(first) = jobs.first() else { return Ok(()) };
         let is_shared = first.plan.target.is_attached() && first.plan.command.is_some();
         for batch in jobs.chunks(if is_shared { 1 } else { jobs.len() }) {
-            self.attempt_twice(batch, at_once);
+            self.attempt_twice(batch);
             self.control(batch)?;
         }
         Ok(())
@@ -216,8 +223,8 @@ impl<'a> Execution<'a> {
 
     /// Schedules without a result are retried one at a time, as the machine may have been overloaded.
     /// A violation is never retried.
-    fn attempt_twice(&self, jobs: &[Job<'a>], at_once: usize) {
-        let mut jobs = self.replanned(jobs);
+    fn attempt_twice(&self, jobs: &[Job<'a>]) {
+        let (mut jobs, at_once) = (self.replanned(jobs), self.audit.at_once);
         self.attempt(&jobs, at_once, 0);
         if self.state().found_no_leader && !self.audit.interrupt.came() {
             let is_leaderless =
@@ -237,7 +244,7 @@ impl<'a> Execution<'a> {
         let names: Vec<String> = again.iter().map(Job::name).collect();
         say(format!("splitbrain: retrying {}", text::list(&names)));
         again.iter().for_each(|job| self.state().remaining.add(job.guess()));
-        self.attempt(&again, 1, 1);
+        self.attempt(&again, AtOnce::ONE, 1);
     }
 
     /// Once the leader query has found no leader, the jobs get plans that need none.
@@ -266,7 +273,8 @@ impl<'a> Execution<'a> {
         jobs.iter().filter_map(replan).collect()
     }
 
-    fn attempt(&self, jobs: &[Job<'_>], at_once: usize, retries: u64) {
+    /// Starts no further job once the one that measures availability has ended in an error.
+    fn attempt(&self, jobs: &[Job<'_>], at_once: AtOnce, retries: u64) {
         let child = |job: &Job<'_>| ChildRun {
             name: job.name(),
             request: RunRequest {
@@ -281,30 +289,56 @@ impl<'a> Execution<'a> {
             expect: Vec::new(),
             results: self.directory(job),
         };
-        let runs: Vec<ChildRun> = jobs.iter().map(child).collect();
+        let mut pool = Pool::new(at_once, self.audit.interrupt).measuring_first();
         let style = ProgressStyle::with_template("{elapsed} elapsed{msg}")
             .unwrap_or_else(|_| ProgressStyle::default_spinner());
         let bar = ProgressBar::hidden().with_style(style).with_elapsed(self.started.elapsed());
-        let ended = |number: usize, outcome: &Outcome, took: Duration| {
-            let job = &jobs[number];
-            let result = self.result(job, outcome);
-            let finding = text::plain(&report::in_words(&result));
-            self.state().remaining.finish(job.guess(), took);
-            let is_error = matches!(result.gap(), Some((Cause::Error, _)));
-            self.keep(job, result);
-            if is_error && self.saw_no_leader(job) {
-                self.state().found_no_leader = true;
-                return say(format!("{}: the leader query found no leader", job.name()));
+        let bar = pool.bars().add(bar.with_message(self.left()));
+        bar.enable_steady_tick(Duration::from_secs(1));
+        let mut waiting = 0..jobs.len();
+        while let Some(event) = pool.next(!waiting.is_empty()) {
+            self.state().clusters = pool.size();
+            match event {
+                Event::Room => {
+                    waiting
+                        .next()
+                        .into_iter()
+                        .for_each(|it| pool.start(it, &child(&jobs[it]), &[]));
+                }
+                Event::Suspects(..) => {}
+                Event::Ended(number, finished) => {
+                    let job = &jobs[number];
+                    pool.bars().suspend(|| self.ended(job, &finished));
+                    let is_first = job.schedule.measures_availability();
+                    if is_first && retries == 0 && self.cause(job) == Some(Cause::Error) {
+                        waiting = 0..0;
+                    }
+                }
             }
-            say(format!("{}: {finding} ({} s{})", job.name(), took.as_secs(), self.left()));
-        };
-        let status = child_runs::Status { bar: &bar, text: &|| self.left() };
-        let outcomes =
-            child_runs::play_timed(&runs, at_once, self.audit.interrupt, Some(status), &ended);
-        let interrupted = jobs.iter().zip(outcomes).filter(|(_, outcome)| outcome.is_none());
-        for (job, _) in interrupted {
-            self.violation(job).into_iter().for_each(|result| self.keep(job, result));
+            bar.set_message(self.left());
         }
+        bar.finish_and_clear();
+        // The clean partitions may have ended after the schedules that are compared with them.
+        let schedules = self.state().schedules();
+        for result in self.state().results.iter_mut().flatten() {
+            *result = result.clone().requiring_failover(&schedules);
+        }
+    }
+
+    fn ended(&self, job: &Job<'_>, Finished { outcome, was_stopped, took }: &Finished) {
+        if *was_stopped {
+            return self.violation(job).into_iter().for_each(|result| self.keep(job, result));
+        }
+        let result = self.result(job, outcome);
+        let finding = text::plain(&report::in_words(&result));
+        self.state().remaining.finish(job.guess(), *took);
+        let is_error = matches!(result.gap(), Some((Cause::Error, _)));
+        self.keep(job, result);
+        if is_error && self.saw_no_leader(job) {
+            self.state().found_no_leader = true;
+            return say(format!("{}: the leader query found no leader", job.name()));
+        }
+        say(format!("{}: {finding} ({} s{})", job.name(), took.as_secs(), self.left()));
     }
 
     /// The results directory of its run. Episodes run in parallel, so each needs its own `latest`.
@@ -315,7 +349,8 @@ impl<'a> Execution<'a> {
 
     /// `, about 3 min left`.
     fn left(&self) -> String {
-        let left = self.state().remaining.estimate(self.audit.at_once);
+        let state = self.state();
+        let left = state.remaining.estimate(state.clusters);
         left.map(|left| format!(", {}", remaining::in_words(left))).unwrap_or_default()
     }
 

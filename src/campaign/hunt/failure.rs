@@ -5,77 +5,119 @@ use std::ops::Range;
 use std::time::Duration;
 
 use splitbrain_checkers::finding::Finding;
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Name, Time};
 
-use crate::analysis::{Outcome, Role, ServerFailure, Source, Status};
+use crate::analysis::{
+    CheckResult, Outcome, Reason, Role, ServerFailure, Source, Status, judge_run,
+};
 use crate::campaign::control::CommandExit;
 use crate::spec::PhaseSpec;
 use crate::store::node_logs::pattern;
 use crate::store::{FINDINGS, RunFolder};
+
+/// A server that logs an error this soon before it crashes is taken to crash from that error.
+const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// One reason for a failed outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     /// The check or limit.
     name: String,
+    /// `None` for a limit.
+    role: Option<Role>,
     /// The counterexample, as a sentence.
     pub evidence: String,
-    /// Whether the evidence is a crash or a log line, whose text identifies the bug.
-    is_of_server: bool,
+    /// The log line of a crash or a logged error, whose text identifies the bug.
+    line: Option<LogLine>,
     /// When it happened, on the run's clock.
     pub during: Range<Duration>,
     /// How the user's command ended, if that is the failure.
     pub command: Option<CommandExit>,
 }
 
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct LogLine {
+    node: Name,
+    time: Option<Time>,
+    /// With its numbers masked.
+    pattern: String,
+}
+
+/// What a run has recorded about its failures.
+struct Evidence {
+    findings: Vec<Finding>,
+    /// By the name of the check that quotes it.
+    lines: Vec<(String, LogLine)>,
+    crash: Option<Time>,
+    command: Option<CommandExit>,
+}
+
+const CRASH: Option<Role> = Some(Role::Server(ServerFailure::Crash));
+const LOGGED_ERROR: Option<Role> = Some(Role::Server(ServerFailure::LoggedError));
+
+impl Evidence {
+    fn failure(&self, reason: &Reason) -> Failure {
+        let is_its = |it: &&Finding| reason.source == Source::Check && it.check == reason.name;
+        let witness = self.findings.iter().find(is_its).and_then(|it| it.validity.witness());
+        let line = self.lines.iter().find(|(check, _)| *check == reason.name).map(|it| &it.1);
+        let operations = witness.map_or(&[][..], |witness| &witness.operations);
+        let begins = operations.iter().map(|operation| operation.invoke).min();
+        let ends = operations.iter().filter_map(|operation| operation.complete).max();
+        let logged = line.filter(|_| reason.role() == LOGGED_ERROR).and_then(|line| line.time);
+        let time = |time: Option<Time>| {
+            Duration::from_nanos(time.or(logged).or(self.crash).unwrap_or_default().0)
+        };
+        let sentence = witness.map_or(&reason.message, |witness| &witness.sentence);
+        let command = self.command.as_ref().filter(|_| reason.role() == Some(Role::Command));
+        Failure {
+            name: reason.name.clone(),
+            role: reason.role(),
+            evidence: command.map_or_else(|| sentence.clone(), |exit| exit.explain(sentence)),
+            line: line.cloned(),
+            // A test may notice the effect of any earlier fault.
+            during: command
+                .map_or(time(begins)..time(ends), |it| Duration::ZERO..time(Some(it.time))),
+            command: command.cloned(),
+        }
+    }
+}
+
+/// The stored findings have these lines only within a sentence, so the run is judged again.
+fn quoted_lines(run: &RunFolder) -> io::Result<Vec<(String, LogLine)>> {
+    let (data, _) = judge_run(run, run.spec()?).map_err(io::Error::other)?;
+    let line = |result: &CheckResult| {
+        let quoted = result.quoted.as_ref()?;
+        let (node, quote) = (quoted.log.node.clone(), &quoted.quote);
+        let line = LogLine { node, time: quote.time, pattern: pattern(&quote.text) };
+        Some((result.check.clone(), line))
+    };
+    Ok(data.findings.iter().filter_map(line).collect())
+}
+
 impl Failure {
     /// The failures of a run, the worst first.
     pub fn of_run(outcome: &Outcome, run: &RunFolder) -> io::Result<Vec<Failure>> {
-        let findings: Vec<Finding> = run.read_json(FINDINGS)?;
-        let crash = run.exits()?.crashes().next().map(|exit| exit.time);
-        Ok(Failure::all(outcome, &findings, crash, CommandExit::read(run)?.as_ref()))
+        let failed = || outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
+        let has_lines = failed().any(|reason| [CRASH, LOGGED_ERROR].contains(&reason.role()));
+        let evidence = Evidence {
+            findings: run.read_json(FINDINGS)?,
+            lines: if has_lines { quoted_lines(run)? } else { Vec::new() },
+            crash: run.exits()?.crashes().next().map(|exit| exit.time),
+            command: CommandExit::read(run)?,
+        };
+        Ok(failed().map(|reason| evidence.failure(reason)).collect())
     }
 
-    fn all(
-        outcome: &Outcome,
-        findings: &[Finding],
-        crash: Option<Time>,
-        command: Option<&CommandExit>,
-    ) -> Vec<Failure> {
-        let failed = outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
-        let failures = failed.map(|reason| {
-            let is_its = |it: &&Finding| reason.source == Source::Check && it.check == reason.name;
-            let witness = findings.iter().find(is_its).and_then(|it| it.validity.witness());
-            let operations = witness.map_or(&[][..], |witness| &witness.operations);
-            let begins = operations.iter().map(|operation| operation.invoke).min();
-            let ends = operations.iter().filter_map(|operation| operation.complete).max();
-            let time =
-                |time: Option<Time>| Duration::from_nanos(time.or(crash).unwrap_or_default().0);
-            let sentence = witness.map_or(&reason.message, |witness| &witness.sentence);
-            let command = command.filter(|_| reason.role() == Some(Role::Command));
-            Failure {
-                name: reason.name.clone(),
-                evidence: command.map_or_else(|| sentence.clone(), |exit| exit.explain(sentence)),
-                is_of_server: matches!(
-                    reason.role(),
-                    Some(Role::Server(ServerFailure::Crash | ServerFailure::LoggedError))
-                ),
-                // A test may notice the effect of any earlier fault.
-                during: command
-                    .map_or(time(begins)..time(ends), |it| Duration::ZERO..time(Some(it.time))),
-                command: command.cloned(),
-            }
-        });
-        failures.collect()
-    }
-
-    /// Equal for duplicates: the check, with the exit status of a command, or with the message of a crash
-    /// or a log line without its numbers.
+    /// Equal for duplicates: the log line of a crash or an error without its numbers, or else the check,
+    /// with the exit status of a command or a server.
     pub fn signature(&self) -> String {
-        match &self.command {
-            Some(exit) => format!("{}: {}", self.name, exit.status),
-            None if self.is_of_server => format!("{}: {}", self.name, pattern(&self.evidence)),
-            None => self.name.clone(),
+        match (&self.command, &self.line) {
+            (Some(exit), _) => format!("{}: {}", self.name, exit.status),
+            (None, Some(line)) => format!("log: {}", line.pattern),
+            (None, None) if self.is_of_server() => {
+                format!("{}: {}", self.name, pattern(&self.evidence))
+            }
+            (None, None) => self.name.clone(),
         }
     }
 
@@ -83,12 +125,40 @@ impl Failure {
         self.signature() == other.signature()
     }
 
+    /// Whether a smaller case that fails with `other` reproduces this failure. An error line alone does
+    /// not reproduce a crash.
+    pub fn is_repeated_by(&self, other: &Failure) -> bool {
+        self.name == other.name && self.is_like(other)
+    }
+
+    /// Whether `--fail-fast` stops a run at such a failure.
+    pub fn is_found_live(&self) -> bool {
+        [Some(Role::LINEARIZABILITY), Some(Role::Command)].contains(&self.role)
+    }
+
+    fn is_of_server(&self) -> bool {
+        [CRASH, LOGGED_ERROR].contains(&self.role)
+    }
+
+    /// Whether it is the crash's own error line, or a failure of a log or a command after the crash.
+    fn belongs_to(&self, crash: &Failure) -> bool {
+        let (ended, crashed) = (self.during.end, crash.during.start);
+        let node = |it: &Failure| it.line.as_ref().map(|line| line.node.clone());
+        let is_last_words = node(self) == node(crash) && ended + LAST_WORDS >= crashed;
+        match self.role {
+            LOGGED_ERROR => ended >= crashed || is_last_words || self.is_like(crash),
+            _ => self.command.is_some() && ended >= crashed,
+        }
+    }
+
     /// The separate findings among the failures of one run. Violated checks usually share a cause, so
     /// only the worst of them counts.
     pub fn distinct(failures: Vec<Failure>) -> Vec<Failure> {
+        let crash = failures.iter().find(|failure| failure.role == CRASH).cloned();
         let mut has_violation = false;
-        let is_separate = |it: &Failure| {
-            it.is_of_server || it.command.is_some() || !std::mem::replace(&mut has_violation, true)
+        let is_separate = |it: &Failure| match it.is_of_server() || it.command.is_some() {
+            true => crash.as_ref().is_none_or(|crash| !it.belongs_to(crash)),
+            false => !std::mem::replace(&mut has_violation, true),
         };
         failures.into_iter().filter(is_separate).collect()
     }
@@ -117,9 +187,11 @@ mod tests {
     use splitbrain_checkers::finding::{Validity, Witness};
 
     use super::*;
-    use crate::analysis::Reason;
 
-    fn failures(check: &str, status: Status, sentence: &str) -> Vec<Failure> {
+    const CRASHED: Time = Time(20_000_000_000);
+
+    /// In a run with a crash. `line` is the node, the second and the text of the quoted line.
+    fn failure(check: &str, sentence: &str, line: Option<(&str, u64, &str)>) -> Failure {
         let (sentence, operations, arrows) = (sentence.to_string(), Vec::new(), Vec::new());
         let witness = Box::new(Witness { sentence, operations, arrows, instead: None });
         let finding = Finding {
@@ -130,29 +202,51 @@ mod tests {
             violations: 1,
             keys: Vec::new(),
         };
-        let reason =
-            Reason { source: Source::Check, name: check.into(), status, message: "".into() };
-        let outcome = Outcome { reasons: vec![reason], ..Outcome::default() };
-        Failure::all(&outcome, &[finding], Some(Time(7)), None)
+        let line = line.map(|(node, second, text)| {
+            let time = Some(Time(second * 1_000_000_000));
+            (check.to_string(), LogLine { node: node.into(), time, pattern: pattern(text) })
+        });
+        let (findings, lines) = (vec![finding], Vec::from_iter(line));
+        let (name, message) = (check.into(), String::new());
+        let reason = Reason { source: Source::Check, name, status: Status::Fail, message };
+        Evidence { findings, lines, crash: Some(CRASHED), command: None }.failure(&reason)
+    }
+
+    fn crash(sentence: &str, line: &str) -> Failure {
+        failure("crash-free", sentence, Some(("n2", 19, line)))
     }
 
     #[test]
     fn a_smaller_case_must_violate_the_same_check_or_crash_with_the_same_panic() {
-        let failure = |check, sentence| failures(check, Status::Fail, sentence).remove(0);
-        let crash = failure("crash-free", "n2 crashed at 12.301 s: \"panic: index 7\"");
-        assert_eq!(crash.during.start, Duration::from_nanos(7));
-        assert!(
-            crash.is_like(&failure("crash-free", "n1 crashed at 3.100 s: \"panic: index 12\""))
-        );
-        assert!(
-            !crash.is_like(&failure("crash-free", "n2 crashed at 12.301 s: \"panic: no wal\""))
-        );
-        let stale = failure("linearizable", "a stale read");
-        assert!(stale.is_like(&failure("linearizable", "a lost write")) && !stale.is_like(&crash));
-        assert_eq!(failures("crash-free", Status::Unknown, ""), []);
-        assert!(failure("recovers", "n1 hangs").is_like(&failure("recovers", "all nodes hang")));
-        let all = vec![stale.clone(), failure("convergent", ""), crash.clone()];
-        assert_eq!(Failure::distinct(all), [stale, crash]);
+        let first = crash("n2 crashed", "panic: index 7");
+        assert_eq!(first.during.start, Duration::from_secs(20));
+        assert!(first.is_repeated_by(&crash("n1 did not restart", "panic: index 12")));
+        assert!(!first.is_like(&crash("n2 crashed", "panic: no wal")));
+        let logged = failure("error-free", "", Some(("n1", 3, "panic: index 9")));
+        assert!(first.is_like(&logged) && !first.is_repeated_by(&logged));
+
+        let plain = |check, sentence| failure(check, sentence, None);
+        let silent = plain("crash-free", "n1 crashed (signal SIGSEGV)");
+        assert!(silent.is_like(&plain("crash-free", "n3 crashed (signal SIGSEGV)")));
+        assert!(!silent.is_like(&plain("crash-free", "n1 crashed (signal SIGABRT)")));
+        let stale = plain("linearizable", "a stale read");
+        assert!(stale.is_like(&plain("linearizable", "a lost write")) && !stale.is_like(&first));
+        assert!(plain("recovers", "n1 hangs").is_like(&plain("recovers", "all nodes hang")));
+        let all = vec![stale.clone(), plain("convergent", ""), first.clone()];
+        assert_eq!(Failure::distinct(all), [stale, first]);
+    }
+
+    #[test]
+    fn a_crash_and_its_own_error_line_are_one_finding() {
+        let findings = |node, second, text| {
+            let logged = failure("error-free", "", Some((node, second, text)));
+            Failure::distinct(vec![crash("", "panic: index 7"), logged]).len()
+        };
+        assert_eq!(findings("n1", 2, "panic: index 8"), 1, "the same line");
+        assert_eq!(findings("n2", 18, "fatal: bad log"), 1, "just before the crash");
+        assert_eq!(findings("n1", 21, "fatal: no peer"), 1, "after the crash");
+        assert_eq!(findings("n2", 2, "fatal: bad log"), 2, "long before");
+        assert_eq!(findings("n1", 18, "fatal: bad log"), 2, "at another node");
     }
 
     #[test]

@@ -25,7 +25,7 @@ impl Rate {
     /// Of the run that found a failure.
     pub const ONCE: Rate = Rate { failed: 1, runs: 1 };
 
-    fn add(&mut self, other: Rate) {
+    pub fn add(&mut self, other: Rate) {
         self.failed += other.failed;
         self.runs += other.runs;
     }
@@ -48,8 +48,8 @@ pub enum Stage {
 
 /// Runs cases.
 pub trait Trials {
-    /// Runs a case at least once. `None` if this stage has no time left.
-    fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate>;
+    /// Runs a case at least once and at `most` so often. `None` if this stage has no time left.
+    fn run(&mut self, case: &Case, stage: Stage, most: usize) -> Option<Rate>;
     /// The best case so far. The last call has the result.
     fn keep(&mut self, case: &Case, rate: Rate);
 }
@@ -63,8 +63,9 @@ pub fn minimise(whole: &Case, first: Vec<Case>, sizes: &[usize], trials: &mut dy
         let is_reliable =
             accepted.last().is_some_and(|(_, it)| it.runs > 1 && it.failed == it.runs);
         let mut rate = Rate::default();
-        while rate.failed == 0 && rate.runs < if is_reliable { TRIES / 2 } else { TRIES } {
-            rate.add(trials.run(case, Stage::Shrink)?);
+        let tries = if is_reliable { TRIES / 2 } else { TRIES };
+        while rate.failed == 0 && rate.runs < tries {
+            rate.add(trials.run(case, Stage::Shrink, tries - rate.runs)?);
         }
         if rate.failed > 0 {
             trials.keep(case, rate);
@@ -78,7 +79,7 @@ pub fn minimise(whole: &Case, first: Vec<Case>, sizes: &[usize], trials: &mut dy
     // One failure was enough to accept a step, so the smallest case may have been lucky.
     while let Some((case, mut rate)) = accepted.pop() {
         while rate.runs < MEASURED
-            && let Some(more) = trials.run(&case, Stage::Measure)
+            && let Some(more) = trials.run(&case, Stage::Measure, MEASURED - rate.runs)
         {
             rate.add(more);
         }
@@ -106,7 +107,7 @@ mod tests {
     }
 
     impl Trials for Race {
-        fn run(&mut self, case: &Case, _: Stage) -> Option<Rate> {
+        fn run(&mut self, case: &Case, _: Stage, _: usize) -> Option<Rate> {
             let number = self.runs.iter().filter(|earlier| *earlier == case).count();
             self.runs.push(case.clone());
             let failed = usize::from((self.fails)(case.steps(), number));

@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{Event, Name};
 
 use super::nodes::with_nodes;
 use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
@@ -30,6 +30,24 @@ impl Case {
         let nodes = plan.target.nodes.topology().selectable().to_vec();
         let has_command = plan.command.is_some();
         Case { workload: plan.workload.clone(), nodes, stress: Vec::new(), has_command }
+    }
+
+    /// Removes the episodes that a run which ended early never began. `marks` are its nemesis events. A
+    /// later fault could repair what the run has found.
+    pub fn keep_played(&mut self, marks: &[Event]) {
+        let is_healthy = |mark: &&Event| mark.f.as_str() == "healthy";
+        let is_fault = |mark: &Event| ["fault", "partition"].contains(&mark.f.as_str());
+        // Without any fault, the lead-in alone would be too short to reproduce the finding.
+        let Some(last) = marks.iter().rposition(is_fault) else { return };
+        let rests = marks[..last].iter().filter(is_healthy).count();
+        let phases = || self.workload.phases.iter().enumerate();
+        let mut healthy = phases().filter(|(_, it)| matches!(it, PhaseSpec::Healthy { .. }));
+        let Some((end, _)) = healthy.nth(rests) else { return };
+        let later = phases().skip(end).filter(|(_, phase)| phase.is_fault());
+        let later: Vec<usize> = later.map(|(number, _)| number).collect();
+        if !later.is_empty() {
+            without(&mut self.workload, &later);
+        }
     }
 
     #[cfg(test)]
@@ -286,6 +304,25 @@ mod tests {
         assert_eq!(tried(25, 33), ["n4", "n3", "n3 n4", "n2 n3 n4", "1 led", "2 led", "3 led"]);
         assert_eq!(tried(1, 50), ["n5", "n1", "1 led", "1 led"]);
         assert_eq!(tried(0, 0), [""; 0]);
+    }
+
+    #[test]
+    fn a_run_that_ended_early_keeps_only_the_episodes_that_it_began() {
+        let mut workload = synthetic::consistent().plan.workload;
+        let (rest, settle) =
+            (|| PhaseSpec::Healthy { length: SHORTEST }, PhaseSpec::Settle { limit: SHORTEST });
+        let episodes = [cut("n1"), rest(), cut("n2"), cut("n3"), rest(), cut("n1"), rest()];
+        workload.phases = [rest()].into_iter().chain(episodes).chain([settle]).collect();
+        let played = |marks: &str| {
+            let mark = |f| synthetic::mark(f, Default::default());
+            let mut case = Case::new(workload.clone(), Vec::new());
+            case.keep_played(&marks.split(' ').map(mark).collect::<Vec<_>>());
+            assert!(case.workload.phases.last().unwrap().is_settle());
+            (case.steps(), case.workload.phases.len())
+        };
+        assert_eq!(played("healthy partition heal healthy settle end"), (1, 4));
+        assert_eq!(played("healthy partition heal healthy fault fail-fast heal end"), (3, 7));
+        assert_eq!(played("healthy fail-fast end"), (4, 9));
     }
 
     #[test]

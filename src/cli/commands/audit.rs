@@ -11,6 +11,7 @@ use crate::campaign::audit::{
     Audit, Planned, Schedule, Scorecard, Subject, Unsupported, battery, report,
 };
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::pool::AtOnce;
 use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::audit;
 use crate::compat::cli::messages::rejection_reason;
@@ -23,9 +24,6 @@ use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text;
-
-/// More clusters than this are not started by default, whatever the number of CPUs: each needs memory.
-const MOST_AT_ONCE: usize = 4;
 
 pub(crate) fn execute(target: &TargetArgs, arguments: &AuditArguments) -> Exit {
     let request = base_request(target, arguments);
@@ -59,7 +57,9 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let mut schedules = plans(base, &target, arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
-    let at_once = at_once(arguments, &target)?;
+    // Two instances of a command would share their files.
+    let at_once =
+        AtOnce::new(arguments.at_once, &target, user_command.is_some()).map_err(refuse)?;
     programs_present(&target, &base.target)?;
     for (_, plan) in &mut schedules {
         if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, base)) {
@@ -243,19 +243,6 @@ fn combined(schedules: &[Planned]) -> Result<RunSpec, Exit> {
     let mut all = heaviest.clone();
     all.workload.phases = plans().flat_map(|plan| plan.workload.phases.clone()).collect();
     Ok(all)
-}
-
-fn at_once(arguments: &AuditArguments, target: &TargetSpec) -> Result<usize, Exit> {
-    let cpus = std::thread::available_parallelism().map_or(1, usize::from);
-    match (arguments.at_once, target.is_attached()) {
-        (Some(2..), true) => Err(refuse(
-            "schedules cannot run in parallel on an existing cluster. Remove `--at-once`",
-        )),
-        (_, true) => Ok(1),
-        // Two instances of a command would share their files.
-        (None, false) if !arguments.command.command.is_empty() => Ok(1),
-        (at_once, false) => Ok(at_once.map_or(cpus.min(MOST_AT_ONCE), usize::from)),
-    }
 }
 
 /// The arguments that repeat the audit.

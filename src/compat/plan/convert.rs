@@ -14,6 +14,7 @@ impl From<&Plan> for RunSpec {
     fn from(Plan { request, seed, workload, target }: &Plan) -> RunSpec {
         let Extras {
             fail_fast,
+            for_hunt,
             await_recovery,
             command,
             data,
@@ -33,15 +34,21 @@ impl From<&Plan> for RunSpec {
             target: target.into(),
             command,
             fail_fast,
+            for_hunt,
         }
     }
 }
 
 impl From<&RunSpec> for Plan {
     fn from(spec: &RunSpec) -> Plan {
-        let RunSpec { request, seed, workload, target, command, fail_fast } = spec;
+        let RunSpec { request, seed, workload, target, command, fail_fast, for_hunt } = spec;
         let (workload, extras) = split_workload(workload);
-        let extras = Extras { command: command.clone(), fail_fast: *fail_fast, ..extras };
+        let extras = Extras {
+            command: command.clone(),
+            fail_fast: *fail_fast,
+            for_hunt: *for_hunt,
+            ..extras
+        };
         Plan { request: request.into(), seed: *seed, workload, target: target_with(target, extras) }
     }
 }

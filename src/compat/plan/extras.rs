@@ -27,6 +27,8 @@ pub(super) struct Extras {
     #[serde(skip_serializing_if = "is_default")]
     pub fail_fast: bool,
     #[serde(skip_serializing_if = "is_default")]
+    pub for_hunt: bool,
+    #[serde(skip_serializing_if = "is_default")]
     pub await_recovery: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub command: Option<UserCommand>,

@@ -28,6 +28,7 @@ pub fn resolve(
         target.forget_members();
     }
     draw::draw(&mut workload.phases, target.nodes.topology().selectable(), seed);
-    let plan = RunSpec { request, seed, workload, target, command, fail_fast: false };
+    let plan =
+        RunSpec { request, seed, workload, target, command, fail_fast: false, for_hunt: false };
     Ok(Loaded { plan, cluster, recipe, written })
 }

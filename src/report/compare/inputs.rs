@@ -87,13 +87,14 @@ impl Inputs {
 
     fn add_spec(&mut self, spec: &RunSpec) {
         // The other fields hold the effects of the request, and the scope has the seed.
-        let RunSpec { workload, target, command, fail_fast, request: _, seed: _ } = spec;
+        let RunSpec { workload, target, command, fail_fast, for_hunt, request: _, seed: _ } = spec;
         self.add_workload(workload);
         if let Some(command) = command {
             self.add(Source::Workload, "command", command.to_string());
             self.add(Source::Workload, "command-timeout", command.timeout);
         }
         self.add(Source::Workload, "fail-fast", fail_fast.then_some(true));
+        self.add(Source::Workload, "for-hunt", for_hunt.then_some(true));
         self.add_target(target);
     }
 

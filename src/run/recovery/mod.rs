@@ -90,14 +90,24 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
 /// If the record cannot be written.
 pub async fn confirm(target: &TargetSpec, session: &Session) -> Result<bool, HarnessFault> {
     restarts::confirm(session).await;
-    let is_decided = session.monitor.first_crash().is_some()
-        || session.topology.all().iter().any(|node| restarts::is_given_up(&session.monitor, node));
-    if is_decided {
+    if session.monitor.first_crash().is_some() || given_up(session).is_some() {
         return Ok(false);
     }
     let Some(recovery) = Prober::of(target, session).unrecovered().await else { return Ok(false) };
     session.folder.write_recovery(&recovery).map_err(HarnessFault::unwritten)?;
     Ok(true)
+}
+
+/// A node that has exited for an unclear reason and stays down, so that the run cannot pass.
+pub fn given_up(session: &Session) -> Option<&Name> {
+    session.topology.all().iter().find(|node| restarts::is_given_up(&session.monitor, node))
+}
+
+/// Whether every node serves the workload's clients again, unless a corruption lets it stay down.
+pub fn serves_clients(session: &Session) -> bool {
+    let outages = session.shared.tally.seen.services.outages();
+    let mut of_clients = outages.iter().filter(|outage| outage.service.is_of_clients());
+    of_clients.all(|outage| restarts::is_lost(&session.monitor, &outage.node))
 }
 
 /// Sends the probes of a run.

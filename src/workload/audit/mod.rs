@@ -108,7 +108,9 @@ pub fn trails<'h>(data_type: &DataType, history: &'h History) -> Vec<Trail<'h>> 
             let new = || Trail { key: key.clone(), ..Trail::default() };
             let trail = trails.entry(key).or_insert_with(new);
             if operation.f == Function::ReplicaRead {
-                if operation.outcome == Outcome::Ok {
+                // A hunt also reads the replicas between episodes.
+                let is_final = operation.invoke >= settle || settle == Time::MAX;
+                if is_final && operation.outcome == Outcome::Ok {
                     trail.finals.retain(|earlier| earlier.node != operation.node);
                     trail.finals.push(operation);
                 }

@@ -3,6 +3,7 @@
 //! The reads are recorded in the history, where the checkers judge them.
 
 mod audited;
+pub mod comparison;
 mod expected;
 pub mod replicas;
 

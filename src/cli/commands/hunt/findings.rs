@@ -7,20 +7,20 @@ use std::{fs, io};
 
 use super::clusters::Clusters;
 use crate::analysis::{Recorded, Status, Summary};
-use crate::campaign::child_runs::{self, ChildRun, Outcome};
+use crate::campaign::child_runs::{ChildRun, Outcome};
 use crate::campaign::control::{Controls, Stop};
 use crate::campaign::hunt::{
     Case, Ended, Failure, HuntDirectory, Rate, Record, Shown, Stage, Trials, around, found,
     minimise, phase_times,
 };
-use crate::spec::RunRequest;
+use crate::campaign::pool::{Event, Pool};
+use crate::spec::fail_fast::hunt;
+use crate::spec::{RunRequest, RunSpec, fail_fast};
 use crate::store::RunFolder;
 use crate::support::text;
 
 /// The least time for shrinking one finding.
 const LEAST_TIME: Duration = Duration::from_secs(60);
-/// Runs of a smaller case at the same time, if there is a CPU for each.
-const AT_ONCE: usize = 3;
 /// The command of a finding is run this often without faults, to detect a flaky test.
 const CONTROL_RUNS: usize = 4;
 
@@ -48,8 +48,6 @@ pub struct Findings<'a> {
     directory: &'a HuntDirectory,
     clusters: &'a Clusters,
     controls: &'a Controls<'a>,
-    /// `--at-once`.
-    at_once: Option<u16>,
     all: Vec<Finding>,
 }
 
@@ -58,9 +56,8 @@ impl<'a> Findings<'a> {
         directory: &'a HuntDirectory,
         clusters: &'a Clusters,
         controls: &'a Controls<'a>,
-        at_once: Option<u16>,
     ) -> Findings<'a> {
-        Findings { directory, clusters, controls, at_once, all: Vec::new() }
+        Findings { directory, clusters, controls, all: Vec::new() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -110,7 +107,12 @@ impl<'a> Findings<'a> {
 
     /// Shrinks all findings, which share the time. A finding whose command turns out to fail without
     /// faults is withdrawn. Returns why it stopped early, if it did.
-    pub fn shrink(&mut self, time: Duration, record: &Record) -> io::Result<Option<Stop>> {
+    pub fn shrink(
+        &mut self,
+        time: Duration,
+        record: &Record,
+        pool: &mut Pool<'a>,
+    ) -> io::Result<Option<Stop>> {
         let end = Instant::now() + time;
         for position in 0..self.all.len() {
             let (now, left) = (Instant::now(), (self.all.len() - position) as u32);
@@ -120,6 +122,7 @@ impl<'a> Findings<'a> {
             let sizes = self.clusters.sizes();
             let mut reruns = Reruns {
                 findings: self,
+                pool: &mut *pool,
                 position,
                 record,
                 shrink_until: now + time * 3 / 4,
@@ -144,6 +147,7 @@ impl<'a> Findings<'a> {
 /// Runs the smaller cases of one finding.
 struct Reruns<'a, 'b> {
     findings: &'a mut Findings<'b>,
+    pool: &'a mut Pool<'b>,
     position: usize,
     record: &'a Record,
     shrink_until: Instant,
@@ -157,70 +161,89 @@ struct Reruns<'a, 'b> {
 }
 
 impl Reruns<'_, '_> {
-    /// The outcomes of one or more runs at the same time. `None` after an interrupt or an error.
-    fn play(&mut self, case: &Case) -> Option<Vec<Outcome>> {
-        let Findings { directory, clusters, controls, at_once, all } = &*self.findings;
-        let (folder, plan) = (directory.path(), controls.plan);
-        let path = folder.join("smaller.yaml");
-        let text = clusters.written(case, "The case that `splitbrain hunt` is trying.");
-        fs::write(&path, text).map_err(|error| self.end = Err(error)).ok()?;
+    /// Writes the case, and returns its run.
+    fn child(&self, case: &Case) -> io::Result<ChildRun> {
+        let Findings { directory, clusters, controls, all } = &*self.findings;
+        let path = directory.path().join("smaller.yaml");
+        fs::write(&path, clusters.written(case, "The case that `splitbrain hunt` is trying."))?;
         let (workload, seed) = (path.to_string_lossy().into_owned(), Some(all[self.position].seed));
-        let request = RunRequest { workload, seed, ..RunRequest::default() };
-        let faults = text::count(case.workload.faults().count(), "fault", "faults");
-        let child = |number| ChildRun {
-            name: format!("{faults}, run {number}"),
-            request: request.clone(),
-            command: plan.command.clone(),
+        Ok(ChildRun {
+            name: text::count(case.workload.faults().count(), "fault", "faults"),
+            request: RunRequest { workload, seed, ..RunRequest::default() },
+            command: controls.plan.command.clone(),
             expect: Vec::new(),
-            results: folder.to_path_buf(),
-        };
-        let cpus = std::thread::available_parallelism().map_or(1, usize::from);
-        // Two instances of a command would share their files.
-        let at_once = match plan.target.is_attached() || plan.command.is_some() {
-            true => 1,
-            false => at_once.map_or(cpus.min(AT_ONCE), usize::from),
-        };
-        let runs: Vec<ChildRun> = (1..=at_once).map(child).collect();
-        child_runs::play(&runs, at_once, controls.interrupt, &|_, _| {}).into_iter().collect()
+            results: directory.path().to_path_buf(),
+        })
     }
-}
 
-impl Trials for Reruns<'_, '_> {
-    fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate> {
-        let until = if stage == Stage::Shrink { self.shrink_until } else { self.measure_until };
-        if Instant::now() >= until || !matches!(self.end, Ok(None)) {
-            return None;
-        }
-        let failure = self.findings.all[self.position].failure.clone();
-        if failure.command.is_some() && case.workload.faults().next().is_none() {
-            if self.control_runs == CONTROL_RUNS {
-                return Some(Rate { failed: 0, runs: CONTROL_RUNS });
-            }
-            self.control_runs += 1;
-        }
-        let outcomes = self.play(case)?;
-        let status = |it: &Outcome| Some(it.as_ref().ok()?.outcome.as_ref()?.status);
-        let has_passed = outcomes.iter().all(|outcome| status(outcome) == Some(Status::Pass));
-        let same_failure = |outcome: &Outcome| {
-            let summary = outcome.as_ref().ok()?;
+    /// Whether the run failed in the same way. `None` if it shows that the command needs no fault.
+    fn has_failed(&mut self, case: &Case, failure: &Failure, outcome: &Outcome) -> Option<bool> {
+        let same = outcome.as_ref().ok().and_then(|summary| {
             let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
             // The data of the first failure is enough. An error means that none was kept.
             let _ = run.remove_data();
-            failures(summary, &run).ok()?.into_iter().find(|it| it.is_like(&failure))
-        };
-        let same: Vec<Failure> = outcomes.iter().filter_map(same_failure).collect();
-        let mut exits = same.iter().filter_map(|failure| failure.command.as_ref());
-        if let Some(exit) = exits.find(|exit| exit.precedes_faults) {
+            failures(summary, &run).ok()?.into_iter().find(|it| failure.is_repeated_by(it))
+        });
+        let exit = same.as_ref().and_then(|failure| failure.command.as_ref());
+        if let Some(exit) = exit.filter(|exit| exit.precedes_faults) {
             self.end = Ok(Some(Stop::CommandFails(exit.clone())));
             return None;
         }
         // This run began on a working cluster, so it counts even if the next one cannot.
-        if !has_passed {
-            self.end = Ok(self.findings.controls.recovered().err());
+        let status = outcome.as_ref().ok().and_then(|it| Some(it.outcome.as_ref()?.status));
+        if status != Some(Status::Pass) && self.goes_on() {
+            self.end = Ok(self.pool.bars().suspend(|| self.findings.controls.recovered()).err());
         }
-        let rate = Rate { failed: same.len(), runs: outcomes.len() };
-        self.evidence.extend(same.into_iter().map(|failure| (case.clone(), failure.evidence)));
-        Some(rate)
+        let has_failed = same.is_some();
+        self.evidence.extend(same.map(|failure| (case.clone(), failure.evidence)));
+        Some(has_failed)
+    }
+
+    fn goes_on(&self) -> bool {
+        matches!(self.end, Ok(None))
+    }
+}
+
+impl Trials for Reruns<'_, '_> {
+    /// As many runs as fit are active at a time. While shrinking, none starts after the first failure.
+    fn run(&mut self, case: &Case, stage: Stage, mut most: usize) -> Option<Rate> {
+        let until = if stage == Stage::Shrink { self.shrink_until } else { self.measure_until };
+        if Instant::now() >= until || !self.goes_on() {
+            return None;
+        }
+        let failure = self.findings.all[self.position].failure.clone();
+        let is_control = failure.command.is_some() && case.workload.faults().next().is_none();
+        if is_control {
+            if self.control_runs == CONTROL_RUNS {
+                return Some(Rate { failed: 0, runs: CONTROL_RUNS });
+            }
+            most = most.min(CONTROL_RUNS - self.control_runs);
+        }
+        let run = self.child(case).map_err(|error| self.end = Err(error)).ok()?;
+        // A stop at another violation would hide a failure that only the end of the run shows.
+        let flags = run_flags(self.findings.controls.plan, failure.is_found_live());
+        let (mut rate, mut started, mut is_open) = (Rate::default(), 0, true);
+        while let Some(event) = self.pool.next(is_open && started < most) {
+            match event {
+                Event::Room => {
+                    started += 1;
+                    let name = format!("{}, run {started}", run.name);
+                    self.pool.start(started, &ChildRun { name, ..run.clone() }, &flags);
+                }
+                Event::Ended(_, finished) if !finished.was_stopped => {
+                    let has_failed = self.has_failed(case, &failure, &finished.outcome);
+                    has_failed
+                        .iter()
+                        .for_each(|it| rate.add(Rate { failed: (*it).into(), runs: 1 }));
+                }
+                Event::Ended(..) | Event::Suspects(..) => {}
+            }
+            let is_decided = stage == Stage::Shrink && rate.failed > 0;
+            is_open = !is_decided && self.goes_on() && Instant::now() < until;
+        }
+        self.control_runs += if is_control { started } else { 0 };
+        let is_withdrawn = matches!(self.end, Ok(Some(Stop::CommandFails(_))));
+        (rate.runs > 0 && !is_withdrawn).then_some(rate)
     }
 
     fn keep(&mut self, case: &Case, rate: Rate) {
@@ -234,6 +257,14 @@ impl Trials for Reruns<'_, '_> {
             self.end = Err(error);
         }
     }
+}
+
+/// The flags of `splitbrain run` for a run of this hunt.
+pub fn run_flags(plan: &RunSpec, fails_fast: bool) -> Vec<&'static str> {
+    // The next command would begin before an existing cluster has recovered. Clients wait for that.
+    let must_recover = plan.target.is_attached() && plan.command.is_some();
+    let fails_fast = fails_fast && !must_recover && fail_fast::applies(plan);
+    [hunt::FLAG].into_iter().chain(fails_fast.then_some("--fail-fast")).collect()
 }
 
 /// Empty unless the run failed.

@@ -1,33 +1,41 @@
-//! Runs one seed after another, and records the findings and the coverage.
+//! Runs as many seeds at a time as the pool has room for, and records the findings and the coverage.
 
+mod budget;
+
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use splitbrain_checkers::history::Time;
 
+use self::budget::{Budget, planned};
 use super::clusters::Clusters;
 use super::ending::conclude;
-use super::findings::{Finding, Findings, failures};
+use super::findings::{Finding, Findings, failures, run_flags};
 use crate::analysis::{self, Reason, Recorded, Role, SevereLines, Source, Status, Summary};
-use crate::campaign::child_runs::{self, ChildRun, REPEATS};
+use crate::campaign::child_runs::{ChildRun, REPEATS};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::hunt::{
     Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Part, Record, has_result,
     verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
 use crate::cli::commands::fault;
 use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
-use crate::store::{CrashPoint, RunFolder, SUMMARY, finished_runs};
+use crate::spec::fail_fast::hunt;
+use crate::store::{CrashPoint, RunFolder};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::text;
 
 /// A drawn schedule can be fitted to a command that takes at least this long.
 const SHORTEST_COMMAND: Duration = Duration::from_secs(1);
+/// No further run starts once so many drawn schedules in a row were too long for the rest of `--for`.
+const DRAWS: usize = 4;
 
 pub struct Search<'a> {
     pub asked: &'a Asked,
@@ -46,6 +54,8 @@ pub struct Search<'a> {
 /// How the runs have ended so far.
 #[derive(Default)]
 struct Tally {
+    started: usize,
+    /// Those that have ended, unless they were stopped without a failure.
     runs: usize,
     clean: usize,
     /// Consecutive runs that could not be carried out.
@@ -53,23 +63,28 @@ struct Tally {
     severe: SevereLines,
 }
 
+/// A run that is about to start or active.
+struct Attempt {
+    seed: u64,
+    /// The stress settings that it drew.
+    stress: Vec<String>,
+    planned: Duration,
+}
+
 impl Search<'_> {
     /// # Errors
     /// If the results cannot be written or read.
     pub fn run(mut self) -> io::Result<Exit> {
-        let mut findings =
-            Findings::new(self.directory, self.clusters, self.controls, self.asked.at_once);
+        let mut findings = Findings::new(self.directory, self.clusters, self.controls);
         findings.store(self.record(Ended::CutShort, None))?;
         let mut stop = self.baseline().err();
-        let (began, first) = (Instant::now(), self.part.seed(self.asked));
-        let mut tally = Tally::default();
-        while stop.is_none() && (tally.runs == 0 || began.elapsed() < self.asked.length) {
-            let seed = first.wrapping_add(tally.runs as u64);
-            stop = self.run_seed(seed, &mut tally, &mut findings)?;
-            findings.store(self.record(Ended::CutShort, None))?;
-            if !findings.is_empty() && !self.asked.keep_going {
-                break;
-            }
+        let plan = self.controls.plan;
+        let is_exclusive = plan.command.is_some() || !plan.workload.expect.is_empty();
+        let at_once =
+            AtOnce::new(self.asked.at_once, &plan.target, is_exclusive).unwrap_or(AtOnce::ONE);
+        let (mut pool, mut tally) = (Pool::new(at_once, self.interrupt), Tally::default());
+        if stop.is_none() {
+            stop = self.search(&mut pool, &mut tally, &mut findings)?;
         }
         if let Some(lines) = tally.severe.in_short() {
             say(format!("splitbrain: {}", text::fit(&lines, 200)));
@@ -77,8 +92,9 @@ impl Search<'_> {
         // Every smaller case would fail on a cluster that has not recovered.
         if !self.asked.no_shrink && !matches!(stop, Some(Stop::NoRecovery(_))) {
             let record = self.record(Ended::CutShort, stop.as_ref());
-            stop = findings.shrink(self.asked.length, &record)?.or(stop);
+            stop = findings.shrink(self.asked.length, &record, &mut pool)?.or(stop);
         }
+        drop(pool);
         let is_complete = stop.is_none() && has_result(tally.clean, tally.runs - tally.clean);
         let ended =
             if is_complete { Ended::Nothing { runs: tally.clean } } else { Ended::CutShort };
@@ -90,7 +106,7 @@ impl Search<'_> {
             return conclude(self.directory.path(), self.asked.keep_going.then_some(&others));
         }
         let runs = text::count(tally.runs, "run", "runs");
-        let last = first.wrapping_add(tally.runs.saturating_sub(1) as u64);
+        let (first, last) = (self.seed(0), self.seed(tally.started.saturating_sub(1)));
         let seeds = if first == last {
             format!("seed {first}")
         } else {
@@ -126,31 +142,71 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// The summary of the interrupted run with this seed, if it had already recorded a violation.
-    fn failed_before_interrupt(&self, seed: u64) -> Option<Summary> {
-        let runs = finished_runs(self.directory.path()).ok()?;
-        let mut summaries = runs
-            .iter()
-            .filter_map(|run| RunFolder::open(run).ok()?.read_json::<Summary>(SUMMARY).ok());
-        let summary = summaries.find(|summary| summary.scope.seed == seed)?;
-        summary.outcome.as_ref().is_some_and(|it| it.status == Status::Fail).then_some(summary)
-    }
-
-    /// `Some` if the search cannot continue.
-    fn run_seed(
+    /// Starts runs until the time is up or the search is over, and waits for all of them. Returns why it
+    /// could not continue, if so.
+    fn search(
         &mut self,
-        seed: u64,
+        pool: &mut Pool<'_>,
         tally: &mut Tally,
         findings: &mut Findings<'_>,
     ) -> io::Result<Option<Stop>> {
-        let (request, stress) = self.request(seed)?;
-        let (name, results) = (format!("seed {seed}"), self.directory.path().to_path_buf());
-        let command = self.asked.command.clone();
-        let run = ChildRun { name, request, command, expect: Vec::new(), results };
-        let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
-        let Some(outcome) = outcome.or_else(|| self.failed_before_interrupt(seed).map(Ok)) else {
-            return Ok(Some(Stop::Interrupted));
-        };
+        let (began, flags) = (Instant::now(), run_flags(self.controls.plan, true));
+        let mut budget = Budget::new(self.asked.length, self.controls.plan.target.warm_up);
+        let (mut active, mut has_time, mut stop) = (BTreeMap::new(), true, None);
+        while let Some(event) = pool.next(has_time && stop.is_none() && !self.is_done(findings)) {
+            match event {
+                Event::Room => {
+                    let number = tally.started;
+                    let fits = |planned| number == 0 || budget.fits(began.elapsed(), planned);
+                    let Some((attempt, run)) = self.draw(self.seed(number), &fits)? else {
+                        has_time = false;
+                        continue;
+                    };
+                    pool.start(number, &run, &flags);
+                    active.insert(number, attempt);
+                    tally.started += 1;
+                }
+                Event::Suspects(number, suspicion) => {
+                    let seed = self.seed(number);
+                    pool.bars().suspend(|| say(format!("splitbrain: seed {seed}: {suspicion}")));
+                }
+                Event::Ended(number, finished) => {
+                    let Some(attempt) = active.remove(&number) else { continue };
+                    if finished.outcome.as_ref().is_ok_and(|it| it.incomplete.is_none()) {
+                        budget.add(attempt.planned, finished.took);
+                    }
+                    let ended = || self.ended(attempt, *finished, tally, findings);
+                    stop = stop.or(pool.bars().suspend(ended)?);
+                    findings.store(self.record(Ended::CutShort, None))?;
+                    if stop.is_some() || self.is_done(findings) {
+                        pool.cancel();
+                    }
+                }
+            }
+        }
+        Ok(stop.or(self.interrupt.came().then_some(Stop::Interrupted)))
+    }
+
+    fn is_done(&self, findings: &Findings<'_>) -> bool {
+        !findings.is_empty() && !self.asked.keep_going
+    }
+
+    fn seed(&self, number: usize) -> u64 {
+        self.part.seed(self.asked).wrapping_add(number as u64)
+    }
+
+    /// Takes the result of a run. `Some` if the search cannot continue.
+    fn ended(
+        &mut self,
+        Attempt { seed, stress, .. }: Attempt,
+        Finished { outcome, was_stopped, .. }: Finished,
+        tally: &mut Tally,
+        findings: &mut Findings<'_>,
+    ) -> io::Result<Option<Stop>> {
+        let status = outcome.as_ref().ok().and_then(|it| Some(it.outcome.as_ref()?.status));
+        if was_stopped && status != Some(Status::Fail) {
+            return Ok(None);
+        }
         tally.runs += 1;
         let summary = match outcome {
             Ok(summary) => summary,
@@ -175,18 +231,31 @@ impl Search<'_> {
         let reasons = summary.outcome.as_ref().map_or(&[][..], |outcome| &outcome.reasons);
         let mut case = Case { stress, ..Case::of(&run.plan) };
         case.workload.phases = name_drawn_nodes(&case.workload.phases, &case.nodes);
+        if summary.incomplete.is_some() {
+            case.keep_played(&run.reading.history.nemesis);
+        }
         let mut failures = Failure::distinct(failures(&summary, &folder)?);
         let is_clean = failures.is_empty() && self.count(&summary, &run, &folder, &points)?;
         tally.clean += usize::from(is_clean);
+        if self.is_done(findings) {
+            // Runs that were active at the first finding often show its cause through another check.
+            failures.retain(|failure| findings.has(failure));
+        }
         let stop = if is_clean { None } else { self.control(&case, &failures, findings).err() };
         if let Some(Stop::CommandFails(_)) = stop {
             failures.retain(|failure| failure.command.is_none());
         }
-        if let Some(explorer) = &mut self.explorer {
-            let was_overloaded = reasons.iter().any(|reason| reason.source == Source::Responses);
-            explorer.observe(&run, &folder, was_overloaded);
+        let needed_light_load = hunt::light_load_recovery(&run.reading.history).is_some();
+        if needed_light_load {
+            say(format!(
+                "splitbrain: seed {seed}: the cluster recovered under light load. It was overloaded \
+                 or slow, which is not a finding"
+            ));
         }
-        let has_failed = !failures.is_empty();
+        if let Some(explorer) = &mut self.explorer {
+            let lacked_responses = reasons.iter().any(|reason| reason.source == Source::Responses);
+            explorer.observe(&run, &folder, lacked_responses || needed_light_load);
+        }
         let mut is_new = false;
         for failure in failures {
             let evidence = text::plain(&failure.evidence);
@@ -196,7 +265,7 @@ impl Search<'_> {
                 say(format!("splitbrain: report: {}", summary.report));
             }
         }
-        if has_failed && !is_new {
+        if status == Some(Status::Fail) && !is_new {
             // An error means that the run kept no data.
             let _ = folder.remove_data();
         }
@@ -251,16 +320,42 @@ impl Search<'_> {
         }
     }
 
-    /// The run of a seed, and the stress settings that it drew.
-    fn request(&mut self, seed: u64) -> io::Result<(RunRequest, Vec<String>)> {
-        let Some(explorer) = &mut self.explorer else {
-            return Ok((RunRequest { seed: Some(seed), ..self.request.clone() }, Vec::new()));
+    /// The run of a seed. `None` if no schedule `fits` by its length.
+    fn draw(
+        &mut self,
+        seed: u64,
+        fits: &dyn Fn(Duration) -> bool,
+    ) -> io::Result<Option<(Attempt, ChildRun)>> {
+        let planned_as_given = planned(&self.controls.plan.workload);
+        let mut attempt = Attempt { seed, stress: Vec::new(), planned: planned_as_given };
+        let mut request = self.request.clone();
+        if let Some(explorer) = &mut self.explorer {
+            let is_usable = |drawn: &Result<Case, String>| {
+                drawn.as_ref().map_or(true, |case| fits(planned(&case.workload)))
+            };
+            let Some(case) = (0..DRAWS).map(|_| explorer.draw(seed)).find(is_usable) else {
+                return Ok(None);
+            };
+            let case = case.map_err(io::Error::other)?;
+            // The file's name is that of the workload, which all runs share.
+            let directory = self.directory.path().join(format!("seeds/{seed}"));
+            let path = directory.join("drawn.yaml");
+            fs::create_dir_all(directory)?;
+            fs::write(&path, self.clusters.written(&case, &format!("Drawn for seed {seed}.")))?;
+            request =
+                RunRequest { workload: path.to_string_lossy().into(), ..RunRequest::default() };
+            attempt = Attempt { seed, planned: planned(&case.workload), stress: case.stress };
+        } else if !fits(attempt.planned) {
+            return Ok(None);
+        }
+        let run = ChildRun {
+            name: format!("seed {seed}"),
+            request: RunRequest { seed: Some(seed), ..request },
+            command: self.asked.command.clone(),
+            expect: Vec::new(),
+            results: self.directory.path().to_path_buf(),
         };
-        let case = explorer.draw(seed).map_err(io::Error::other)?;
-        let path = self.directory.path().join("drawn.yaml");
-        fs::write(&path, self.clusters.written(&case, &format!("Drawn for seed {seed}.")))?;
-        let workload = path.to_string_lossy().into_owned();
-        Ok((RunRequest { workload, seed: Some(seed), ..RunRequest::default() }, case.stress))
+        Ok(Some((attempt, run)))
     }
 
     fn record(&self, ended: Ended, stop: Option<&Stop>) -> Record {
@@ -289,7 +384,9 @@ fn doubt(summary: &Summary, tolerates_unverified: bool) -> Option<&str> {
         Source::Fault => !tolerates_unverified,
         _ => it.role() != Some(Role::Availability),
     };
-    outcome.reasons.iter().find(matters).map(|reason| reason.message.as_str())
+    // A server's state explains why the run ended early.
+    let reason = outcome.reasons.iter().filter(matters).min_by_key(|it| !it.is_of_server());
+    reason.map(|reason| reason.message.as_str())
 }
 
 #[cfg(test)]

@@ -36,8 +36,8 @@ pub struct AuditArguments {
     /// Seed for all random choices [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
-    /// Number of clusters to run in parallel [default: one per CPU, at most 4; 1 for an existing
-    /// cluster or with COMMAND]
+    /// Number of clusters to run in parallel [default: as many as fit into the spare CPU and memory;
+    /// 1 for an existing cluster or with COMMAND]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub at_once: Option<u16>,
     /// Directory for the results

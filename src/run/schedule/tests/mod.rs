@@ -1,6 +1,7 @@
 //! The schedule, with the timeline above it and the session below it, on a fake backend.
 
 mod backend;
+mod hunt;
 mod scene;
 mod services;
 mod session;

@@ -1,0 +1,72 @@
+//! The ends of episodes in a hunt's run. The allowance for recovery is 32 s.
+
+use super::Scene;
+use super::backend::seconds;
+use crate::run::recovery::Response;
+use crate::spec::fail_fast::hunt::LIGHT_LOAD_MARK;
+use crate::store::Ending;
+use crate::store::exits::{Cause, Exit};
+use crate::store::recovery::Service;
+
+/// The kill heals at second 2.
+fn two_episodes(for_hunt: bool) -> Scene {
+    let mut scene = Scene::of_workload(
+        "await-recovery: true\nphases: [{ healthy: 1s }, { kill: n1, for: 1s }, { healthy: 1s }, \
+         { pause: n2, for: 1s }, { healthy: 1s }]",
+    );
+    scene.plan.for_hunt = for_hunt;
+    scene
+}
+
+/// n1 serves reads before the kill, and again from this second on.
+async fn recover_at(scene: &Scene, recovered: u32) {
+    for second in [0].into_iter().chain(2..200) {
+        let now = scene.at(f64::from(second) + 0.5).await.now();
+        let response = match second == 0 || second >= recovered {
+            true => Response::Served,
+            false => Response::Failed("timed out".into()),
+        };
+        let services = &scene.session.shared.tally.seen.services;
+        services.observe(&"n1".into(), Service::Reads, now..now, response);
+    }
+}
+
+fn has_second_episode(scene: &Scene) -> bool {
+    scene.backend.calls().concat().contains("pause")
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_hunt_ends_at_the_first_expired_wait_and_records_the_outage() {
+    for for_hunt in [true, false] {
+        let scene = two_episodes(for_hunt);
+        let ending = scene.try_play(recover_at(&scene, 999)).await.unwrap();
+        assert_eq!(matches!(ending, Ending::Fault { .. }), for_hunt, "{ending:?}");
+        assert_eq!(has_second_episode(&scene), !for_hunt);
+        assert_eq!(seconds(scene.now()) < 45.0, for_hunt, "it ended at {}", scene.now());
+        assert_eq!(scene.session.folder.recovery().unwrap().unwrap().outages.len(), 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cluster_that_recovers_under_light_load_is_marked_and_goes_on() {
+    for (recovered, is_marked) in [(10, false), (25, true)] {
+        let scene = two_episodes(true);
+        scene.play_with(recover_at(&scene, recovered)).await;
+        assert!(has_second_episode(&scene));
+        assert_eq!(scene.marks().concat().contains(LIGHT_LOAD_MARK), is_marked);
+        assert_eq!(scene.session.folder.recovery().unwrap(), None);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_hunt_does_not_wait_for_a_node_that_was_given_up() {
+    let scene = two_episodes(true);
+    let give_up = async {
+        let exit = Exit::crash("n1".into(), scene.at(4.0).await.now(), "exit code 1");
+        scene.session.monitor.record(Exit { cause: Cause::Unclear("damaged".into()), ..exit });
+    };
+    let script = futures::future::join(recover_at(&scene, 999), give_up);
+    let ending = scene.try_play(script).await.unwrap();
+    assert_eq!(ending, Ending::Fault { message: "n1 stays down".into(), log: None });
+    assert!(seconds(scene.now()) < 4.2 && !has_second_episode(&scene));
+}

@@ -1,0 +1,169 @@
+//! The end of an episode in a hunt's run. The run waits for recovery only while that can still lead to a
+//! result, and compares the replicas before the next fault can repair them.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::{Stretch, Timeline};
+use crate::run::clients::NodeClients;
+use crate::run::enough::Seen;
+use crate::run::{recovery, stopped};
+use crate::spec::PhaseSpec;
+use crate::spec::fail_fast::hunt::LIGHT_LOAD_MARK;
+use crate::store::Ending;
+use crate::support::error::HarnessFault;
+use crate::support::progress::{INTERVAL, Progress};
+use crate::support::text;
+use crate::workload::final_reads::SettleClient;
+use crate::workload::final_reads::comparison::{Compared, Comparison, sample};
+
+/// A disagreement that lasts this long is reported as a suspicion.
+const SUSPECT_AFTER: Duration = Duration::from_secs(3);
+
+/// Why the rest of the schedule is left out.
+pub(super) enum Shortcut {
+    /// The message says what did not recover.
+    Outage(String),
+    /// With the time that is left for the final reads.
+    Disagreement(Duration),
+}
+
+impl Timeline<'_> {
+    /// Plays a healthy phase that follows a fault. `next` is the phase after it.
+    pub(super) async fn end_episode(
+        &mut self,
+        length: Duration,
+        next: Option<&PhaseSpec>,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Option<Shortcut>, HarnessFault> {
+        self.session.mark("healthy", Value::Nil)?;
+        self.resume();
+        let has_recovered = self.await_recovery(length, progress, stop).await?;
+        if *stop.borrow() {
+            return Ok(None);
+        }
+        if !self.recovery.is_zero() {
+            if let Some(node) = recovery::given_up(self.session) {
+                return Ok(Some(Shortcut::Outage(format!("{node} stays down"))));
+            }
+            if !has_recovered {
+                let waited = text::duration(self.recovery);
+                let message = format!("the cluster did not recover within {waited}");
+                return Ok(Some(Shortcut::Outage(message)));
+            }
+        }
+        // A schedule that does not wait for recovery means its next fault to hit it.
+        if !has_recovered || !next.is_some_and(PhaseSpec::is_fault) {
+            return Ok(None);
+        }
+        let compared = self.compare_replicas(progress, stop).await;
+        Ok(compared.filter(|it| !it.agree).map(|it| Shortcut::Disagreement(it.left)))
+    }
+
+    /// Waits for the first half of the allowance under the workload's load, and for the second under light
+    /// load, so that an overload does not count as an outage. Returns whether the cluster has recovered.
+    async fn await_recovery(
+        &mut self,
+        length: Duration,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<bool, HarnessFault> {
+        let (session, half) = (self.session, self.recovery / 2);
+        let is_hopeless = || recovery::given_up(session).is_some();
+        let hopeless = async {
+            while !is_hopeless() {
+                sleep(INTERVAL).await;
+            }
+        };
+        let is_ready = tokio::select! {
+            is_ready = self.await_readiness(progress, stop) => is_ready,
+            () = hopeless => false,
+        };
+        let is_over = || !is_ready || is_hopeless() || recovery::serves_clients(session);
+        let has_enough = |_: &Seen, _| is_over();
+        let stretch = Stretch { name: "healthy", least: length, most: length + half };
+        self.wait(stretch, has_enough, progress, stop).await?;
+        if !half.is_zero() && !is_over() && !*stop.borrow() {
+            let half_way = text::duration(half);
+            self.suspicion.replace(Some(format!(
+                "the cluster has not recovered after {half_way}. It gets {half_way} more under light load"
+            )));
+            self.set_light_load(true);
+            let stretch =
+                Stretch { name: "waiting for recovery", least: Duration::ZERO, most: half };
+            self.wait(stretch, has_enough, progress, stop).await?;
+            if recovery::serves_clients(session) {
+                session.mark(LIGHT_LOAD_MARK, Value::Nil)?;
+                self.set_light_load(false);
+                self.suspicion.take();
+            }
+        }
+        Ok(is_ready && recovery::serves_clients(session))
+    }
+
+    /// Pauses the clients and compares the replicas. `None` if this run compares none, or is stopped first.
+    pub(super) async fn compare_replicas(
+        &mut self,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Option<Compared> {
+        let (limit, session) = (self.comparison_limit?, self.session);
+        session.clients.iter().for_each(NodeClients::pause);
+        if self.target.is_attached() {
+            // The reads need the connections of the operations in flight.
+            self.pause().await;
+        }
+        let objects = &session.shared.objects;
+        let all = objects.keys();
+        let keys = sample(&all, self.compared_keys);
+        // The keys in use are written again before they retire.
+        self.compared_keys = all.len().saturating_sub(objects.slots());
+        let report = |keys: usize, quiet: Duration| {
+            if quiet >= SUSPECT_AFTER {
+                let (keys, limit) = (text::count(keys, "key", "keys"), text::duration(limit));
+                self.suspicion.replace(Some(format!(
+                    "the replicas disagree on {keys}. It is a finding if that lasts for {limit}"
+                )));
+            }
+            self.report("comparing replicas", progress);
+        };
+        let nodes: Vec<&dyn SettleClient> = session.clients.iter().map(|it| it as _).collect();
+        let data_type = session.shared.workload.data_type.info();
+        let comparison = Comparison { nodes: &nodes, data_type, limit, report: &report };
+        let compared = tokio::select! {
+            compared = comparison.run(keys, self.pause()) => compared,
+            () = stopped(stop) => return None,
+        };
+        if compared.agree {
+            self.suspicion.take();
+        }
+        Some(compared)
+    }
+
+    /// Records what the checks need to judge the cause, and ends the run.
+    pub(super) async fn cut_short(
+        &mut self,
+        shortcut: Shortcut,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Ending, HarnessFault> {
+        self.finish_command(progress, stop).await?;
+        let message = match shortcut {
+            Shortcut::Outage(message) => {
+                self.end().await?;
+                self.confirm_recovery(progress, stop).await?;
+                message
+            }
+            Shortcut::Disagreement(left) => {
+                self.settle(left, progress, stop).await?;
+                self.end().await?;
+                "the replicas kept disagreeing after an episode".into()
+            }
+        };
+        Ok(if *stop.borrow() { Ending::Interrupted } else { Ending::Fault { message, log: None } })
+    }
+}

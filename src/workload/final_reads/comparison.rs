@@ -1,0 +1,181 @@
+//! Compares the replicas while the clients are paused, as a hunt does between two episodes.
+//!
+//! It only decides how long to wait. The reads are recorded, and a disagreement that lasts is followed by
+//! the final reads, which the checks judge.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use splitbrain_checkers::history::{Function, Name};
+use tokio::time::{Instant, sleep};
+
+use super::SettleClient;
+use super::replicas::{Copy, read_each};
+use crate::workload::DataType;
+
+/// The pause between two polls doubles from the first to the longest.
+const FIRST_PAUSE: Duration = Duration::from_millis(10);
+const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+/// Replicas that agree sooner do not have to wait for operations that hang.
+const DRAIN_AFTER: Duration = Duration::from_millis(300);
+/// The part of the limit that is left to the final reads, which need several polls of all keys.
+const FINAL_POLLS: Duration = Duration::from_secs(3);
+/// Keys in one request. A node that responds for none of them is not asked again in that poll.
+const BATCH: usize = 16;
+/// How many of the keys that an earlier comparison has read are read again.
+const OLD_KEYS: usize = 32;
+
+pub struct Comparison<'a> {
+    pub nodes: &'a [&'a dyn SettleClient],
+    pub data_type: &'a DataType,
+    /// The length of the `settle` phase.
+    pub limit: Duration,
+    /// Called after each poll with the number of keys that differ, and the time without writes.
+    pub report: &'a dyn Fn(usize, Duration),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Compared {
+    pub agree: bool,
+    /// What is left of the limit for the final reads.
+    pub left: Duration,
+}
+
+/// The keys from position `new` on, and a sample of the older ones.
+pub fn sample(keys: &[Name], new: usize) -> Vec<Name> {
+    let (old, new) = keys.split_at(new.min(keys.len()));
+    old.iter().step_by(old.len().div_ceil(OLD_KEYS).max(1)).chain(new).cloned().collect()
+}
+
+impl Comparison<'_> {
+    /// Polls the keys that differ until none does, or until most of the limit has passed. `drain` returns
+    /// when no operation is in flight, and the limit counts from then.
+    pub async fn run(&self, mut keys: Vec<Name>, drain: impl Future<Output = ()>) -> Compared {
+        let reserve = FINAL_POLLS.min(self.limit / 2);
+        let (began, mut pause) = (Instant::now(), FIRST_PAUSE);
+        let (mut drain, mut drained) = (Some(drain), None);
+        loop {
+            keys = self.differing(&keys).await;
+            if !keys.is_empty()
+                && let Some(drain) = drain.take_if(|_| began.elapsed() >= DRAIN_AFTER)
+            {
+                drain.await;
+                drained = Some(Instant::now());
+                continue;
+            }
+            let quiet = drained.map(|it| it.elapsed()).unwrap_or_default();
+            let left = self.limit.saturating_sub(quiet).max(reserve);
+            if keys.is_empty() || left == reserve {
+                return Compared { agree: keys.is_empty(), left };
+            }
+            (self.report)(keys.len(), quiet);
+            sleep(pause.min(left - reserve)).await;
+            pause = (pause * 2).min(LONGEST_PAUSE);
+        }
+    }
+
+    /// The keys for which two nodes return different values.
+    async fn differing(&self, keys: &[Name]) -> Vec<Name> {
+        let (mut nodes, mut differing) = (self.nodes.to_vec(), Vec::new());
+        for batch in keys.chunks(BATCH) {
+            let f = &Function::ReplicaRead;
+            let polls = nodes.iter().map(|node| read_each(*node, self.data_type, f, batch));
+            let polls = join_all(polls).await;
+            let differs = |key: &&Name| {
+                let copies = polls.iter().filter_map(|poll| poll.get(*key));
+                let mut values = copies.filter(|copy| matches!(copy, Copy::Holds(_)));
+                values.next().is_some_and(|first| values.any(|other| other != first))
+            };
+            differing.extend(batch.iter().filter(differs).cloned());
+            let mut responded =
+                polls.iter().map(|poll| poll.values().any(|copy| *copy != Copy::NoAnswer));
+            nodes.retain(|_| responded.next() == Some(true));
+        }
+        differing
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use async_trait::async_trait;
+    use splitbrain_checkers::history::Operation;
+    use splitbrain_checkers::notation;
+    use splitbrain_targets::driver::Request;
+
+    use super::*;
+
+    /// Its `k7` is stale until `catches_up`. If that is `None`, it never responds.
+    struct Replica {
+        name: Name,
+        catches_up: Option<Instant>,
+        reads: AtomicUsize,
+    }
+
+    #[async_trait]
+    impl SettleClient for Replica {
+        fn node(&self) -> &Name {
+            &self.name
+        }
+
+        async fn send(&self, requests: Vec<Request>) -> Vec<Operation> {
+            self.reads.fetch_add(requests.len(), Ordering::Relaxed);
+            let Some(catches_up) = self.catches_up else { return Vec::new() };
+            let read = |request: &Request| {
+                let is_stale = request.key.as_str() == "k7" && Instant::now() < catches_up;
+                let line = format!("0 replica-read@k -> {} 0..1", u8::from(is_stale));
+                notation::history(&line).operations.remove(0)
+            };
+            requests.iter().map(read).collect()
+        }
+
+        async fn finish_background(&self, _: Instant) {}
+    }
+
+    fn keys(count: usize) -> Vec<Name> {
+        (0..count).map(|number| format!("k{number}").into()).collect()
+    }
+
+    /// Compares 100 keys with a limit of 30 s. Returns the seconds that it took and the second node's reads.
+    async fn compare(lag: Option<u64>) -> (Compared, u64, usize) {
+        let began = Instant::now();
+        let replica = |lag: Option<u64>| Replica {
+            name: "n".into(),
+            catches_up: lag.map(|lag| began + Duration::from_secs(lag)),
+            reads: AtomicUsize::new(0),
+        };
+        let (first, second) = (replica(Some(0)), replica(lag));
+        let comparison = Comparison {
+            nodes: &[&first, &second],
+            data_type: DataType::find("register").unwrap(),
+            limit: Duration::from_secs(30),
+            report: &|keys, _| assert_eq!(keys, 1),
+        };
+        let compared = comparison.run(keys(100), sleep(Duration::from_secs(1))).await;
+        (compared, began.elapsed().as_secs(), second.reads.into_inner())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn equal_replicas_are_read_once_and_a_silent_one_is_not_awaited() {
+        let at_once = Compared { agree: true, left: Duration::from_secs(30) };
+        assert_eq!(compare(Some(0)).await, (at_once, 0, 100));
+        assert_eq!(compare(None).await, (at_once, 0, BATCH));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_replica_may_catch_up_for_as_long_as_settle_allows() {
+        let (compared, seconds, reads) = compare(Some(20)).await;
+        assert!(compared.agree && seconds == 20 && reads < 160, "{seconds} s, {reads} reads");
+        let (compared, seconds, _) = compare(Some(999)).await;
+        assert_eq!((compared, seconds), (Compared { agree: false, left: FINAL_POLLS }, 28));
+    }
+
+    #[test]
+    fn all_new_keys_and_some_old_ones_are_compared() {
+        let all = keys(330);
+        let sampled = sample(&all, 320);
+        assert_eq!((&sampled[1], &sampled[OLD_KEYS..]), (&all[10], &all[320..]));
+        assert_eq!(sample(&all, 0), all);
+    }
+}
