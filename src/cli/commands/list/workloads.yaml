@@ -31,6 +31,8 @@ other faults and measurements:
   demo: a short version of `register`
   cost: the latency cost of consistency, without partitions
   regions: client latency with the nodes in three regions
+  regions-partition: the CAP verdict of a partition between regions
+  load-spike: recovery from a load spike
   isolation: the isolation level of transactions, without faults
 
 application scenarios:
@@ -48,8 +50,12 @@ application scenarios:
   permissions: can a revoked permission still be read as granted?
   dns-record: does a name still resolve to its old address after an update?
   session: do clients read their own writes, and are reads monotonic?
+  moving-clients: do clients behind a load balancer read their own writes?
+  replica-lag: do clients read their own writes while replication lags?
+  paused-holder: is a lock safe if its holder pauses beyond its lease?
 
 Maelstrom's workloads (choose a program with `--node PROGRAM`):
+  echo: every response repeats its request
   lin-kv: a key-value store is linearizable
   broadcast: every acknowledged message reaches every node
   g-set: every element of a grow-only set reaches every node

@@ -16,7 +16,9 @@ workload:
   preload: "Data to write before the run: a number of keys, or a total size such as 50MiB."
   hold: "How long a client holds a lock. Only for `type: lock`."
   clients: "Number of clients per node. Default: 5."
-  rate: "Operations per second per client. Default: unlimited if `clients` is given, else 20/s."
+  rate: >-
+    Operations per second per client. `up to 50/s` is lowered to what the store serves. Default: unlimited if `clients` is
+    given, else up to 20/s.
   timeout: "Time after which an operation's outcome is indeterminate. Default: 1s."
   phases: "The timeline: healthy periods, faults, and optionally `settle` at the end."
   await-recovery: Whether a healthy phase after a fault lasts until every node serves again.
@@ -29,6 +31,16 @@ workload:
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row."
+  routing: >-
+    The node that a client uses: its own (`sticky`, the default), the next after an error (`failover`), or a random one
+    for each request (`per-request`).
+  network: Delays between the nodes for the whole run. They are not a fault, so partitions keep their CAP verdict.
+
+network:
+  regions: The region of each node, in node order. The list repeats.
+  distances: Round-trip times between your own `regions`, each pair once.
+  delay: One-way delay of every link between nodes, added to that of the regions.
+  jitter: Varies `delay` by up to this much in either direction.
 
 transaction:
   length: "Number of steps in a transaction, or a range. Default: 1..4."
@@ -68,6 +80,9 @@ phase:
   roles: "`fixed`: primary and replica mean the same nodes for the whole phase."
   repeat: Run this phase, or the group in `phases`, this many times.
   phases: A group of phases to `repeat`.
+  rate: >-
+    Operations per second per client in this phase, instead of the workload's `rate`. Beside `link`, a value in bit/s is
+    the link's bandwidth.
 
 fault:
   for: "Duration of the fault, from its injection. Default: until the end of the phase."
@@ -83,7 +98,7 @@ phase fault:
     End the fault at an event: new-leader, write-elsewhere, others-end, `{ log: TEXT }` or `{ file: PATTERN, call:
     rename }`.
 
-phase fault admin clock disk kill link load member name pause power-cut restart run stop stutter:
+phase fault admin clock disk kill link load member name pause pause-clients power-cut restart run stop stutter:
   node: "The nodes that a fault hits: names, or one, primary, replica, replicas, minority, majority or all."
 
 random:
@@ -125,6 +140,8 @@ link:
   rate: Bandwidth limit, such as 10Mbit/s.
   flaky: A flapping link that starts down, with its `up` and `down` times of at least 100ms.
   hold: Holds all packets, and releases them in order when the fault ends.
+  hang: Connections that are open when the fault starts deliver no more data, even after it ends. New ones work.
+  spare-clients: "Affects only the traffic between servers, as in replica lag. Default: false."
   reset: Percentage of TCP messages that are dropped, with a reset of their connection.
   lost-responses: Percentage of TCP messages to clients that are lost, retransmissions included.
   regions: The region of each node, in node order. The links get the round-trip times between them.
@@ -159,7 +176,7 @@ disk:
   full: Calls that need more space fail with ENOSPC.
   slow: Delay of each sync and each uncached read.
   errors: "The calls that fail with EIO: read, write or fsync."
-  truncate: Removes this many bytes from the end of a file that matches a pattern, permanently.
+  truncate: Removes the end of the newest file that matches a pattern, permanently.
   flip: Flips this many bits in the files that match a pattern, permanently.
 
 load:
