@@ -3,8 +3,8 @@
 use crate::checker::Checker;
 use crate::queue::{self, total};
 use crate::{
-    bank, counter, invariants, ladder, lock, log, long_fork, monotonic, priority_queue, register,
-    search, set, stack, staleness, stock, transactions, unique_ids, watch,
+    bank, counter, echo, invariants, ladder, lock, log, long_fork, monotonic, priority_queue,
+    register, search, set, stack, staleness, stock, transactions, unique_ids, watch,
 };
 
 /// In the order in which they are listed. Not a constant: each crate that uses one compiles again
@@ -28,6 +28,7 @@ pub static CHECKERS: &[Checker] = &[
     lock::LOCK,
     lock::MUTEX,
     unique_ids::UNIQUE_IDS,
+    echo::ECHO,
     stock::STOCK,
     bank::BANK,
     invariants::INVARIANTS,

@@ -111,6 +111,7 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
     ("lock mutex reentrant-mutex", "nil", "0 acquire", "0 release; 1 acquire", "1 acquire"),
     ("semaphore", "2", "0 acquire; 1 acquire", "0 release; 2 acquire", "2 acquire"),
     ("unique-ids", "nil", "0 generate -> 1", "1 generate -> 2", "1 generate -> 1"),
+    ("echo", "nil", "0 echo 1 -> 1", "1 echo 2 -> 2", "1 echo 2 -> 1"),
     ("stock", "1", "0 take 7", "1 take 8", "1 take 7"),
     (
         "bank",
