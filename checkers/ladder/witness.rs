@@ -108,13 +108,15 @@ impl Story<'_, '_> {
     }
 
     fn session(&self, session: &[u32]) -> String {
+        let (first, described) = (self.operation(session[0]), session.iter().take(DESCRIBED_MAX));
+        let moves = described.clone().any(|step| self.operation(*step).node != first.node);
+        let place_if = |is_named, it: &Operation| if is_named { place(it) } else { String::new() };
         let mut steps: Vec<String> =
-            session.iter().take(DESCRIBED_MAX).map(|step| self.step(*step)).collect();
+            described.map(|it| self.step(*it) + &place_if(moves, self.operation(*it))).collect();
         if session.len() > DESCRIBED_MAX {
             steps.push(format!("ran {}", count(session.len() - DESCRIBED_MAX, "more operation")));
         }
-        let first = self.operation(session[0]);
-        format!("Process {}{} {}.", first.process, place(first), steps.join(", then "))
+        format!("Process {}{} {}.", first.process, place_if(!moves, first), steps.join(", then "))
     }
 
     fn operation(&self, transaction: u32) -> &Operation {

@@ -134,8 +134,8 @@ fn missing_side(inputs: &Inputs, partition: &Partition) -> Option<String> {
 }
 
 fn cap_silent(sides: &Sides) -> Option<String> {
-    let reason = "no two sides were fully separated; CAP does not cover a bridge, a ring or \
-                  one-way loss";
+    let reason = "no two sides were fully separated: the nodes with clients stayed connected, if \
+                  only indirectly or in one direction, so CAP does not apply";
     (!sides.any_apart()).then(|| reason.into())
 }
 
