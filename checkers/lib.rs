@@ -29,6 +29,7 @@
 //!
 //! - [`history`]: events and operations
 //! - [`mod@format`]: parsers for JSON Lines, Jepsen's EDN and logs, CSV and Porcupine histories
+//! - [`packed`]: long histories of registers and transactions in little memory
 //! - [`notation`]: a compact syntax for histories in tests
 //! - [`checker`], [`registry`]: checkers by name; [`limits`]: time, step and memory limits
 //! - [`finding`]: results and counterexamples; [`abbreviate`]: long values in messages
@@ -45,7 +46,7 @@
 //! - [`ladder`]: the consistency hierarchy: sequential, causal, PRAM, session guarantees, eventual
 //! - [`transactions`]: isolation levels from read uncommitted to strict serializable
 //! - [`counter`], [`unique_ids`], [`stock`], [`bank`], [`long_fork`], [`monotonic`], [`log`],
-//!   [`watch`]: invariants of specific workloads
+//!   [`watch`], [`echo`]: invariants of specific workloads
 //! - [`invariants`]: an application's own invariants, as queries that must return no rows
 //!
 //! # Behaviour under network partitions
@@ -63,6 +64,7 @@ pub mod checker;
 pub mod clock;
 pub mod convergence;
 pub mod counter;
+pub mod echo;
 mod evidence;
 pub mod finding;
 pub mod format;
@@ -79,6 +81,7 @@ pub mod model;
 pub mod monotonic;
 pub mod notation;
 mod numbering;
+pub mod packed;
 pub mod partition;
 pub mod priority_queue;
 pub mod queue;

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::chunk::{Chunk, Entry};
 use super::fields::{plain, whole_number};
-use super::json_array::{each_object, object_length};
+use super::json_array::{closing_bracket, each_object, object_length};
 use super::jsonl::function;
 use super::{ProblemKind, etcd};
 use crate::history::{Kind, Process, Time, Value};
@@ -57,14 +57,17 @@ pub(super) fn are_calls(bytes: &[u8]) -> bool {
 pub(super) fn parse(bytes: &[u8]) -> Chunk {
     let mut chunk = Chunk::default();
     let mut calls = Vec::new();
-    each_object(bytes, &mut chunk, |object, line, chunk| {
+    let close = each_object(bytes, closing_bracket(bytes), &mut chunk, |rest, line, chunk| {
+        let object = &rest[..object_length(rest)?];
         let read = serde_json::from_slice(object).map_err(|error| error.to_string());
         match read.and_then(|object: Json| steps_of(&object, line)) {
             Ok(steps) if steps.is_empty() => chunk.passed_over += 1,
             Ok(steps) => calls.extend(steps),
             Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
         }
+        Some(object.len())
     });
+    chunk.report_unclosed(chunk.lines, close);
     calls.sort_by_key(|call| call.call);
     apart(&mut calls);
     for Call { line, client, call, end, step } in calls {
@@ -79,6 +82,7 @@ pub(super) fn parse(bytes: &[u8]) -> Chunk {
             f: function(step.f, &mut chunk.names),
             key: step.key.map(|key| chunk.names.id(&key)),
             value: step.input,
+            steps: 0..0,
             intended: None,
             error: None,
         };

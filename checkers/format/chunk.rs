@@ -1,12 +1,18 @@
 //! Events as the parsers leave them: what was said, and nothing made up for what was not.
 
+use std::ops::Range;
+
 use super::names::{NameId, Names};
 use super::{Problem, ProblemKind};
 use crate::history::{Event, Function, Kind, Operation, Process, Time, Value};
+use crate::packed::Encoder;
 use crate::settled::FINAL;
 
 /// The header of a list or a name, and the allocator's overhead for it.
 const ALLOCATION: usize = 24;
+
+/// How many times the size of a packed history its check takes, at most.
+const CHECK_FACTOR: usize = 4;
 
 /// One event with the line that it was read from. Names are those of its [`Chunk`].
 #[derive(Debug, Clone, PartialEq)]
@@ -24,6 +30,8 @@ pub(super) struct Entry {
     pub f: Function,
     pub key: Option<NameId>,
     pub value: Value,
+    /// Where the value is in [`Chunk::steps`] instead. Empty unless it is a packed transaction.
+    pub steps: Range<u32>,
     pub intended: Option<Time>,
     pub error: Option<NameId>,
 }
@@ -51,9 +59,41 @@ pub struct Chunk {
     pub(super) passed_over: usize,
     /// Whether the events stand in no order, and all have a time.
     pub(super) times_only: bool,
+    /// The values of transactions, if the history is being packed.
+    pub(super) steps: Option<Encoder>,
+    /// Whether keys were taken out of the values; `None` if no event has a bearing on that.
+    pub(super) has_separated_keys: Option<bool>,
+    /// Whether these lines may mean something else in the whole file.
+    pub(super) is_irregular: bool,
 }
 
 impl Chunk {
+    pub(super) fn new(is_packed: bool) -> Chunk {
+        Chunk { steps: is_packed.then(Encoder::default), ..Chunk::default() }
+    }
+
+    /// Moves the values of transactions to [`Chunk::steps`], where the parser has not done so.
+    pub(super) fn encode_steps(&mut self) {
+        let Some(encoder) = &mut self.steps else { return };
+        for entry in self.entries.iter_mut().filter(|entry| entry.f.as_str() == "txn") {
+            let start = encoder.bytes.len() as u32;
+            if encoder.steps(&entry.value).is_some() {
+                (entry.value, entry.steps) = (Value::Nil, start..encoder.bytes.len() as u32);
+            }
+        }
+        self.is_irregular |= u32::try_from(encoder.bytes.len()).is_err();
+    }
+
+    /// Reports the bracket that is missing at the end of the file, if one is.
+    pub(super) fn report_unclosed(&mut self, line: usize, close: Option<u8>) {
+        if let Some(close) = close.map(char::from) {
+            let message = format!(
+                "the file is truncated before the closing `{close}`; all earlier events were read"
+            );
+            self.problem(line, ProblemKind::CutOff, message);
+        }
+    }
+
     pub(super) fn problem(&mut self, line: usize, kind: ProblemKind, message: String) {
         // Messages quote the input, which can be of any length.
         let message = crate::abbreviate::message(&message).into_owned();
@@ -79,7 +119,7 @@ impl Chunk {
     }
 
     /// An estimate of the memory that these events take in a [`History`](crate::history::History), in
-    /// bytes.
+    /// bytes. For a packed history it includes the tables of the check, which are larger.
     pub fn history_bytes(&self) -> usize {
         fn heap(value: &Value) -> usize {
             let Value::List(items) = value else { return 0 };
@@ -94,7 +134,11 @@ impl Chunk {
                 }
         };
         let problem = |problem: &Problem| size_of::<Problem>() + problem.message.len();
-        self.entries.iter().map(event).sum::<usize>()
+        let events = match &self.steps {
+            Some(steps) => CHECK_FACTOR * (steps.bytes.len() + 12 * self.entries.len()),
+            None => self.entries.iter().map(event).sum(),
+        };
+        events
             + self.problems.iter().map(problem).sum::<usize>()
             + self.names.iter().map(|name| ALLOCATION + name.len()).sum::<usize>()
     }

@@ -69,6 +69,16 @@ impl<'t> Reader<'t> {
         self.position += 1;
     }
 
+    /// The text from the position on.
+    pub fn rest(&self) -> &'t [u8] {
+        self.text.get(self.position..).unwrap_or_default()
+    }
+
+    /// Takes bytes that include no line feed.
+    pub fn advance(&mut self, count: usize) {
+        self.position += count;
+    }
+
     /// Goes to the end of the line.
     pub fn skip_line(&mut self) {
         while self.text.get(self.position).is_some_and(|byte| *byte != b'\n') {

@@ -1,13 +1,15 @@
-//! The fast path for JSON lines as most programs write them: the standard field names in any order, at
-//! most one space after a colon or a comma, and ASCII without escapes.
+//! The fast path for events in JSON and EDN as most programs write them: within one line, with the
+//! standard field names in any order, and ASCII without escapes. JSON may have one space after a colon
+//! or a comma.
 //!
-//! Anything else is left to the general reader (`jsonl.rs`), down to numbers that might not fit
-//! and zeros in front of them. So this path accepts less and never says something else: for each
-//! line that it takes, the general reader says the same (tests and a fuzz target compare them).
+//! Anything else is left to the general readers (`jsonl.rs`, `edn.rs`), down to numbers that might
+//! not fit and leading zeros. For each event that this path accepts, they give the same result; tests
+//! compare them, and so does a fuzz target for JSON.
 
 use super::chunk::{Chunk, Entry};
 use super::names::{NameId, Names};
 use crate::history::{Function, Kind, List, Process, Time, Value};
+use crate::packed::Encoder;
 
 /// How deep lists may be nested here; the general reader allows more.
 const DEEPEST: usize = 8;
@@ -18,37 +20,74 @@ const U64_DIGITS: usize = 19;
 /// Digits that fit an `i64` whatever they are.
 const I64_DIGITS: usize = 18;
 
-/// Parses the line that the bytes begin with, if it has the form, and adds the event to the
-/// chunk. Returns the length of the line with its line feed.
-pub(super) fn parse(
+/// Jepsen prints its events as records with this tag.
+const RECORD: &[u8; 18] = b"#jepsen.history.Op";
+
+/// Adds the event that the bytes begin with to the chunk, if it fills its line. Returns the length of
+/// the line with its line feed.
+pub(super) fn json_line(
     bytes: &[u8],
     line: u32,
     chunk: &mut Chunk,
     scratch: &mut Vec<Value>,
 ) -> Option<usize> {
-    scratch.clear();
-    let mut scanner = Scanner { bytes, position: 0, items: scratch };
-    let entry = scanner.event(line, &mut chunk.names)?;
-    scanner.takes(b"\r");
-    let length = match bytes.get(scanner.position) {
-        None => scanner.position,
-        Some(b'\n') => scanner.position + 1,
-        Some(_) => return None,
-    };
-    chunk.entries.push(entry);
-    Some(length)
+    let length = json_event(bytes, line, chunk, scratch)?;
+    match bytes[length..] {
+        [] => Some(length),
+        [b'\n', ..] | [b'\r'] => Some(length + 1),
+        [b'\r', b'\n', ..] => Some(length + 2),
+        _ => chunk.entries.pop().and(None),
+    }
 }
 
-struct Scanner<'b> {
+/// Adds the event that the bytes begin with to the chunk, and returns its length.
+pub(super) fn json_event(
+    bytes: &[u8],
+    line: u32,
+    chunk: &mut Chunk,
+    scratch: &mut Vec<Value>,
+) -> Option<usize> {
+    Scanner::<false>::new(bytes, scratch).event(line, chunk)
+}
+
+/// As [`json_event`].
+pub(super) fn edn_event(
+    bytes: &[u8],
+    line: u32,
+    chunk: &mut Chunk,
+    scratch: &mut Vec<Value>,
+) -> Option<usize> {
+    let mut scanner = Scanner::<true>::new(bytes, scratch);
+    scanner.takes(RECORD);
+    scanner.event(line, chunk)
+}
+
+/// The value that the bytes begin with, and its length.
+pub(super) fn edn_value(bytes: &[u8], names: &mut Names) -> Option<(Value, usize)> {
+    let mut scratch = Vec::new();
+    let mut scanner = Scanner::<true>::new(bytes, &mut scratch);
+    let value = scanner.value(names, 0)?;
+    let is_whole = matches!(value, Value::List(_))
+        || bytes.get(scanner.position).is_none_or(u8::is_ascii_whitespace);
+    is_whole.then_some((value, scanner.position))
+}
+
+struct Scanner<'b, const IS_EDN: bool> {
     bytes: &'b [u8],
     position: usize,
     /// The items of the open lists, so that each list is allocated once, at its final size.
     items: &'b mut Vec<Value>,
 }
 
-impl<'b> Scanner<'b> {
+impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
+    fn new(bytes: &'b [u8], items: &'b mut Vec<Value>) -> Self {
+        items.clear();
+        Scanner { bytes, position: 0, items }
+    }
+
     #[inline]
-    fn event(&mut self, line: u32, names: &mut Names) -> Option<Entry> {
+    fn event(&mut self, line: u32, chunk: &mut Chunk) -> Option<usize> {
+        let Chunk { entries, names, steps, .. } = chunk;
         let mut entry = Entry {
             line,
             index: None,
@@ -60,6 +99,7 @@ impl<'b> Scanner<'b> {
             f: Function::Read,
             key: None,
             value: Value::Nil,
+            steps: 0..0,
             intended: None,
             error: None,
         };
@@ -67,26 +107,75 @@ impl<'b> Scanner<'b> {
         self.expect(b"{")?;
         loop {
             match self.bytes.get(self.position + 1)? {
-                b'i' if self.token(b"\"index\":") => entry.index = Some(self.natural(U64_DIGITS)?),
-                b't' if self.token(b"\"time\":") => entry.time = Some(self.time()?),
-                b'p' if self.token(b"\"process\":") => entry.process = Some(self.process()?),
-                b'n' if self.token(b"\"node\":") => entry.node = self.name(names)?,
-                b't' if self.token(b"\"type\":") => (entry.kind, has_kind) = (self.kind()?, true),
-                b'f' if self.token(b"\"f\":") => {
-                    (entry.f, has_function) = (self.function(names)?, true);
+                b'i' if self.field(b"index") => entry.index = Some(self.natural(U64_DIGITS)?),
+                b't' if self.field(b"time") => entry.time = Some(self.time()?),
+                b'p' if self.field(b"process") => entry.process = Some(self.process()?),
+                b'n' if self.field(b"node") => entry.node = self.name(names)?,
+                b't' if self.field(b"type") => (entry.kind, has_kind) = (self.kind()?, true),
+                b'f' if self.field(b"f") => (entry.f, has_function) = (self.function(names)?, true),
+                b'k' if self.field(b"key") => entry.key = self.name(names)?,
+                b'v' if self.field(b"value") => {
+                    (entry.value, entry.steps) = match steps {
+                        Some(steps) if self.bytes[self.position..].starts_with(b"[[") => {
+                            let start = steps.bytes.len() as u32;
+                            self.steps(names, steps)?;
+                            (Value::Nil, start..steps.bytes.len() as u32)
+                        }
+                        _ => (self.value(names, 0)?, 0..0),
+                    };
                 }
-                b'k' if self.token(b"\"key\":") => entry.key = self.name(names)?,
-                b'v' if self.token(b"\"value\":") => entry.value = self.value(names, 0)?,
-                b'i' if self.token(b"\"intended\":") => entry.intended = Some(self.time()?),
-                b'e' if self.token(b"\"error\":") => entry.error = self.name(names)?,
+                b'i' if self.field(b"intended") => entry.intended = Some(self.time()?),
+                b'e' if self.field(b"error") => entry.error = self.name(names)?,
                 _ => return None,
             }
-            if !self.token(b",") {
+            if self.takes(b"}") {
                 break;
             }
+            self.separator()?;
         }
-        self.expect(b"}")?;
-        (has_kind && has_function && entry.process.is_some()).then_some(entry)
+        let is_complete = has_kind && has_function && entry.process.is_some();
+        (is_complete && (entry.steps.is_empty() || entry.f.as_str() == "txn")).then(|| {
+            entries.push(entry);
+            self.position
+        })
+    }
+
+    /// Takes the name of a field, up to its value, if it is there.
+    #[inline(always)]
+    fn field<const N: usize>(&mut self, name: &[u8; N]) -> bool {
+        let start = self.position;
+        let is_there = match IS_EDN {
+            true => self.takes(b":") && self.takes(name) && self.takes(b" "),
+            false => self.takes(b"\"") && self.takes(name) && self.token(b"\":"),
+        };
+        if !is_there {
+            self.position = start;
+        }
+        is_there
+    }
+
+    /// Takes what stands between two items or fields.
+    #[inline(always)]
+    fn separator(&mut self) -> Option<()> {
+        (self.token(b",") || (IS_EDN && self.takes(b" "))).then_some(())
+    }
+
+    fn nil(&mut self) -> bool {
+        if IS_EDN { self.takes(b"nil") } else { self.takes(b"null") }
+    }
+
+    /// Takes this string, or in EDN this keyword, if it is there.
+    #[inline(always)]
+    fn word<const N: usize>(&mut self, word: &[u8; N]) -> bool {
+        let start = self.position;
+        let is_there = match IS_EDN {
+            true => self.takes(b":") && self.takes(word),
+            false => self.takes(b"\"") && self.takes(word) && self.takes(b"\""),
+        };
+        if !is_there {
+            self.position = start;
+        }
+        is_there
     }
 
     fn time(&mut self) -> Option<Time> {
@@ -94,7 +183,7 @@ impl<'b> Scanner<'b> {
     }
 
     fn process(&mut self) -> Option<Process> {
-        match self.takes(b"\"nemesis\"") {
+        match self.word(b"nemesis") {
             true => Some(Process::Nemesis),
             false => self.natural(U64_DIGITS).map(Process::Client),
         }
@@ -119,8 +208,8 @@ impl<'b> Scanner<'b> {
     fn name(&mut self, names: &mut Names) -> Option<Option<NameId>> {
         let start = self.position;
         let text = match self.bytes.get(start)? {
-            b'"' => self.string()?,
-            b'n' => return self.expect(b"null").map(|()| None),
+            b'"' | b':' => self.string()?,
+            b'n' => return self.nil().then_some(None),
             _ => self.natural(I64_DIGITS).map(|_| &self.bytes[start..self.position])?,
         };
         Some(Some(names.id_of_ascii(text)))
@@ -168,9 +257,17 @@ impl<'b> Scanner<'b> {
         Some(number)
     }
 
-    /// A string of ASCII without escapes and control characters.
+    /// A string of ASCII without escapes and control characters, or in EDN a keyword.
+    #[inline]
     fn string(&mut self) -> Option<&'b [u8]> {
-        let (b'"', text) = self.bytes[self.position..].split_first()? else { return None };
+        let (first, text) = self.bytes[self.position..].split_first()?;
+        if IS_EDN && *first == b':' {
+            let is_part = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-_./?".contains(byte);
+            let length = text.iter().take_while(is_part).count();
+            self.position += length + 1;
+            return Some(&text[..length]);
+        }
+        (*first == b'"').then_some(())?;
         let end =
             text.iter().position(|byte| !matches!(byte, b' '..=b'~') || b"\"\\".contains(byte))?;
         if text[end] != b'"' {
@@ -182,33 +279,82 @@ impl<'b> Scanner<'b> {
 
     fn kind(&mut self) -> Option<Kind> {
         match () {
-            () if self.takes(b"\"invoke\"") => Some(Kind::Invoke),
-            () if self.takes(b"\"ok\"") => Some(Kind::Ok),
-            () if self.takes(b"\"fail\"") => Some(Kind::Fail),
-            () if self.takes(b"\"info\"") => Some(Kind::Info),
+            () if self.word(b"invoke") => Some(Kind::Invoke),
+            () if self.word(b"ok") => Some(Kind::Ok),
+            () if self.word(b"fail") => Some(Kind::Fail),
+            () if self.word(b"info") => Some(Kind::Info),
             () => None,
         }
     }
 
+    #[inline]
+    fn integer(&mut self) -> Option<i64> {
+        if !self.takes(b"-") {
+            return Some(self.natural(I64_DIGITS)? as i64);
+        }
+        // JSON has a negative zero, and it is no integer.
+        self.natural(I64_DIGITS).filter(|number| *number > 0).map(|number| -(number as i64))
+    }
+
     fn value(&mut self, names: &mut Names, depth: usize) -> Option<Value> {
         match self.bytes.get(self.position)? {
-            b'0'..=b'9' => Some(Value::Int(self.natural(I64_DIGITS)? as i64)),
-            b'-' => {
-                self.position += 1;
-                // JSON has a negative zero, and it is no integer.
-                let number = self.natural(I64_DIGITS).filter(|number| *number > 0)?;
-                Some(Value::Int(-(number as i64)))
-            }
-            b'"' => {
+            b'0'..=b'9' | b'-' => self.integer().map(Value::Int),
+            b'"' | b':' => {
                 let id = names.id_of_ascii(self.string()?);
                 Some(Value::Text(names.get(id).clone()))
             }
             b'[' if depth < DEEPEST => self.list(names, depth + 1),
-            b'n' => self.expect(b"null").map(|()| Value::Nil),
+            b'n' => self.nil().then_some(Value::Nil),
             b't' => self.expect(b"true").map(|()| Value::Bool(true)),
             b'f' => self.expect(b"false").map(|()| Value::Bool(false)),
             _ => None,
         }
+    }
+
+    /// Encodes a non-empty list of micro-operations as [`Encoder::steps`] does, without building it.
+    fn steps(&mut self, names: &mut Names, out: &mut Encoder) -> Option<()> {
+        self.encode_list(out, |this, out| {
+            this.expect(b"[")?;
+            out.step(this.string()?)?;
+            this.separator()?;
+            this.encode_scalar(names, out)?;
+            this.separator()?;
+            match this.bytes.get(this.position)? {
+                b'[' => this.encode_list(out, |this, out| this.encode_scalar(names, out))?,
+                _ => this.encode_scalar(names, out)?,
+            }
+            this.expect(b"]")
+        })
+    }
+
+    #[inline(always)]
+    fn encode_list(
+        &mut self,
+        out: &mut Encoder,
+        mut item: impl FnMut(&mut Self, &mut Encoder) -> Option<()>,
+    ) -> Option<()> {
+        self.position += 1;
+        out.open();
+        if !self.takes(b"]") {
+            item(self, out)?;
+            while !self.takes(b"]") {
+                self.separator()?;
+                item(self, out)?;
+            }
+        }
+        out.close();
+        Some(())
+    }
+
+    #[inline(always)]
+    fn encode_scalar(&mut self, names: &mut Names, out: &mut Encoder) -> Option<()> {
+        match self.bytes.get(self.position)? {
+            b'0'..=b'9' => out.integer(self.integer()?),
+            _ if self.nil() => out.nil(),
+            // At this depth no list is accepted.
+            _ => out.value(&self.value(names, DEEPEST)?),
+        }
+        Some(())
     }
 
     fn list(&mut self, names: &mut Names, depth: usize) -> Option<Value> {
@@ -225,7 +371,7 @@ impl<'b> Scanner<'b> {
                 list.extend(self.items.drain(first..));
                 return Some(Value::List(list));
             }
-            self.token(b",").then_some(())?;
+            self.separator()?;
         }
     }
 }

@@ -221,6 +221,7 @@ impl Draft {
             f: self.f.unwrap_or_else(|| function("txn", names)),
             key: self.key,
             value: self.value,
+            steps: 0..0,
             intended: self.intended.map(Time),
             error: self.error,
         };

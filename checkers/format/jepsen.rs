@@ -6,18 +6,26 @@
 //!
 //! A value that is tagged as a tuple is taken apart into key and value; others in `keyed.rs`.
 
-use super::ProblemKind;
 use super::chunk::{Chunk, Entry};
 use super::edn::{Edn, EdnError, Reader};
 use super::fields::{Draft, Field, field};
 use super::names::Names;
+use super::{ProblemKind, fast_line};
 use crate::history::Value;
 
 /// Parses the history.
 pub(super) fn parse(bytes: &[u8]) -> Chunk {
     let mut chunk = Chunk::default();
+    let close = parse_into(bytes, None, &mut chunk);
+    chunk.report_unclosed(chunk.lines, close);
+    chunk
+}
+
+/// Parses a part of the history. `open` and the result are the closing bracket of the list of events
+/// that is open before and after it.
+pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) -> Option<u8> {
     let mut reader = Reader::new(bytes);
-    let mut open = None;
+    let mut scratch = Vec::new();
     while let Some(byte) = reader.peek() {
         let line = reader.line;
         match (byte, open) {
@@ -32,6 +40,11 @@ pub(super) fn parse(bytes: &[u8]) -> Chunk {
                 continue;
             }
             _ => {}
+        }
+        if let Some(length) = fast_line::edn_event(reader.rest(), line as u32, chunk, &mut scratch)
+        {
+            reader.advance(length);
+            continue;
         }
         match reader.form() {
             Ok(form) => match entry(form, line, &mut chunk.names) {
@@ -51,19 +64,12 @@ pub(super) fn parse(bytes: &[u8]) -> Chunk {
             }
         }
     }
-    if let Some(close) = open {
-        let message = format!(
-            "the file is truncated before the closing `{}`; all earlier events were read",
-            close as char
-        );
-        chunk.problem(reader.line, ProblemKind::CutOff, message);
-    }
     chunk.lines = reader.line;
-    chunk
+    open
 }
 
 /// Makes an event of a map.
-fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, String> {
+pub(super) fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, String> {
     let fields = match form {
         Edn::Map(fields) => fields,
         // A record: #jepsen.history.Op{...}

@@ -11,21 +11,19 @@
 //! Other lines are passed over and counted. There are no times. A fifth column is the error. What
 //! stands alone in place of the value of an `:info` is the error.
 
-use super::ProblemKind;
 use super::chunk::{Chunk, Entry};
 use super::edn::{Edn, EdnError, Reader};
 use super::fields::{Draft, Field};
 use super::jepsen::value;
 use super::names::Names;
+use super::table::HEAD;
+use super::{ProblemKind, fast_line};
 use crate::history::{Kind, Process, Value};
 
 /// The loggers that print events: Jepsen moved `log-op` from the first to the second.
 const LOGGERS: [&[u8]; 2] = [b"jepsen.util", b"jepsen.print"];
 
 const TYPES: [&[u8]; 4] = [b":invoke", b":ok", b":fail", b":info"];
-
-/// Among so many lines the first event of a table is looked for.
-const HEAD: usize = 50;
 
 /// Whether some line tells an event.
 pub(super) fn is_log(bytes: &[u8]) -> bool {
@@ -37,7 +35,7 @@ pub(super) fn is_log(bytes: &[u8]) -> bool {
 }
 
 /// What separates the columns, if it is no white space or there are quotes around them.
-fn delimiter(bytes: &[u8]) -> Option<u8> {
+pub(super) fn delimiter(bytes: &[u8]) -> Option<u8> {
     let lines = || bytes.split(|byte| *byte == b'\n').take(HEAD);
     b",;|\t".iter().copied().find(|delimiter| {
         lines().any(|line| {
@@ -107,14 +105,16 @@ fn is_process(event: &[u8]) -> bool {
 
 /// Parses the log.
 pub(super) fn parse(bytes: &[u8]) -> Chunk {
+    let mut chunk = Chunk::default();
     match delimiter(bytes) {
-        Some(delimiter) => parse_lines(&with_tabs(bytes, delimiter)),
-        None => parse_lines(bytes),
+        Some(delimiter) => parse_lines(&with_tabs(bytes, delimiter), &mut chunk),
+        None => parse_lines(bytes, &mut chunk),
     }
+    chunk
 }
 
-fn parse_lines(bytes: &[u8]) -> Chunk {
-    let mut chunk = Chunk::default();
+/// Parses whole lines whose columns are separated by white space.
+pub(super) fn parse_lines(bytes: &[u8], chunk: &mut Chunk) {
     for line in bytes.split_inclusive(|byte| *byte == b'\n') {
         chunk.lines += 1;
         let Some(event) = event_of(line) else {
@@ -130,25 +130,18 @@ fn parse_lines(bytes: &[u8]) -> Chunk {
             Err(message) => chunk.problem(chunk.lines, ProblemKind::Unreadable, message),
         }
     }
-    chunk
 }
 
 fn entry(event: &[u8], line: usize, names: &mut Names) -> Result<Entry, String> {
     let mut reader = Reader::new(event);
-    let mut next = || match reader.peek() {
-        None => Ok(None),
-        Some(_) => reader.form().map(Some),
-    };
     let expected = |_: EdnError| "expected PROCESS :TYPE :F VALUE, separated by tabs".to_owned();
     let mut draft = Draft::default();
     for field in [Field::Process, Field::Type, Field::F] {
-        let form = next().map_err(expected)?.ok_or_else(|| expected(EdnError::End))?;
-        draft.put((field, true), value(form, names), names)?;
+        draft.put((field, true), next_value(&mut reader, names).map_err(expected)?, names)?;
     }
-    let said = next().map_err(expected)?.ok_or_else(|| expected(EdnError::End))?;
-    let said = value(said, names);
+    let said = next_value(&mut reader, names).map_err(expected)?;
     // An exception may be told at any length, and in any form.
-    let error = next().ok().flatten();
+    let error = reader.form().ok();
     let mut entry = draft.entry(line as u32, names)?;
     entry.error = match error {
         Some(Edn::Nil) | None => None,
@@ -161,6 +154,15 @@ fn entry(event: &[u8], line: usize, names: &mut Names) -> Result<Entry, String> 
     }
     entry.value = said;
     Ok(entry)
+}
+
+fn next_value(reader: &mut Reader<'_>, names: &mut Names) -> Result<Value, EdnError> {
+    reader.peek();
+    let Some((said, length)) = fast_line::edn_value(reader.rest(), names) else {
+        return Ok(value(reader.form()?, names));
+    };
+    reader.advance(length);
+    Ok(said)
 }
 
 #[cfg(test)]

@@ -3,12 +3,14 @@
 use super::chunk::{Chunk, Entry};
 use super::keyed::may_hold_key;
 use super::names::{NameId, Names};
-use super::{Format, FormatError, Problem, ProblemKind, Reading};
+use super::order::JITTER;
+use super::{Format, FormatError, PackedReading, Problem, ProblemKind, Reading};
 use crate::clock::Clock;
 use crate::history::{
     Completion, Event, Function, HistoryBuilder, HistoryError, Kind, MISMATCH, Name, Operation,
     Outcome, Process, Time, Value,
 };
+use crate::packed::Packer;
 
 /// Whether events come as they happened.
 #[derive(Debug, Default, Clone, Copy)]
@@ -22,7 +24,9 @@ struct Pace {
     /// Whether some event speaks against keys inside the values.
     has_plain_values: bool,
     first: Option<Time>,
-    /// Index and time of the event before.
+    /// As [`Chunk::has_separated_keys`].
+    has_separated_keys: Option<bool>,
+    /// The index of the event before, and the latest time.
     last: Option<(Option<u64>, Option<Time>)>,
 }
 
@@ -33,7 +37,9 @@ impl Pace {
         match self.last {
             None => self.first = entry.time,
             Some((index, time)) => {
-                self.is_broken |= entry.time < time
+                // An index that grows outranks times that go back a little.
+                let jitter = if index.is_some() { JITTER } else { 0 };
+                self.is_broken |= entry.time.map(|it| Time(it.0.saturating_add(jitter))) < time
                     || entry.time.is_some() != time.is_some()
                     || entry.index.is_some() != index.is_some()
                     || (entry.index.is_some() && entry.index <= index);
@@ -41,7 +47,7 @@ impl Pace {
         }
         self.is_broken |= entry.named.is_some();
         self.has_plain_values = self.has_plain_values || !may_hold_key(entry);
-        self.last = Some((entry.index, entry.time));
+        self.last = Some((entry.index, entry.time.max(self.last.and_then(|last| last.1))));
         match entry.kind {
             Kind::Invoke => self.invocations = true,
             _ => self.ends |= entry.process != Some(Process::Nemesis),
@@ -69,6 +75,8 @@ impl Pace {
 pub struct Joiner {
     format: Format,
     builder: HistoryBuilder,
+    /// Takes the client events in place of the builder.
+    packer: Option<Packer>,
     /// Of all chunks, so that the same node or key is one string in the whole history.
     names: Names,
     /// The same for the names of the chunk at hand, as far as they were needed.
@@ -88,9 +96,14 @@ pub struct Joiner {
 
 impl Joiner {
     pub fn new(format: Format) -> Self {
+        Self::with_packer(format, None)
+    }
+
+    pub(super) fn with_packer(format: Format, packer: Option<Packer>) -> Self {
         Self {
             format,
             builder: HistoryBuilder::new(),
+            packer,
             names: Names::default(),
             shared: Vec::new(),
             problems: Vec::new(),
@@ -116,6 +129,16 @@ impl Joiner {
         self.events < 2 || self.pace.is_ordered()
     }
 
+    pub(super) fn has_problems(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
+    /// False if the history should be packed, and cannot be.
+    pub(super) fn is_plain(&self) -> bool {
+        let has_processes = self.say_process != Some(false) && !self.mixed.1;
+        self.packer.as_ref().is_none_or(|it| it.is_plain() && has_processes)
+    }
+
     /// Takes the next chunk.
     pub fn push(&mut self, chunk: Chunk) {
         for problem in chunk.problems {
@@ -123,17 +146,28 @@ impl Joiner {
         }
         self.shared.clear();
         self.shared.resize(chunk.names.len(), None);
+        if let Some(has_keys) = chunk.has_separated_keys {
+            self.pace.is_broken |=
+                *self.pace.has_separated_keys.get_or_insert(has_keys) != has_keys;
+        }
+        let steps = chunk.steps.unwrap_or_default();
+        if let Some(packer) = &mut self.packer {
+            packer.note_scalars(&steps);
+        }
         for entry in chunk.entries {
             let line = self.lines + entry.line as usize;
             self.look_for_mixture(&entry, line);
-            if let Err(error) = self.add(entry, &chunk.names) {
+            let range = entry.steps.start as usize..entry.steps.end as usize;
+            let steps = steps.bytes.get(range).unwrap_or_default();
+            if let Err(error) = self.add(entry, steps, &chunk.names) {
+                self.pace.is_broken |= self.pace.has_separated_keys == Some(true);
                 self.inconsistent(line, error.to_string());
             }
         }
         self.lines += chunk.lines;
     }
 
-    fn add(&mut self, entry: Entry, names: &Names) -> Result<(), HistoryError> {
+    fn add(&mut self, entry: Entry, steps: &[u8], names: &Names) -> Result<(), HistoryError> {
         let index = entry.index.unwrap_or(self.events);
         if !self.pace.is_known {
             self.pace.step(&entry);
@@ -153,7 +187,7 @@ impl Joiner {
             return self.nemesis(entry, index, time, names);
         }
         let outcome = match entry.kind {
-            Kind::Invoke => return self.invoke(entry, index, time, names),
+            Kind::Invoke => return self.invoke(entry, steps, (index, time), names),
             Kind::Ok => Outcome::Ok,
             Kind::Fail => Outcome::Fail,
             Kind::Info => Outcome::Info,
@@ -166,14 +200,21 @@ impl Joiner {
         let completion = Completion { index, time, outcome, output: entry.value, error };
         match entry.process {
             Some(Process::Client(process)) => {
+                if self.pace.has_separated_keys == Some(true) && entry.key.is_some() {
+                    let key = self.name(entry.key, names);
+                    self.pace.is_broken |= self.in_flight(process).is_none_or(|it| it.key != key);
+                }
                 // Some suites drain by dequeues, and record only their completions as such.
                 if entry.f.as_str() == "dequeue"
-                    && let Some(drain) = self.builder.in_flight(process)
+                    && let Some(drain) = self.in_flight(process)
                     && drain.f.as_str() == "drain"
                 {
                     drain.f = entry.f;
                 }
-                self.builder.complete(process, completion)
+                match &mut self.packer {
+                    Some(packer) => packer.complete(process, completion, steps),
+                    None => self.builder.complete(process, completion),
+                }
             }
             _ => {
                 let key = self.name(entry.key, names);
@@ -182,11 +223,18 @@ impl Joiner {
         }
     }
 
+    fn in_flight(&mut self, process: u64) -> Option<&mut Operation> {
+        match &mut self.packer {
+            Some(packer) => packer.in_flight(process),
+            None => self.builder.in_flight(process),
+        }
+    }
+
     fn invoke(
         &mut self,
         entry: Entry,
-        index: u64,
-        time: Time,
+        steps: &[u8],
+        (index, time): (u64, Time),
         names: &Names,
     ) -> Result<(), HistoryError> {
         let process = match entry.process {
@@ -208,7 +256,10 @@ impl Joiner {
             error: None,
         };
         if process.is_some() {
-            return self.builder.invoke(operation);
+            return match &mut self.packer {
+                Some(packer) => packer.invoke(operation, steps),
+                None => self.builder.invoke(operation),
+            };
         }
         self.builder.invoke_unnamed(operation);
         Ok(())
@@ -286,11 +337,23 @@ impl Joiner {
         {
             return Err(FormatError::NoEvent { first: first.clone() });
         }
+        let clock = self.clock();
         let mut history = self.builder.finish();
         if !history.operations.is_sorted_by_key(|operation| operation.invoke) {
             history.operations.sort_by_key(|operation| operation.invoke);
         }
-        let clock = if self.has_times { Clock::Nanoseconds } else { Clock::Events };
         Ok(Reading { history, problems: self.problems, format: self.format, clock })
+    }
+
+    /// As [`Joiner::finish`], without notes. `None` unless operations were packed, and all of them.
+    pub(super) fn finish_packed(mut self) -> Option<PackedReading> {
+        self.problems.sort_by_key(|problem| problem.line);
+        let clock = self.clock();
+        let history = self.packer?.finish().filter(|history| !history.is_empty())?;
+        Some(PackedReading { history, problems: self.problems, clock, notes: Vec::new() })
+    }
+
+    fn clock(&self) -> Clock {
+        if self.has_times { Clock::Nanoseconds } else { Clock::Events }
     }
 }

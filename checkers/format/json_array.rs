@@ -1,49 +1,67 @@
 //! A JSON array of events, as elle-cli has them. Index, time and process may be absent; so may
 //! `f`, which is then "txn", as in Elle's histories.
 
-use super::ProblemKind;
 use super::chunk::{Chunk, Entry};
 use super::jsonl::{Absent, explain, parse_event};
+use super::text::count_lines;
+use super::{ProblemKind, fast_line};
 
 /// Parses the array.
 pub(super) fn parse(bytes: &[u8]) -> Chunk {
     let mut chunk = Chunk::default();
-    each_object(bytes, &mut chunk, |object, line, chunk| {
-        match parse_event(object, &mut chunk.names, Absent::Allowed) {
-            Ok(entry) => chunk.entries.push(Entry { line: line as u32, ..entry }),
-            Err(error) => chunk.problem(line, ProblemKind::Unreadable, explain(&error)),
-        }
-    });
+    let close = parse_into(bytes, closing_bracket(bytes), &mut chunk);
+    chunk.report_unclosed(chunk.lines, close);
     chunk
 }
 
-/// Hands on every object with its line: those of an array, or those that stand one after the other.
+/// `None` if the objects stand one after the other, without an array around them.
+pub(super) fn closing_bracket(bytes: &[u8]) -> Option<u8> {
+    bytes.trim_ascii_start().starts_with(b"[").then_some(b']')
+}
+
+/// Parses a part of the array. `close` and the result are as for [`each_object`].
+pub(super) fn parse_into(bytes: &[u8], close: Option<u8>, chunk: &mut Chunk) -> Option<u8> {
+    let mut scratch = Vec::new();
+    each_object(bytes, close, chunk, |rest, line, chunk| {
+        fast_line::json_event(rest, line as u32, chunk, &mut scratch).or_else(|| {
+            let object = &rest[..object_length(rest)?];
+            match parse_event(object, &mut chunk.names, Absent::Allowed) {
+                Ok(entry) => chunk.entries.push(Entry { line: line as u32, ..entry }),
+                Err(error) => chunk.problem(line, ProblemKind::Unreadable, explain(&error)),
+            }
+            Some(object.len())
+        })
+    })
+}
+
+/// Calls `take` with the text from each object on and with its line. `take` returns the object's
+/// length, or `None` if it does not end. `close` is the bracket that has to follow the objects, and is
+/// returned if it is missing.
 pub(super) fn each_object(
     bytes: &[u8],
+    mut close: Option<u8>,
     chunk: &mut Chunk,
-    mut take: impl FnMut(&[u8], usize, &mut Chunk),
-) {
+    mut take: impl FnMut(&[u8], usize, &mut Chunk) -> Option<usize>,
+) -> Option<u8> {
     let mut position = 0;
     let mut line = 1;
-    let mut is_closed = !bytes.trim_ascii_start().starts_with(b"[");
     while let Some(&byte) = bytes.get(position) {
         match byte {
             b'{' => {
                 let rest = &bytes[position..];
-                let Some(length) = object_length(rest) else {
+                let Some(length) = take(rest, line, chunk) else {
                     let message =
                         "the file is truncated in this event; all earlier events were read";
                     chunk.problem(line, ProblemKind::CutOff, message.to_owned());
-                    is_closed = true;
+                    close = None;
                     break;
                 };
-                take(&rest[..length], line, chunk);
                 line += count_lines(&rest[..length]);
                 position += length;
                 continue;
             }
             b'\n' => line += 1,
-            b']' => is_closed = true,
+            b']' => close = None,
             b'[' | b',' => {}
             byte if byte.is_ascii_whitespace() => {}
             other => {
@@ -55,15 +73,8 @@ pub(super) fn each_object(
         }
         position += 1;
     }
-    if !is_closed {
-        let message = "the file is truncated before the closing `]`; all earlier events were read";
-        chunk.problem(line, ProblemKind::CutOff, message.to_owned());
-    }
     chunk.lines = line;
-}
-
-fn count_lines(bytes: &[u8]) -> usize {
-    bytes.iter().filter(|byte| **byte == b'\n').count()
+    close
 }
 
 /// The position of the next line feed, or the end.

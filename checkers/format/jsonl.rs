@@ -40,34 +40,39 @@ pub fn split_at_lines(bytes: &[u8], parts: usize) -> Vec<&[u8]> {
 
 /// Parses some whole lines; only the last block of a file may end within a line.
 pub fn parse_chunk(bytes: &[u8]) -> Chunk {
-    parse_lines(bytes, true)
+    let mut chunk = Chunk::default();
+    parse_into(bytes, &mut chunk);
+    chunk
+}
+
+pub(super) fn parse_into(bytes: &[u8], chunk: &mut Chunk) {
+    parse_lines(bytes, true, chunk);
 }
 
 /// As [`parse_chunk`], every line by the general reader. The result is the same; this is for
 /// those who want to see that.
 pub fn parse_chunk_generally(bytes: &[u8]) -> Chunk {
-    parse_lines(bytes, false)
+    let mut chunk = Chunk::default();
+    parse_lines(bytes, false, &mut chunk);
+    chunk
 }
 
-fn parse_lines(bytes: &[u8], fast: bool) -> Chunk {
-    let mut chunk = Chunk::default();
+fn parse_lines(bytes: &[u8], fast: bool, chunk: &mut Chunk) {
     chunk.entries.reserve(bytes.len() / 64);
     let mut scratch = Vec::new();
     let mut rest = bytes;
     while !rest.is_empty() {
         let line = chunk.lines as u32 + 1;
-        let taken =
-            if fast { fast_line::parse(rest, line, &mut chunk, &mut scratch) } else { None };
+        let taken = if fast { fast_line::json_line(rest, line, chunk, &mut scratch) } else { None };
         let length = taken.unwrap_or_else(|| {
             let end = rest.iter().position(|byte| *byte == b'\n');
             let length = end.map_or(rest.len(), |end| end + 1);
-            general_line(&rest[..length], &mut chunk);
+            general_line(&rest[..length], chunk);
             length
         });
         chunk.lines += usize::from(rest[length - 1] == b'\n');
         rest = &rest[length..];
     }
-    chunk
 }
 
 /// Parses one line, which may have any form.

@@ -84,6 +84,46 @@ pub(super) fn separate_keys(chunk: &mut Chunk) {
     }
 }
 
+/// [`separate_keys`] for one block of a file, in the common case: reads, writes and cas whose
+/// invocations and results are all vectors with a key. That is the result for the whole file if it
+/// holds for every block and each completion has the key of its invocation, which the
+/// [`Joiner`](super::Joiner) checks.
+pub(super) fn separate_block_keys(chunk: &mut Chunk) {
+    // These keys are equal if their names are.
+    let is_distinct = |key: &Value| match key {
+        Value::Text(text) => text.parse::<i64>().is_err() && text.parse::<bool>().is_err(),
+        _ => true,
+    };
+    let fits = |entry: &Entry| {
+        let has_value = match entry.kind {
+            Kind::Invoke => true,
+            Kind::Ok => entry.value != Value::Nil,
+            Kind::Fail | Kind::Info => matches!(entry.value, Value::List(_)),
+        };
+        let has_key = || match &entry.value {
+            Value::List(items) => of_vector(entry).is_some() && is_distinct(&items[0]),
+            _ => false,
+        };
+        matches!(entry.f, Function::Read | Function::Write | Function::Cas)
+            && entry.process.is_some()
+            && entry.key.is_none()
+            && (!has_value || has_key())
+    };
+    let is_client = |entry: &Entry| entry.process != Some(Process::Nemesis);
+    if !chunk.entries.iter().all(|entry| !is_client(entry) || fits(entry)) {
+        chunk.has_separated_keys = Some(false);
+        return;
+    }
+    let mut ids = FxHashMap::default();
+    for entry in chunk.entries.iter_mut().filter(|entry| is_client(entry)) {
+        if let Some((key, value)) = of_vector(entry) {
+            let id = ids.entry(key).or_insert_with_key(|key| chunk.names.id(&key.to_string()));
+            (entry.key, entry.value) = (Some(*id), value);
+            chunk.has_separated_keys = Some(true);
+        }
+    }
+}
+
 fn is_told_by_vectors(entries: &[&mut Entry]) -> bool {
     let is_register =
         |entry: &&mut Entry| matches!(entry.f, Function::Read | Function::Write | Function::Cas);

@@ -11,9 +11,8 @@
 //!
 //! Each may be UTF-8 or UTF-16 and have comments and blank lines (`text.rs`). Whatever can be read
 //! is read; what cannot is a [`Problem`] with its line. A history whose end is missing is a history
-//! of the time before. The order of events is that of `order.rs`. To read a long file of JSON lines
-//! in parallel, give blocks of whole lines to [`jsonl::parse_chunk`] and what comes out, in order,
-//! to a [`Joiner`].
+//! of the time before. The order of events is that of `order.rs`. A [`Stream`] reads a long
+//! file in blocks, which the caller can parse in parallel.
 
 mod calls;
 mod chunk;
@@ -34,6 +33,7 @@ mod order;
 pub mod plume;
 mod recorded;
 mod steps;
+mod stream;
 mod table;
 mod text;
 mod write;
@@ -48,6 +48,7 @@ pub use fit::fit;
 pub use join::Joiner;
 pub use maps::ambiguous_reads;
 pub use recorded::{Recorded, SecondRun, read_recorded, read_together};
+pub use stream::{Assembler, PackedReading, Rejection, Stream};
 pub use text::without_mark;
 pub use write::{write_content, write_event, write_history, write_place};
 

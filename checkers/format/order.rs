@@ -12,7 +12,7 @@ use crate::clock::Clock;
 use crate::history::{Kind, Process, Time};
 
 /// Times that go back by less are jitter: threads that note the time before it is their turn.
-const JITTER: u64 = 1_000_000_000;
+pub(super) const JITTER: u64 = 1_000_000_000;
 
 /// What the order of the events rests on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -199,7 +199,7 @@ fn add_beginnings(entries: &mut Vec<Entry>) {
                 false => crate::history::Value::Nil,
             };
             let (f, time) = (end.f.clone(), Some(before.unwrap_or_default()));
-            all.push(Entry { kind: Kind::Invoke, f, time, value, error: None, ..end });
+            all.push(Entry { kind: Kind::Invoke, f, time, value, steps: 0..0, error: None, ..end });
         }
         all.push(end);
     }

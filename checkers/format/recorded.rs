@@ -213,6 +213,10 @@ impl Chunk {
     }
 }
 
+pub(super) fn skipped_note(lines: usize) -> Option<String> {
+    (lines > 0).then(|| format!("skipped {} without a client operation", count(lines, "line")))
+}
+
 fn join(format: Format, mut chunk: Chunk, files: usize) -> Result<Recorded, FormatError> {
     separate_keys(&mut chunk);
     let Arranged { basis, clock, second_run, is_told, only_ends } = arrange(&mut chunk);
@@ -220,11 +224,7 @@ fn join(format: Format, mut chunk: Chunk, files: usize) -> Result<Recorded, Form
         let message = "cannot merge the files: neither `index` nor `time` orders their events";
         chunk.problem(1, ProblemKind::Inconsistent, message.to_owned());
     }
-    let mut notes = Vec::new();
-    if chunk.passed_over > 0 {
-        let lines = count(chunk.passed_over, "line");
-        notes.push(format!("skipped {lines} without a client operation"));
-    }
+    let mut notes = Vec::from_iter(skipped_note(chunk.passed_over));
     match basis {
         Basis::File => {}
         Basis::Index => notes.push("events were reordered by `index`".into()),

@@ -15,11 +15,11 @@ use std::ops::Range;
 use super::chunk::{Chunk, Entry};
 use super::fields::{Draft, Field, Named, field, whole_number};
 use super::names::Names;
-use super::{Problem, ProblemKind, parse_value};
+use super::{Problem, ProblemKind, fast_line, parse_value};
 use crate::history::Value;
 
-/// Among so many lines the header is looked for.
-const HEAD: usize = 50;
+/// Among so many lines the header, or the first event of a table without one, is looked for.
+pub(super) const HEAD: usize = 50;
 
 /// Where the header begins, and what separates its columns.
 #[derive(Debug, Clone, PartialEq)]
@@ -64,41 +64,57 @@ fn column(name: &[u8]) -> Option<Named> {
     (!name.is_empty() && !name.contains(['{', '}', '"'])).then(|| field(name)).flatten()
 }
 
+/// A header with its columns.
+#[derive(Debug, Clone)]
+pub(super) struct Layout {
+    header: Header,
+    columns: Vec<Option<Named>>,
+}
+
+impl Layout {
+    pub fn new(bytes: &[u8], header: &Header) -> Option<Layout> {
+        let mut names = reader(&bytes[header.start..], header).into_byte_records().next()?.ok()?;
+        names.trim();
+        Some(Layout { header: header.clone(), columns: names.iter().map(column).collect() })
+    }
+}
+
+fn reader<'b>(bytes: &'b [u8], header: &Header) -> csv::Reader<&'b [u8]> {
+    let mut builder = csv::ReaderBuilder::new();
+    builder.delimiter(header.delimiter).flexible(true).has_headers(false).from_reader(bytes)
+}
+
 /// Parses the table.
 pub(super) fn parse(bytes: &[u8], header: &Header) -> Chunk {
-    let mut chunk = Chunk { passed_over: header.line, ..Chunk::default() };
-    let mut rows = csv::ReaderBuilder::new()
-        .delimiter(header.delimiter)
-        .flexible(true)
-        .has_headers(false)
-        .trim(csv::Trim::All)
-        .from_reader(&bytes[header.start..]);
-    let mut columns: Option<Vec<Option<Named>>> = None;
-    let mut row = csv::ByteRecord::new();
-    loop {
-        match rows.read_byte_record(&mut row) {
-            Ok(true) => {}
-            Ok(false) => break,
-            Err(error) => {
-                chunk.problem(header.line + 1, ProblemKind::Unreadable, error.to_string());
-                break;
-            }
-        }
-        let line = header.line + row.position().map_or(0, |position| position.line() as usize);
-        let Some(columns) = &columns else {
-            columns = Some(row.iter().map(column).collect());
-            continue;
-        };
-        if row.iter().all(<[u8]>::is_empty) {
+    let mut chunk = Chunk::default();
+    if let Some(layout) = Layout::new(bytes, header) {
+        parse_block(bytes, &layout, true, &mut chunk);
+    }
+    chunk.lines = bytes.split(|byte| *byte == b'\n').count();
+    chunk
+}
+
+/// Parses whole lines. The first block of a file has the header.
+pub(super) fn parse_block(bytes: &[u8], layout: &Layout, is_first: bool, chunk: &mut Chunk) {
+    let Layout { header, columns } = layout;
+    let (above, start) = if is_first { (header.line, header.start) } else { (0, 0) };
+    chunk.passed_over = above;
+    chunk.is_irregular |= start >= bytes.len() && is_first;
+    let mut rows = reader(bytes.get(start..).unwrap_or_default(), header);
+    let (mut row, mut is_header) = (csv::ByteRecord::new(), is_first);
+    // Reading from a slice does not fail.
+    while let Ok(true) = rows.read_byte_record(&mut row) {
+        // The block may end within quotes.
+        chunk.is_irregular |= row.as_slice().ends_with(b"\n");
+        if std::mem::take(&mut is_header) || row.as_slice().trim_ascii().is_empty() {
             continue;
         }
+        let line = above + row.position().map_or(0, |position| position.line() as usize);
         match event(columns, &row, line as u32, &mut chunk.names) {
             Ok(entry) => chunk.entries.push(entry),
             Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
         }
     }
-    chunk.lines = bytes.split(|byte| *byte == b'\n').count();
-    chunk
 }
 
 fn event(
@@ -110,7 +126,8 @@ fn event(
     let mut draft = Draft::default();
     for (column, cell) in columns.iter().zip(row) {
         if let Some(named) = column {
-            draft.put(*named, cell_value(&String::from_utf8_lossy(cell), names), names)?;
+            let cell = String::from_utf8_lossy(cell.trim_ascii());
+            draft.put(*named, cell_value(&cell, names), names)?;
         }
     }
     draft.entry(line, names)
@@ -123,7 +140,9 @@ fn cell_value(text: &str, names: &mut Names) -> Value {
     if let Some(number) = whole_number(text).and_then(|number| i64::try_from(number).ok()) {
         return Value::Int(number);
     }
-    match parse_value(&from_python(text)) {
+    let edn = from_python(text);
+    let whole = fast_line::edn_value(edn.as_bytes(), names).filter(|it| it.1 == edn.len());
+    match whole.map_or_else(|| parse_value(&edn), |it| Ok(it.0)) {
         Ok(value @ (Value::List(_) | Value::Bool(_))) => value,
         _ => Value::Text(names.name(text.strip_prefix(':').unwrap_or(text))),
     }

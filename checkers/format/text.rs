@@ -17,12 +17,22 @@ pub(super) fn decode(bytes: &[u8]) -> Cow<'_, [u8]> {
 
 /// Makes lines of comment blank, so that every line keeps its number.
 pub(super) fn without_comments(mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
-    if comments(&text).next().is_some() {
+    // Without an early exit, the search of each part is vectorised.
+    let is_marker = |byte: &u8| matches!(byte, b';' | b'/' | b'#' | b'`');
+    let has_marker = |part: &[u8]| part.iter().fold(false, |has, byte| has | is_marker(byte));
+    if text.chunks(128).any(has_marker) && comments(&text).next().is_some() {
         let ranges: Vec<_> = comments(&text).collect();
         let text = text.to_mut();
         ranges.into_iter().for_each(|range| text[range].fill(b' '));
     }
     text
+}
+
+/// The number of line feeds.
+pub(super) fn count_lines(bytes: &[u8]) -> usize {
+    // Sums of single bytes are vectorised.
+    let count = |part: &[u8]| part.iter().map(|byte| u8::from(*byte == b'\n')).sum::<u8>();
+    bytes.chunks(128).map(|part| usize::from(count(part))).sum()
 }
 
 /// The bytes after the mark that some programs put before UTF-8.

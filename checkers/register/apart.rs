@@ -62,10 +62,10 @@ fn repeated(steps: &[Step], values: usize) -> Vec<bool> {
     let mut found = vec![false; values];
     writers[INITIAL as usize] = 1;
     for step in steps {
-        if let Some(value) = step.writes {
+        if let Some(value) = step.writes() {
             writers[value as usize] += 1;
         }
-        if let Some(value) = step.observes {
+        if let Some(value) = step.observes() {
             found[value as usize] = true;
         }
     }
@@ -82,11 +82,11 @@ fn parts(steps: &[Step], repeated: &[bool]) -> Vec<Part> {
     }
     for (id, step) in steps.iter().enumerate() {
         let (start, id) = (step.start, id as u32);
-        if let Some(value) = step.writes.filter(|value| repeated[*value as usize]) {
+        if let Some(value) = step.writes().filter(|value| repeated[*value as usize]) {
             let end = deaths.after(step.finish);
             parts.push(Part { value, start, end, writes: true, step: id });
         }
-        if let Some(value) = step.observes.filter(|value| repeated[*value as usize]) {
+        if let Some(value) = step.observes().filter(|value| repeated[*value as usize]) {
             parts.push(Part { value, start, end: step.finish, writes: false, step: id });
         }
     }
@@ -101,7 +101,7 @@ struct Deaths {
 
 impl Deaths {
     fn new(steps: &[Step]) -> Self {
-        let writes = steps.iter().filter(|step| step.sure && step.writes.is_some());
+        let writes = steps.iter().filter(|step| step.sure && step.writes().is_some());
         let mut finishes: Vec<(u64, u64)> = writes.map(|step| (step.start, step.finish)).collect();
         finishes.sort_unstable();
         let mut earliest = AFTER_ALL;
@@ -178,7 +178,10 @@ fn rename(
             next += 1;
         }
         if let Some(step) = steps.get_mut(part.step as usize) {
-            *(if part.writes { &mut step.writes } else { &mut step.observes }) = Some(*number);
+            *step = match part.writes {
+                true => step.with(step.observes(), Some(*number)),
+                false => step.with(Some(*number), step.writes()),
+            };
         }
     }
     (steps, next as usize)
@@ -190,13 +193,13 @@ mod tests {
 
     fn step(f: char, value: ValueId, start: u64, finish: u64) -> Step {
         let (observes, writes) = if f == 'r' { (Some(value), None) } else { (None, Some(value)) };
-        Step { start, finish, observes, writes, source: 0, sure: finish != AFTER_ALL }
+        Step::new((start, finish), observes, writes, 0, finish != AFTER_ALL)
     }
 
     /// The values after telling apart, with the first of each group in place of its number.
     fn groups(steps: &[Step]) -> Vec<usize> {
         let (renamed, _) = tell_apart(steps, 3);
-        let values: Vec<_> = renamed.iter().map(|step| step.writes.or(step.observes)).collect();
+        let values: Vec<_> = renamed.iter().map(|step| step.writes().or(step.observes())).collect();
         values.iter().map(|value| values.iter().position(|it| it == value).unwrap()).collect()
     }
 
@@ -226,7 +229,7 @@ mod tests {
     #[test]
     fn the_initial_value_and_unanswered_writes_take_part() {
         let steps = [step('w', 0, 5, AFTER_ALL), step('r', 0, 2, 3), step('r', 0, 8, 9)];
-        assert_eq!(tell_apart(&steps, 3).0[1].observes, Some(INITIAL));
+        assert_eq!(tell_apart(&steps, 3).0[1].observes(), Some(INITIAL));
         assert_eq!(groups(&steps), [0, 0, 0]);
         let overwritten = [
             step('w', 2, 2, 3),
@@ -235,6 +238,6 @@ mod tests {
             step('r', 0, 1, 1),
         ];
         assert_eq!(groups(&overwritten), [0, 1, 1, 3]);
-        assert_eq!(tell_apart(&overwritten, 3).0[3].observes, Some(INITIAL));
+        assert_eq!(tell_apart(&overwritten, 3).0[3].observes(), Some(INITIAL));
     }
 }

@@ -3,7 +3,7 @@
 //! Steps 3 to 5 of the proof in the [module's comment](super).
 
 use super::clusters::{Cluster, Clusters};
-use super::step::{Step, ValueId};
+use super::step::{Id, Step, ValueId};
 use super::violation::{Tally, Violation};
 
 /// A chain in time: the latest instant by which it has to begin, and the earliest at which it
@@ -61,7 +61,7 @@ fn follow(clusters: &mut [Cluster], tally: &mut Tally) -> Vec<Zone> {
     let mut zones = Vec::new();
     let mut visited = vec![false; clusters.len()];
     for root in 0..clusters.len() {
-        if clusters[root].previous.is_none() && !visited[root] {
+        if clusters[root].previous.get().is_none() && !visited[root] {
             follow_one(clusters, root as u32, &mut visited, &mut zones, tally);
         }
     }
@@ -72,7 +72,7 @@ fn follow(clusters: &mut [Cluster], tally: &mut Tally) -> Vec<Zone> {
             let mut id = Some(start as u32);
             while let Some(unvisited) = id.filter(|id| !visited[*id as usize]) {
                 visited[unvisited as usize] = true;
-                id = clusters[unvisited as usize].next;
+                id = clusters[unvisited as usize].next.get();
             }
         }
     }
@@ -88,26 +88,26 @@ fn follow_one(
     tally: &mut Tally,
 ) {
     let zone_of = |id: u32, cluster: &Cluster| Zone {
-        begin: cluster.earliest_finish.0,
-        end: cluster.latest_start.0,
+        begin: cluster.earliest_finish,
+        end: cluster.latest_start,
         root: id,
     };
     let mut zone = zone_of(root, &clusters[root as usize]);
     let mut last = root;
     visited[root as usize] = true;
-    while let Some(id) = clusters[last as usize].next {
+    while let Some(id) = clusters[last as usize].next.get() {
         let cluster = clusters[id as usize];
         visited[id as usize] = true;
-        if zone.end > cluster.earliest_finish.0 {
-            let margin = zone.end - cluster.earliest_finish.0;
+        if zone.end > cluster.earliest_finish {
+            let margin = zone.end - cluster.earliest_finish;
             tally.add(Violation::ChainReversed { before: last, after: id }, margin);
-            clusters[last as usize].next = None;
-            clusters[id as usize].previous = None;
+            clusters[last as usize].next = Id::NONE;
+            clusters[id as usize].previous = Id::NONE;
             zones.push(zone);
             zone = zone_of(id, &cluster);
         } else {
-            zone.begin = zone.begin.min(cluster.earliest_finish.0);
-            zone.end = zone.end.max(cluster.latest_start.0);
+            zone.begin = zone.begin.min(cluster.earliest_finish);
+            zone.end = zone.end.max(cluster.latest_start);
         }
         last = id;
     }
@@ -116,27 +116,25 @@ fn follow_one(
 
 /// Counts the zones that cannot be put into one order: forward zones that overlap, and backward
 /// zones inside a forward zone.
-fn order(zones: Vec<Zone>, tally: &mut Tally) {
-    let (mut forward, backward): (Vec<Zone>, Vec<Zone>) =
-        zones.into_iter().partition(Zone::is_forward);
+fn order(mut zones: Vec<Zone>, tally: &mut Tally) {
+    let mut forward: Vec<Zone> = zones.extract_if(.., |zone| zone.is_forward()).collect();
     forward.sort_unstable_by_key(|zone| (zone.begin, zone.end));
-    let mut disjoint: Vec<Zone> = Vec::with_capacity(forward.len());
-    for zone in forward {
-        match disjoint.last_mut() {
-            Some(last) if zone.overlap(last) > 0 => {
-                count_overlap(last, &zone, tally);
-                // The shorter one leaves more room, so what is counted later is not counted
-                // because of the longer one alone.
-                if zone.end < last.end {
-                    *last = zone;
-                }
+    // Leaves disjoint zones.
+    forward.dedup_by(|zone, last| {
+        let overlaps = zone.overlap(last) > 0;
+        if overlaps {
+            count_overlap(last, zone, tally);
+            // The shorter one leaves more room, so what is counted later is not counted
+            // because of the longer one alone.
+            if zone.end < last.end {
+                *last = *zone;
             }
-            _ => disjoint.push(zone),
         }
-    }
-    for zone in backward {
-        let next = disjoint.partition_point(|other| other.begin < zone.end);
-        if let Some(other) = next.checked_sub(1).map(|last| disjoint[last])
+        overlaps
+    });
+    for zone in zones {
+        let next = forward.partition_point(|other| other.begin < zone.end);
+        if let Some(other) = next.checked_sub(1).map(|last| forward[last])
             && zone.overlap(&other) > 0
         {
             count_overlap(&other, &zone, tally);

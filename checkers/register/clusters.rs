@@ -2,7 +2,7 @@
 //!
 //! Steps 1 and 2 of the proof in the [module's comment](super).
 
-use super::step::{BEFORE_ALL, INITIAL, Step, ValueId};
+use super::step::{BEFORE_ALL, INITIAL, Id, Step, ValueId};
 use super::violation::{Tally, Violation};
 
 /// Who may have written a value.
@@ -18,46 +18,32 @@ pub(crate) enum Writer {
 /// The reign of one written value: its writer and all operations that found it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cluster {
-    /// `None`: the initial value.
-    pub writer: Option<u32>,
+    /// None for the initial value.
+    pub writer: Id,
     /// The latest start of the writer and of those that found the value, and whose it is.
-    pub latest_start: (u64, Option<u32>),
+    pub latest_start: u64,
+    pub latest: Id,
     /// The earliest finish among the same, and whose it is.
-    pub earliest_finish: (u64, Option<u32>),
+    pub earliest_finish: u64,
+    pub earliest: Id,
     /// The cluster whose value this one's cas replaced.
-    pub previous: Option<u32>,
+    pub previous: Id,
     /// The cluster whose cas replaced this one's value.
-    pub next: Option<u32>,
+    pub next: Id,
 }
 
 impl Cluster {
-    fn of_initial() -> Self {
-        let never = (BEFORE_ALL, None);
-        Self {
-            writer: None,
-            latest_start: never,
-            earliest_finish: never,
-            previous: None,
-            next: None,
-        }
-    }
-
-    fn of_writer(id: u32, step: &Step) -> Self {
-        Self {
-            writer: Some(id),
-            latest_start: (step.start, Some(id)),
-            earliest_finish: (step.finish, Some(id)),
-            previous: None,
-            next: None,
-        }
+    fn new(writer: Id, latest_start: u64, earliest_finish: u64) -> Self {
+        let (latest, earliest, previous, next) = (writer, writer, Id::NONE, Id::NONE);
+        Self { writer, latest_start, latest, earliest_finish, earliest, previous, next }
     }
 
     fn add(&mut self, id: u32, step: &Step) {
-        if step.start > self.latest_start.0 {
-            self.latest_start = (step.start, Some(id));
+        if step.start > self.latest_start {
+            (self.latest_start, self.latest) = (step.start, Some(id).into());
         }
-        if step.finish < self.earliest_finish.0 {
-            self.earliest_finish = (step.finish, Some(id));
+        if step.finish < self.earliest_finish {
+            (self.earliest_finish, self.earliest) = (step.finish, Some(id).into());
         }
     }
 }
@@ -89,7 +75,7 @@ impl<'s> Clusters<'s> {
             writers: writers(steps, values),
             observers: vec![None; values],
             repeated: None,
-            clusters: vec![Cluster::of_initial()],
+            clusters: vec![Cluster::new(Id::NONE, BEFORE_ALL, BEFORE_ALL)],
             cluster_of: vec![u32::MAX; steps.len()],
         };
         this.observe();
@@ -104,7 +90,7 @@ impl<'s> Clusters<'s> {
     fn observe(&mut self) {
         let mut unhandled = Vec::new();
         for (id, step) in self.steps.iter().enumerate() {
-            if let (true, Some(value)) = (step.sure, step.observes)
+            if let (true, Some(value)) = (step.sure, step.observes())
                 && self.observers[value as usize].is_none()
             {
                 self.observers[value as usize] = Some(id as u32);
@@ -116,7 +102,7 @@ impl<'s> Clusters<'s> {
                 Writer::Nobody | Writer::Initial => {}
                 Writer::Several => self.repeated = self.repeated.or(Some(value)),
                 Writer::One(id) => {
-                    if let Some(found) = self.steps[id as usize].observes
+                    if let Some(found) = self.steps[id as usize].observes()
                         && self.observers[found as usize].is_none()
                     {
                         self.observers[found as usize] = Some(id);
@@ -130,7 +116,7 @@ impl<'s> Clusters<'s> {
     /// Whether the step surely took effect.
     pub fn took_effect(&self, step: &Step) -> bool {
         step.sure
-            || step.writes.is_some_and(|value| {
+            || step.writes().is_some_and(|value| {
                 self.observers[value as usize].is_some()
                     && matches!(self.writers[value as usize], Writer::One(_))
             })
@@ -138,15 +124,15 @@ impl<'s> Clusters<'s> {
 
     /// The value that a step found, unless it says nothing because several wrote it.
     pub fn observed(&self, step: &Step) -> Option<ValueId> {
-        step.observes.filter(|value| self.writers[*value as usize] != Writer::Several)
+        step.observes().filter(|value| self.writers[*value as usize] != Writer::Several)
     }
 
     /// Founds a cluster for each write that took effect.
     fn found(&mut self) {
         for (id, step) in self.steps.iter().enumerate() {
-            if step.writes.is_some() && self.took_effect(step) {
+            if step.writes().is_some() && self.took_effect(step) {
                 self.cluster_of[id] = self.clusters.len() as u32;
-                self.clusters.push(Cluster::of_writer(id as u32, step));
+                self.clusters.push(Cluster::new(Some(id as u32).into(), step.start, step.finish));
             }
         }
     }
@@ -176,15 +162,15 @@ impl<'s> Clusters<'s> {
                 }
                 Writer::Initial | Writer::Several => INITIAL_CLUSTER,
             };
-            if step.writes.is_some() {
-                if let Some(other) = self.clusters[cluster as usize].next {
-                    let first = self.clusters[other as usize].writer.unwrap_or(id);
+            if step.writes().is_some() {
+                if let Some(other) = self.clusters[cluster as usize].next.get() {
+                    let first = self.clusters[other as usize].writer.get().unwrap_or(id);
                     tally.add(Violation::ReplacedTwice { first, second: id }, u64::MAX);
                     continue;
                 }
                 let own = self.cluster_of[id as usize];
-                self.clusters[cluster as usize].next = Some(own);
-                self.clusters[own as usize].previous = Some(cluster);
+                self.clusters[cluster as usize].next = Some(own).into();
+                self.clusters[own as usize].previous = Some(cluster).into();
             }
             self.clusters[cluster as usize].add(id, step);
         }
@@ -195,7 +181,7 @@ fn writers(steps: &[Step], values: usize) -> Vec<Writer> {
     let mut writers = vec![Writer::Nobody; values];
     writers[INITIAL as usize] = Writer::Initial;
     for (id, step) in steps.iter().enumerate() {
-        if let Some(value) = step.writes {
+        if let Some(value) = step.writes() {
             let writer = &mut writers[value as usize];
             *writer = match writer {
                 Writer::Nobody => Writer::One(id as u32),

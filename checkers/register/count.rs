@@ -24,18 +24,18 @@ pub(super) fn violations(parts: &Clusters<'_>) -> usize {
                 continue;
             }
         };
-        observers.push((step.start, cluster, step.writes.map(|_| *own)));
+        observers.push((step.start, cluster, step.writes().map(|_| *own)));
     }
     observers.sort_unstable();
-    let begin = |cluster: u32| clusters[cluster as usize].earliest_finish.0;
+    let begin = |cluster: u32| clusters[cluster as usize].earliest_finish;
     let mut by_begin: Vec<u32> = (0..clusters.len() as u32).collect();
     by_begin.sort_by_key(|cluster| begin(*cluster));
     let mut by_begin = by_begin.into_iter().peekable();
     // By cluster: the latest start of its accepted operations. A cas is yet to be accepted.
-    let plain_write = |id: u32| Some(&steps[id as usize]).filter(|step| step.observes.is_none());
+    let plain_write = |id: u32| Some(&steps[id as usize]).filter(|step| step.observes().is_none());
     let mut ends: Vec<u64> = clusters
         .iter()
-        .map(|cluster| cluster.writer.and_then(plain_write).map_or(0, |step| step.start))
+        .map(|cluster| cluster.writer.get().and_then(plain_write).map_or(0, |step| step.start))
         .collect();
     let mut is_replaced = vec![false; clusters.len()];
     let mut begun = LatestEnds::default();

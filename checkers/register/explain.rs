@@ -1,6 +1,5 @@
 //! One sentence for a person: why the operations of a witness contradict each other.
 
-use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use super::chains::Analysis;
@@ -9,7 +8,8 @@ use super::step::{Step, Steps};
 use super::violation::Violation;
 use super::witness::Alone;
 use crate::clock::Clock;
-use crate::history::{Function, Operation, Outcome, Value};
+use crate::history::{Function, Operation, Value};
+use crate::packed::Operations;
 use crate::words::{error_text, few, who};
 
 /// What can be said of a witness.
@@ -29,8 +29,8 @@ impl Explanation {
 }
 
 /// Explains the violation that remains when all but the witness are forgotten.
-pub(super) fn explain<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn explain(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     whole: &Analysis<'_>,
     alone: &Alone,
@@ -51,8 +51,8 @@ pub(super) fn explain<O: Borrow<Operation>>(
 }
 
 /// Tells one violation; numbers of steps and clusters are those of `remaining`.
-pub(super) struct Teller<'t, O> {
-    operations: &'t [O],
+pub(super) struct Teller<'t> {
+    operations: &'t dyn Operations,
     compacted: &'t Steps<'t>,
     whole: &'t Analysis<'t>,
     alone: &'t Alone,
@@ -60,31 +60,31 @@ pub(super) struct Teller<'t, O> {
     pub(super) clock: Clock,
 }
 
-impl<'t, O: Borrow<Operation>> Teller<'t, O> {
+impl<'t> Teller<'t> {
     pub(super) fn step(&self, id: u32) -> &'t Step {
         &self.alone.steps[id as usize]
     }
 
     pub(super) fn operation(&self, id: u32) -> &'t Operation {
-        self.operations[self.step(id).source as usize].borrow()
+        self.operations.at(self.step(id).source)
     }
 
     fn value(&self, value: u32) -> &'t Value {
-        self.compacted.values[self.alone.values[value as usize] as usize]
+        &self.compacted.values[self.alone.values[value as usize] as usize]
     }
 
     /// The value of a cluster.
     pub(super) fn cluster_value(&self, cluster: u32) -> &'t Value {
-        let writer = self.remaining.parts.clusters[cluster as usize].writer;
-        self.value(writer.and_then(|writer| self.step(writer).writes).unwrap_or_default())
+        let writer = self.remaining.parts.clusters[cluster as usize].writer.get();
+        self.value(writer.and_then(|writer| self.step(writer).writes()).unwrap_or_default())
     }
 
     pub(super) fn early(&self, cluster: u32) -> Option<u32> {
-        self.remaining.parts.clusters[cluster as usize].earliest_finish.1
+        self.remaining.parts.clusters[cluster as usize].earliest.get()
     }
 
     pub(super) fn late(&self, cluster: u32) -> Option<u32> {
-        self.remaining.parts.clusters[cluster as usize].latest_start.1
+        self.remaining.parts.clusters[cluster as usize].latest.get()
     }
 
     /// One sentence for each unacknowledged step that must have taken effect, and for the steps that
@@ -97,7 +97,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         while let Some(&id) = steps.get(next) {
             next += 1;
             let step = self.step(id);
-            let Some(value) = step.writes.filter(|_| !step.sure) else { continue };
+            let Some(value) = step.writes().filter(|_| !step.sure) else { continue };
             let Some(observer) = self.remaining.parts.observers[value as usize] else { continue };
             reasons.push(format!(
                 " {} was not acknowledged, but {} observed its value.",
@@ -117,15 +117,13 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
 
     fn never_written(&self, observer: u32) -> Explanation {
         let operation = self.operation(observer);
-        let value = self.step(observer).observes.map(|value| self.value(value));
+        let value = self.step(observer).observes().map(|value| self.value(value));
         let value = value.unwrap_or(&Value::Nil);
-        let failed = self.operations.iter().map(Borrow::borrow).find(|other: &&Operation| {
-            other.outcome == Outcome::Fail
-                && match other.f {
-                    Function::Write => other.input == *value,
-                    Function::Cas => other.input.as_pair().is_some_and(|(_, new)| new == value),
-                    _ => false,
-                }
+        let mut failed = self.compacted.failed.iter().map(|source| self.operations.at(*source));
+        let failed = failed.find(|other| match other.f {
+            Function::Write => other.input == *value,
+            Function::Cas => other.input.as_pair().is_some_and(|(_, new)| new == value),
+            _ => false,
         });
         let sentence = match failed {
             Some(failed) => format!(
@@ -143,7 +141,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
 
     fn found_before_written(&self, observer: u32, writer: u32) -> Explanation {
         let (observing, writing) = (self.operation(observer), self.operation(writer));
-        let value = self.step(writer).writes.map(|value| self.value(value));
+        let value = self.step(writer).writes().map(|value| self.value(value));
         let value = value.unwrap_or(&Value::Nil);
         let end = observing.complete.unwrap_or_default();
         let mut explanation = Explanation::new(format!(
@@ -158,7 +156,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
     }
 
     fn replaced_twice(&self, first: u32, second: u32) -> Explanation {
-        let value = self.step(first).observes.unwrap_or_default();
+        let value = self.step(first).observes().unwrap_or_default();
         let shown = self.value(value);
         let replaced = match self.remaining.parts.writer(value) {
             Some(_) => format!("{shown:#}, which was written only once"),
@@ -199,7 +197,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
         let (old, new) = (self.cluster_value(from), self.cluster_value(after));
         let mut links = parts.links(from, before);
         links.reverse();
-        links.extend(parts.clusters[after as usize].writer);
+        links.extend(parts.clusters[after as usize].writer.get());
         let mut sentence = self.began_after(late, early);
         if links == [early] {
             sentence += &format!(" By then {old:#} had been overwritten.");
@@ -246,8 +244,7 @@ impl<'t, O: Borrow<Operation>> Teller<'t, O> {
                 let id = self.whole_id(late)?;
                 let ids: Vec<u32> =
                     (0..self.alone.steps.len() as u32).filter_map(|id| self.whole_id(id)).collect();
-                let (operations, compacted) = (self.operations, self.compacted);
-                let values = could_have_found(operations, compacted, self.whole, &ids, id);
+                let values = could_have_found(self.compacted, self.whole, &ids, id);
                 in_words(self.operations, self.compacted, self.whole, operation, &values)
             }
             Function::Cas if self.step(late).sure => {

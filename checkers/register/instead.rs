@@ -1,7 +1,5 @@
 //! What a correct store could have answered in place of a refuted read.
 
-use std::borrow::Borrow;
-
 use rustc_hash::FxHashSet;
 
 use super::chains::Analysis;
@@ -9,7 +7,8 @@ use super::clusters::Writer;
 use super::step::{INITIAL, Step, Steps, ValueId};
 use super::witness::forget;
 use crate::history::Operation;
-use crate::staleness::stale_reads;
+use crate::packed::Operations;
+use crate::staleness::stale_sources;
 use crate::words::{few, place, who};
 
 /// How many values are named.
@@ -32,11 +31,7 @@ struct Rewritten {
 
 impl Rewritten {
     /// Other reads that were stale as well are left out, so that only this one is judged.
-    fn new<O: Borrow<Operation>>(
-        operations: &[O],
-        compacted: &Steps<'_>,
-        reader: u32,
-    ) -> Option<Rewritten> {
+    fn new(compacted: &Steps<'_>, reader: u32) -> Option<Rewritten> {
         let values = compacted.values.len();
         let left = STEPS_TO_TRY.checked_sub(3 * compacted.steps.len())?;
         let read = compacted.steps[reader as usize];
@@ -45,12 +40,8 @@ impl Rewritten {
         let count = |steps: &[Step]| Analysis::new(steps, values).tally.violations;
         let mut violations = count(&steps);
         if violations > 0 {
-            let stale = stale_reads(operations, compacted.values[INITIAL as usize]).ok()?;
-            let stale: FxHashSet<u64> = stale.iter().map(|stale| stale.read).collect();
-            steps.retain(|step| {
-                let index = operations[step.source as usize].borrow().index;
-                step.writes.is_some() || !stale.contains(&index)
-            });
+            let stale: FxHashSet<u32> = stale_sources(compacted).ok()?.into_iter().collect();
+            steps.retain(|step| step.writes().is_some() || !stale.contains(&step.source));
             violations = count(&steps);
         }
         steps.push(read);
@@ -62,7 +53,7 @@ impl Rewritten {
         let Some(left) = self.left.checked_sub(self.steps.len()) else { return false };
         self.left = left;
         if let Some(read) = self.steps.last_mut() {
-            read.observes = Some(value);
+            *read = read.with(Some(value), read.writes());
         }
         Analysis::new(&self.steps, self.values).tally.violations <= self.violations
     }
@@ -75,19 +66,18 @@ impl Rewritten {
 /// 1986): those last written before the read began, and those being written while it ran. Each
 /// is then tried in place of what was returned: against `witness`, which rules most out at once,
 /// and in the whole history.
-pub(super) fn could_have_found<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn could_have_found(
     compacted: &Steps<'_>,
     whole: &Analysis<'_>,
     witness: &[u32],
     reader: u32,
 ) -> Vec<ValueId> {
-    let Some(mut rewritten) = Rewritten::new(operations, compacted, reader) else {
+    let Some(mut rewritten) = Rewritten::new(compacted, reader) else {
         return Vec::new();
     };
     let steps = whole.parts.steps;
     let read = steps[reader as usize];
-    let writes = || steps.iter().enumerate().filter(|(_, step)| step.writes.is_some());
+    let writes = || steps.iter().enumerate().filter(|(_, step)| step.writes().is_some());
     // What ended before this instant was overwritten before the read began.
     let newest_start =
         writes().filter(|(_, step)| step.finish < read.start).map(|(_, step)| step.start).max();
@@ -95,7 +85,7 @@ pub(super) fn could_have_found<O: Borrow<Operation>>(
         .filter(|(_, step)| {
             step.start <= read.finish && newest_start.is_none_or(|newest| step.finish >= newest)
         })
-        .filter_map(|(id, step)| Some((step.finish, Some(id as u32), step.writes?)))
+        .filter_map(|(id, step)| Some((step.finish, Some(id as u32), step.writes()?)))
         .filter(|(.., value)| whole.parts.writers[*value as usize] != Writer::Several)
         .collect();
     candidates.sort_unstable();
@@ -116,8 +106,8 @@ pub(super) fn could_have_found<O: Borrow<Operation>>(
 }
 
 /// `r -> 7 at n1, as w(7) at n2 had written it` and the like.
-pub(super) fn in_words<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn in_words(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     whole: &Analysis<'_>,
     read: &Operation,
@@ -127,11 +117,11 @@ pub(super) fn in_words<O: Borrow<Operation>>(
         .iter()
         .take(NAMED)
         .map(|value| {
-            let name = compacted.values[*value as usize];
+            let name = &compacted.values[*value as usize];
             match whole.parts.writer(*value) {
                 Some(writer) => {
                     let source = compacted.steps[writer as usize].source;
-                    format!("{name:#} ({})", who(operations[source as usize].borrow()))
+                    format!("{name:#} ({})", who(operations.at(source)))
                 }
                 None => format!("{name:#} (the initial value)"),
             }

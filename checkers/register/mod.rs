@@ -125,6 +125,7 @@ use crate::checker::{Checker, Options, Scope};
 use crate::finding::{Finding, Validity, Witness};
 use crate::history::{History, Operation};
 use crate::keys::{self, KeyResult};
+use crate::packed::{Operations, PackedKey, Unpacked};
 use crate::staleness::StaleRead;
 use chains::Analysis;
 use clusters::Writer;
@@ -156,8 +157,24 @@ pub fn check<O: Borrow<Operation>>(operations: &[O]) -> Validity {
 /// As [`check`], with options, and with the number of violations: operations that observed an impossible
 /// value, or one if a search found the violation.
 pub fn check_key<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) -> KeyResult {
-    let mut result = KeyResult::of(operations.len());
-    let mut compacted = match step::compact(operations, &options.initial) {
+    let compacted = step::compact(operations, &options.initial);
+    check_steps(&operations, KeyResult::of(operations.len()), compacted, options)
+}
+
+/// As [`check_key`], for one key of a packed history.
+pub fn check_packed(key: &PackedKey<'_>, options: &Options<'_>) -> KeyResult {
+    let operations = Unpacked::new(key.history, Some(&key.positions));
+    let compacted = step::compact_packed(key, &options.initial);
+    check_steps(&operations, KeyResult::of(key.positions.len()), compacted, options)
+}
+
+fn check_steps(
+    operations: &dyn Operations,
+    mut result: KeyResult,
+    compacted: Result<Steps<'_>, String>,
+    options: &Options<'_>,
+) -> KeyResult {
+    let mut compacted = match compacted {
         Ok(compacted) => compacted,
         Err(reason) => {
             result.validity = Validity::Unknown { reason };
@@ -165,7 +182,8 @@ pub fn check_key<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) 
         }
     };
     let steps = &compacted.steps;
-    result.observations = steps.iter().filter(|step| step.sure && step.observes.is_some()).count();
+    result.observations =
+        steps.iter().filter(|step| step.sure && step.observes().is_some()).count();
     let analysis = Analysis::new(steps, compacted.values.len());
     if let Some(witness) = witness::witness(operations, &compacted, &analysis, options.clock) {
         result.violations = count::violations(&analysis.parts);
@@ -192,7 +210,7 @@ pub fn witness_of<O: Borrow<Operation>>(
 ) -> Option<Witness> {
     let compacted = step::compact(operations, &options.initial).ok()?;
     let analysis = Analysis::new(&compacted.steps, compacted.values.len());
-    witness::of_stale_read(operations, &compacted, &analysis, stale, options.clock)
+    witness::of_stale_read(&operations, &compacted, &analysis, stale, options.clock)
 }
 
 /// Whether real time tells repeated values apart and nothing is wrong then. If something is, the

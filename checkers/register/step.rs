@@ -4,11 +4,12 @@
 //! register (failed operations, reads without an answer) is left out here, and what a register
 //! does not know is refused here.
 
-use std::borrow::Borrow;
+use std::borrow::{Borrow, Cow};
 
 use crate::evidence::{malformed, refusal};
 use crate::history::{Function, MISMATCH, Operation, Outcome, Value};
-use crate::numbering::Numbering;
+use crate::numbering::Interner;
+use crate::packed::PackedKey;
 
 /// The number of a value; [`INITIAL`] is the register's initial value.
 pub(crate) type ValueId = u32;
@@ -28,14 +29,57 @@ pub(crate) struct Step {
     pub start: u64,
     /// [`AFTER_ALL`] unless the operation was acknowledged.
     pub finish: u64,
-    /// The value that it found: what a read returned, what a cas replaced.
-    pub observes: Option<ValueId>,
-    /// The value that it left.
-    pub writes: Option<ValueId>,
+    observes: Id,
+    writes: Id,
     /// Position of the operation in the caller's slice.
     pub source: u32,
     /// Acknowledged: it surely took effect.
     pub sure: bool,
+}
+
+impl Step {
+    pub fn new(
+        (start, finish): (u64, u64),
+        observes: Option<ValueId>,
+        writes: Option<ValueId>,
+        source: u32,
+        sure: bool,
+    ) -> Step {
+        Step { start, finish, observes: observes.into(), writes: writes.into(), source, sure }
+    }
+
+    /// The value that it found: what a read returned, what a cas replaced.
+    pub fn observes(&self) -> Option<ValueId> {
+        self.observes.get()
+    }
+
+    /// The value that it left.
+    pub fn writes(&self) -> Option<ValueId> {
+        self.writes.get()
+    }
+
+    /// The same operation with other values.
+    pub fn with(&self, observes: Option<ValueId>, writes: Option<ValueId>) -> Step {
+        Step { observes: observes.into(), writes: writes.into(), ..*self }
+    }
+}
+
+/// An `Option<u32>` in half the memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Id(u32);
+
+impl Id {
+    pub const NONE: Id = Id(u32::MAX);
+
+    pub fn get(self) -> Option<u32> {
+        (self != Id::NONE).then_some(self.0)
+    }
+}
+
+impl From<Option<u32>> for Id {
+    fn from(id: Option<u32>) -> Id {
+        id.map_or(Id::NONE, Id)
+    }
 }
 
 /// A cas that was refused because the value differed from the one it expected.
@@ -53,9 +97,11 @@ pub(crate) struct Steps<'a> {
     /// In the caller's order.
     pub steps: Vec<Step>,
     /// What each [`ValueId`] stands for.
-    pub values: Vec<&'a Value>,
+    pub values: Vec<Cow<'a, Value>>,
     /// Only for the general search, and only if the caller asks for it.
     pub refusals: Vec<Refusal>,
+    /// The positions of the failed operations.
+    pub failed: Vec<u32>,
 }
 
 /// Turns the operations of one register into steps.
@@ -67,32 +113,74 @@ pub(crate) fn compact<'a, O: Borrow<Operation>>(
     operations: &'a [O],
     initial: &'a Value,
 ) -> Result<Steps<'a>, String> {
-    let mut numbering = Numbering::of(operations.len());
-    numbering.number(initial);
-    let mut steps = Vec::with_capacity(operations.len());
-    let mut refusals = Vec::new();
+    let mut compactor = Compactor::new(operations.len(), initial);
     for (source, operation) in operations.iter().enumerate() {
         if source % PREFETCHED == 0 {
             prefetch(&operations[source..]);
         }
-        let operation: &Operation = operation.borrow();
-        let Some((observes, writes)) = effect(operation)? else { continue };
+        compactor.add(source as u32, operation.borrow(), Cow::Borrowed)?;
+    }
+    Ok(compactor.finish())
+}
+
+/// As [`compact`].
+pub(crate) fn compact_packed<'a>(
+    key: &PackedKey<'_>,
+    initial: &'a Value,
+) -> Result<Steps<'a>, String> {
+    let mut compactor = Compactor::new(key.positions.len(), initial);
+    for (source, position) in (0..).zip(&key.positions) {
+        let operation = key.history.record(*position as usize).without_place();
+        compactor.add(source, &operation, |value| Cow::Owned(value.clone()))?;
+    }
+    Ok(compactor.finish())
+}
+
+struct Compactor<'a> {
+    numbering: Interner<Cow<'a, Value>>,
+    steps: Vec<Step>,
+    refusals: Vec<Refusal>,
+    failed: Vec<u32>,
+}
+
+impl<'a> Compactor<'a> {
+    fn new(operations: usize, initial: &'a Value) -> Self {
+        let mut numbering = Interner::of(operations);
+        numbering.number(Cow::Borrowed(initial));
+        let steps = Vec::with_capacity(operations);
+        Compactor { numbering, steps, refusals: Vec::new(), failed: Vec::new() }
+    }
+
+    #[inline]
+    fn add<'o>(
+        &mut self,
+        source: u32,
+        operation: &'o Operation,
+        keep: impl Fn(&'o Value) -> Cow<'a, Value>,
+    ) -> Result<(), String> {
+        if operation.outcome == Outcome::Fail {
+            self.failed.push(source);
+        }
+        let Some((observes, writes)) = effect(operation)? else { return Ok(()) };
         let (start, end) = operation.interval()?;
         let (start, end) = (start.0.saturating_add(1), end.0.saturating_add(1));
-        let source = source as u32;
-        let observes = observes.map(|value| numbering.number(value));
+        let observes = observes.map(|value| self.numbering.number(keep(value)));
         if operation.outcome == Outcome::Fail {
-            if let Some(expected) = observes {
-                refusals.push(Refusal { start, finish: end, expected, source });
-            }
-            continue;
+            let refusal = |expected| Refusal { start, finish: end, expected, source };
+            self.refusals.extend(observes.map(refusal));
+            return Ok(());
         }
-        let writes = writes.map(|value| numbering.number(value));
+        let writes = writes.map(|value| self.numbering.number(keep(value)));
         let sure = operation.outcome == Outcome::Ok;
         let finish = if sure { end } else { AFTER_ALL };
-        steps.push(Step { start, finish, observes, writes, source, sure });
+        self.steps.push(Step::new((start, finish), observes, writes, source, sure));
+        Ok(())
     }
-    Ok(Steps { steps, values: numbering.into_values(), refusals })
+
+    fn finish(self) -> Steps<'a> {
+        let Compactor { numbering, steps, refusals, failed } = self;
+        Steps { steps, values: numbering.into_values(), refusals, failed }
+    }
 }
 
 /// Operations that [`prefetch`] loads at a time.

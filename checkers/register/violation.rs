@@ -88,16 +88,16 @@ impl Clusters<'_> {
             Violation::Cycle { cluster } => evidence.extend(self.cycle(cluster)),
             Violation::ChainReversed { before, after } => {
                 let late = self.reversed(before, after);
-                evidence.extend(self.cluster(late).latest_start.1);
-                evidence.extend(self.cluster(after).earliest_finish.1);
-                evidence.extend(self.cluster(after).writer);
+                evidence.extend(self.cluster(late).latest.get());
+                evidence.extend(self.cluster(after).earliest.get());
+                evidence.extend(self.cluster(after).writer.get());
                 evidence.extend(self.links(late, before));
             }
             Violation::Interleaved { first, second } => {
                 let (one, other) = self.straddles(first, second);
                 for straddle in [one, other] {
-                    evidence.extend(self.cluster(straddle.early).earliest_finish.1);
-                    evidence.extend(self.cluster(straddle.late).latest_start.1);
+                    evidence.extend(self.cluster(straddle.early).earliest.get());
+                    evidence.extend(self.cluster(straddle.late).latest.get());
                     evidence.extend(self.ties(straddle));
                 }
             }
@@ -115,8 +115,8 @@ impl Clusters<'_> {
         let mut steps = Vec::new();
         let mut id = start;
         loop {
-            steps.extend(self.cluster(id).writer);
-            match self.cluster(id).next {
+            steps.extend(self.cluster(id).writer.get());
+            match self.cluster(id).next.get() {
                 Some(next) if next != start => id = next,
                 _ => return steps,
             }
@@ -126,10 +126,10 @@ impl Clusters<'_> {
     /// Going back from `before`: the first cluster with something that began only after
     /// something of `after` had ended.
     pub fn reversed(&self, before: u32, after: u32) -> u32 {
-        let limit = self.cluster(after).earliest_finish.0;
+        let limit = self.cluster(after).earliest_finish;
         let mut id = before;
-        while self.cluster(id).latest_start.0 <= limit {
-            match self.cluster(id).previous {
+        while self.cluster(id).latest_start <= limit {
+            match self.cluster(id).previous.get() {
                 Some(previous) => id = previous,
                 None => break,
             }
@@ -142,8 +142,8 @@ impl Clusters<'_> {
         let mut links = Vec::new();
         let mut id = to;
         while id != from {
-            links.extend(self.cluster(id).writer);
-            match self.cluster(id).previous {
+            links.extend(self.cluster(id).writer.get());
+            match self.cluster(id).previous.get() {
                 Some(previous) => id = previous,
                 None => break,
             }
@@ -156,8 +156,8 @@ impl Clusters<'_> {
     pub fn straddles(&self, first: u32, second: u32) -> (Straddle, Straddle) {
         let (begin, end) = self.extent(second);
         let one = self.straddle(first, end, begin);
-        let end = self.cluster(one.late).latest_start.0;
-        let begin = self.cluster(one.early).earliest_finish.0;
+        let end = self.cluster(one.late).latest_start;
+        let begin = self.cluster(one.early).earliest_finish;
         (one, self.straddle(second, end, begin))
     }
 
@@ -165,12 +165,12 @@ impl Clusters<'_> {
     fn extent(&self, root: u32) -> (u64, u64) {
         self.chain(root).fold((u64::MAX, 0), |(begin, end), id| {
             let cluster = self.cluster(id);
-            (begin.min(cluster.earliest_finish.0), end.max(cluster.latest_start.0))
+            (begin.min(cluster.earliest_finish), end.max(cluster.latest_start))
         })
     }
 
     fn chain(&self, root: u32) -> impl Iterator<Item = u32> {
-        std::iter::successors(Some(root), |id| self.cluster(*id).next)
+        std::iter::successors(Some(root), |id| self.cluster(*id).next.get())
     }
 
     /// The closest two clusters of a chain of which one has something that ended before `end`
@@ -179,10 +179,10 @@ impl Clusters<'_> {
         let mut closest = (usize::MAX, Straddle { root, early: root, late: root });
         let (mut early, mut late) = (None, None);
         for (position, id) in self.chain(root).enumerate() {
-            if self.cluster(id).earliest_finish.0 < end {
+            if self.cluster(id).earliest_finish < end {
                 early = Some((position, id));
             }
-            if self.cluster(id).latest_start.0 > begin {
+            if self.cluster(id).latest_start > begin {
                 late = Some((position, id));
             }
             if let (Some(early), Some(late)) = (early, late)
@@ -213,7 +213,7 @@ impl Clusters<'_> {
             if step.sure {
                 continue;
             }
-            let reason = step.writes.and_then(|value| self.observers[value as usize]);
+            let reason = step.writes().and_then(|value| self.observers[value as usize]);
             if let Some(reason) = reason
                 && evidence.insert(reason)
             {

@@ -5,7 +5,6 @@
 //! forgotten is impossible with them, so a set that is refuted alone refutes the history; and a
 //! set is smallest if forgetting any member makes the rest possible.
 
-use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -15,8 +14,8 @@ use super::explain::{Explanation, explain};
 use super::step::{AFTER_ALL, BEFORE_ALL, INITIAL, Step, Steps, ValueId};
 use crate::clock::Clock;
 use crate::finding::{Arrow, Relation, Witness};
-use crate::history::Operation;
 use crate::minimise::minimise;
+use crate::packed::Operations;
 use crate::staleness::StaleRead;
 
 /// How many steps all tests of subsets may look at together. Enough for hundreds of needed
@@ -24,8 +23,8 @@ use crate::staleness::StaleRead;
 const STEPS_TO_MINIMISE: usize = 5_000_000;
 
 /// Builds the witness of the worst violation of an analysis; `None` if there is none.
-pub(super) fn witness<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn witness(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     analysis: &Analysis<'_>,
     clock: Clock,
@@ -37,22 +36,22 @@ pub(super) fn witness<O: Borrow<Operation>>(
 
 /// Builds the witness of a read that was surely stale, with the write that had been the first to
 /// overwrite its value; `None` if these, and what shows when they were done, are no proof.
-pub(super) fn of_stale_read<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn of_stale_read(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     analysis: &Analysis<'_>,
     stale: &StaleRead,
     clock: Clock,
 ) -> Option<Witness> {
     let step = |index: u64| {
-        let is_it = |step: &Step| operations[step.source as usize].borrow().index == index;
+        let is_it = |step: &Step| operations.at(step.source).index == index;
         compacted.steps.iter().position(is_it).map(|id| id as u32)
     };
     let (read, overwriter) = (step(stale.read)?, step(stale.overwritten_by)?);
-    let writer = analysis.parts.writer(compacted.steps[read as usize].observes?);
+    let writer = analysis.parts.writer(compacted.steps[read as usize].observes()?);
     let done = |writer: Option<u32>| {
-        let cluster = analysis.parts.clusters.iter().find(|cluster| cluster.writer == writer);
-        cluster.and_then(|cluster| cluster.earliest_finish.1)
+        let cluster = analysis.parts.clusters.iter().find(|cluster| cluster.writer.get() == writer);
+        cluster.and_then(|cluster| cluster.earliest.get())
     };
     let mut candidates = vec![read, overwriter];
     for other in [writer, done(Some(overwriter)), done(writer)].into_iter().flatten() {
@@ -68,8 +67,8 @@ pub(super) fn of_stale_read<O: Borrow<Operation>>(
 }
 
 /// Builds the witness of what is wrong with the candidates, which are refuted together.
-fn prove<O: Borrow<Operation>>(
-    operations: &[O],
+fn prove(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     analysis: &Analysis<'_>,
     candidates: &[u32],
@@ -134,29 +133,19 @@ pub(super) fn forget(
         {
             forgotten.insert(writer);
         }
-        steps.push(Step {
-            observes: observes.map(&mut number),
-            writes: step.writes.map(&mut number),
-            ..step
-        });
+        steps.push(step.with(observes.map(&mut number), step.writes().map(&mut number)));
     }
     for writer in forgotten {
         let step = parts.steps[writer as usize];
-        steps.push(Step {
-            start: BEFORE_ALL,
-            finish: AFTER_ALL,
-            observes: None,
-            writes: step.writes.map(&mut number),
-            sure: false,
-            ..step
-        });
+        let writes = step.writes().map(&mut number);
+        steps.push(Step::new((BEFORE_ALL, AFTER_ALL), None, writes, step.source, false));
     }
     Alone { steps, values }
 }
 
 /// Puts operations into the order of their invocations and draws the arrows.
-fn assemble<O: Borrow<Operation>>(
-    operations: &[O],
+fn assemble(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     ids: &[u32],
     analysis: &Analysis<'_>,
@@ -164,7 +153,7 @@ fn assemble<O: Borrow<Operation>>(
 ) -> Witness {
     let mut sources: Vec<u32> = ids.iter().map(|id| compacted.steps[*id as usize].source).collect();
     sources.sort_by_key(|source| {
-        let operation: &Operation = operations[*source as usize].borrow();
+        let operation = operations.at(*source);
         (operation.invoke, operation.index)
     });
     let positions: FxHashMap<u32, usize> =
@@ -189,13 +178,7 @@ fn assemble<O: Borrow<Operation>>(
     }
     Witness {
         sentence: explanation.sentence,
-        operations: sources
-            .iter()
-            .map(|source| {
-                let operation: &Operation = operations[*source as usize].borrow();
-                operation.clone()
-            })
-            .collect(),
+        operations: sources.iter().map(|source| operations.at(*source).clone()).collect(),
         arrows,
         instead: explanation.instead,
     }

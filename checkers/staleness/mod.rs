@@ -237,6 +237,14 @@ pub fn stale_reads<O: Borrow<Operation>>(
     Ok(stale.map(|age| shown(operations, &compacted, &reigns, &age)).collect())
 }
 
+/// The positions of the operations that [`stale_reads`] returns.
+pub(crate) fn stale_sources(compacted: &step::Steps<'_>) -> Result<Vec<u32>, String> {
+    let reigns = Reigns::new(compacted)?;
+    let stale = ages::ages(&reigns).into_iter().filter(|age| age.age > 0);
+    let steps = stale.map(|age| reigns.reads[age.read as usize].step);
+    Ok(steps.map(|step| compacted.steps[step as usize].source).collect())
+}
+
 /// How many reads of one register returned what nobody wrote, or wrote only later.
 ///
 /// # Errors

@@ -140,7 +140,7 @@ impl<'s> Reigns<'s> {
     fn begin(&mut self, found: &[bool]) -> Vec<u32> {
         let mut began = vec![NONE; self.steps.len()];
         for (id, step) in self.steps.iter().enumerate() {
-            if step.writes.is_some_and(|value| step.sure || found[value as usize]) {
+            if step.writes().is_some_and(|value| step.sure || found[value as usize]) {
                 began[id] = self.all.len() as u32;
                 self.all.push(Reign::new(Some(id as u32), step.start, step.finish));
             }
@@ -154,7 +154,7 @@ impl<'s> Reigns<'s> {
             if !step.sure && began[id] == NONE {
                 continue;
             }
-            let found = match step.observes.map(|value| writers[value as usize]) {
+            let found = match step.observes().map(|value| writers[value as usize]) {
                 None => NONE,
                 Some(Writer::Initial) => INITIAL_REIGN,
                 Some(Writer::One(writer)) if step.finish >= self.steps[writer as usize].start => {
@@ -266,7 +266,7 @@ fn writers(steps: &[Step], values: usize) -> Vec<Writer> {
     let mut writers = vec![Writer::Nobody; values];
     writers[INITIAL as usize] = Writer::Initial;
     for (id, step) in steps.iter().enumerate() {
-        if let Some(value) = step.writes {
+        if let Some(value) = step.writes() {
             let writer = &mut writers[value as usize];
             *writer = match writer {
                 Writer::Nobody => Writer::One(id as u32),
@@ -282,13 +282,13 @@ fn writers(steps: &[Step], values: usize) -> Vec<Writer> {
 fn found(steps: &[Step], writers: &[Writer]) -> Vec<bool> {
     let mut found = vec![false; writers.len()];
     let mut unhandled: Vec<ValueId> =
-        steps.iter().filter(|step| step.sure).filter_map(|step| step.observes).collect();
+        steps.iter().filter(|step| step.sure).filter_map(|step| step.observes()).collect();
     while let Some(value) = unhandled.pop() {
         if std::mem::replace(&mut found[value as usize], true) {
             continue;
         }
         if let Writer::One(id) = writers[value as usize] {
-            unhandled.extend(steps[id as usize].observes);
+            unhandled.extend(steps[id as usize].observes());
         }
     }
     found

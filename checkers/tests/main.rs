@@ -15,6 +15,7 @@ mod ladder_witness;
 mod lock_oracle;
 mod log_oracle;
 mod objects_support;
+mod packed;
 mod polynomial_against_search;
 mod priority_queue_oracle;
 mod promises_oracle;

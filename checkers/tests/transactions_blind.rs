@@ -42,7 +42,7 @@ fn steps(operation: &Operation) -> Vec<(bool, i64, i64)> {
 }
 
 /// Without the transactions of unknown outcome, which the format cannot express.
-fn as_text(history: &History) -> String {
+pub fn as_text(history: &History) -> String {
     let mut text = String::new();
     for (number, operation) in history.operations.iter().enumerate() {
         let id = match operation.outcome {
@@ -86,6 +86,21 @@ fn each_store_satisfies_its_level_and_violates_the_next() {
     }
     let retired_keys = generate::long(SEED, Load::BlindRegisters, 5_000);
     assert!(checked(&retired_keys, StrictSerializable).validity.is_valid());
+}
+
+/// Replicas that lag keep snapshot isolation only under a version order far from that of the completions.
+#[test]
+fn snapshot_isolation_of_a_lagging_store_takes_few_steps() {
+    let options =
+        Options { limits: Limits { steps: 0, ..Limits::default() }, ..Options::default() };
+    for seed in 0..4 {
+        let shape = Shape { transactions: 5_000, keys: 150, clients: 20 };
+        let history =
+            stores::history(&mut ChaCha8Rng::seed_from_u64(seed), Store::LastWriteWins, shape);
+        let finding =
+            check(&history, Workload::RwRegister, Model::SnapshotIsolation.into(), &options);
+        assert_ne!(finding.validity.rank(), 1, "{seed}: {finding:?}");
+    }
 }
 
 /// Causal consistency from the definition, with the whole transitive closure.

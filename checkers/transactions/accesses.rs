@@ -50,17 +50,19 @@ impl Accesses {
     }
 
     /// Requires that no aborted write was read. Leaves out keys whose values are not unique.
-    pub fn new(parsed: &Parsed<'_>, versions: &Versions) -> Accesses {
+    pub fn new(parsed: &Parsed, versions: &Versions) -> Accesses {
         let mut accesses = Accesses::empty(parsed.keys.len());
         let transactions = 0..parsed.transactions.len() as u32;
         let is_committed = |transaction: &u32| versions.is_committed[*transaction as usize];
-        let mut keys = Vec::new();
+        let (mut keys, mut rest) = (Vec::new(), &parsed.writes[..]);
         for transaction in transactions.clone() {
-            let steps = parsed.steps_of(transaction).iter();
-            let writes = steps.filter(|step| step.is_write && is_committed(&transaction));
+            let count = rest.iter().take_while(|write| write.transaction == transaction).count();
+            let writes = rest.split_off(..count).unwrap_or_default();
             keys.clear();
-            keys.extend(writes.map(|step| step.key));
-            keys.retain(|key| !parsed.is_ambiguous[*key as usize]);
+            if is_committed(&transaction) {
+                let all = writes.iter().map(|write| write.key);
+                keys.extend(all.filter(|key| !parsed.is_ambiguous[*key as usize]));
+            }
             accesses.push_writes(&mut keys);
         }
         let mut written_by = vec![NONE; parsed.keys.len()];
@@ -95,7 +97,7 @@ impl Accesses {
 
     fn push_reads(
         &mut self,
-        parsed: &Parsed<'_>,
+        parsed: &Parsed,
         versions: &Versions,
         reader: u32,
         written_by: &mut [u32],
@@ -123,7 +125,7 @@ impl Accesses {
         self.end_reads();
     }
 
-    fn add_append_order(&mut self, parsed: &Parsed<'_>, versions: &Versions) {
+    fn add_append_order(&mut self, parsed: &Parsed, versions: &Versions) {
         for (write, next) in parsed.writes.iter().zip(&versions.next) {
             let followers = match next {
                 Next::Nothing => &[],

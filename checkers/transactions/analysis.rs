@@ -5,86 +5,142 @@ use super::decide::{Decisions, proves};
 use super::graph::Graph;
 use super::level::Level;
 use super::model::Model;
-use super::parse::Parsed;
+use super::parse::{Parsed, elements};
 use super::search::Depth;
 use super::tally::Tally;
 use super::versions::Versions;
 use super::{Workload, internal, keywise, lists, registers, search, unread};
 use crate::checker::Options;
 use crate::history::{History, Operation, Value};
+use crate::packed::{Operations, PackedHistory, Unpacked};
 
 pub(super) struct Analysis<'h> {
-    pub history: &'h History,
-    pub parsed: Parsed<'h>,
+    operations: Box<dyn Operations + 'h>,
+    pub parsed: Parsed,
     pub versions: Versions,
+    /// The anomalies that need no graph.
+    direct: Tally,
+    /// Whether `versions` has their order.
+    is_ordered: bool,
+    /// Kept from one decision for the next.
+    accesses: Option<Accesses>,
+    graph: Option<Graph>,
+    /// Of the last decision.
     pub tally: Tally,
     pub decisions: Decisions,
 }
 
 impl<'h> Analysis<'h> {
-    /// Decides the requested levels, which are in the order of [`Level::all`]. An error says which
-    /// operation is no transaction of the workload.
-    pub fn new(
+    /// Resolves the reads. An error says which operation is no transaction of the workload.
+    pub fn new(history: &'h History, workload: Workload, initial: &Value) -> Result<Self, String> {
+        let operations = &history.operations[..];
+        Ok(Self::resolve(Box::new(operations), Parsed::new(operations, workload)?, initial))
+    }
+
+    /// As [`Analysis::new`].
+    pub fn of_packed(
+        history: &'h PackedHistory,
+        workload: Workload,
+        initial: &Value,
+    ) -> Result<Self, String> {
+        let parsed = Parsed::of_packed(history, workload)?;
+        Ok(Self::resolve(Box::new(Unpacked::new(history, None)), parsed, initial))
+    }
+
+    /// [`Analysis::new`] and [`Analysis::decide`].
+    pub fn decided(
         history: &'h History,
         workload: Workload,
         requested: &[Level],
         options: &Options<'_>,
     ) -> Result<Self, String> {
-        let mut parsed = Parsed::new(history, workload)?;
-        let mut tally = Tally::default();
-        let versions = match workload {
-            Workload::ListAppend => lists::resolve(&mut parsed, &mut tally),
-            Workload::RwRegister => registers::resolve(&mut parsed, &mut tally, &options.initial),
-        };
-        internal::find(&parsed, &versions, &mut tally);
-        let decisions = Decisions::new(requested);
-        let mut analysis = Analysis { history, parsed, versions, tally, decisions };
+        let mut analysis = Analysis::new(history, workload, &options.initial)?;
         analysis.decide(requested, options);
         Ok(analysis)
     }
 
-    fn decide(&mut self, requested: &[Level], options: &Options<'_>) {
+    fn resolve(operations: Box<dyn Operations + 'h>, mut parsed: Parsed, initial: &Value) -> Self {
+        let mut direct = Tally::default();
+        let versions = match parsed.workload {
+            Workload::ListAppend => lists::resolve(&mut parsed, &mut direct),
+            Workload::RwRegister => registers::resolve(&mut parsed, &mut direct, initial),
+        };
+        internal::find(&parsed, &versions, &mut direct);
+        Analysis {
+            operations,
+            is_ordered: parsed.workload == Workload::ListAppend,
+            parsed,
+            versions,
+            direct,
+            accesses: None,
+            graph: None,
+            tally: Tally::default(),
+            decisions: Decisions::new(&[]),
+        }
+    }
+
+    /// Decides the requested levels, which are in the order of [`Level::all`]. Earlier decisions
+    /// only save work.
+    pub fn decide(&mut self, requested: &[Level], options: &Options<'_>) {
+        self.decisions = Decisions::new(requested);
         let Some(&strongest) = requested.last() else { return };
         let (depth, limits) = (Depth::of(strongest), &options.limits);
-        let mut accesses = None;
+        if depth != Depth::Weak {
+            self.order();
+        }
         // A level that holds needs no list of anomalies. With a known version order, the graph is
         // the quicker way to show that a strong level holds.
-        if (depth == Depth::Weak || self.versions.undecided > 0)
-            && !self.tally.contradicts(strongest)
-            && !self.tally.contradicts(Model::ReadCommitted)
+        let Analysis { parsed, versions, direct, accesses, tally: earlier, .. } = self;
+        let is_proved = (depth == Depth::Weak || versions.undecided > 0)
+            && !earlier.contradicts(strongest)
+            && !direct.contradicts(strongest)
+            && !direct.contradicts(Model::ReadCommitted)
             && proves(
-                accesses.insert(Accesses::new(&self.parsed, &self.versions)),
+                accesses.get_or_insert_with(|| Accesses::new(parsed, versions)),
                 strongest,
                 limits,
-            )
-        {
+            );
+        if is_proved {
+            self.tally = self.direct.clone();
             self.decisions.hold(strongest);
             return;
         }
+        if strongest == Model::ReadCommitted {
+            // The graph finds the cycle, and needs the memory.
+            self.accesses = None;
+        }
+        self.order();
+        self.tally = self.direct.clone();
         self.find_cycles(strongest, options);
-        let Analysis { history, parsed, versions, tally, decisions } = self;
+        let Analysis { operations, parsed, versions, accesses, tally, decisions, .. } = self;
         if decisions.open(tally).is_empty() || tally.contradicts(Model::ReadCommitted) {
             return;
         }
-        let accesses = accesses.unwrap_or_else(|| Accesses::new(parsed, versions));
-        decisions.decide_weak(&accesses, limits, tally);
+        let accesses = accesses.get_or_insert_with(|| Accesses::new(parsed, versions));
+        decisions.decide_weak(accesses, limits, tally);
         if decisions.open(tally).contains(&Model::StrictSerializable.into())
             && versions.undecided > 0
             && versions.ambiguous == 0
         {
-            keywise::find(history, parsed, versions, options, tally);
+            keywise::find(&**operations, parsed, versions, options, tally);
         }
-        decisions.search(&accesses, limits, tally);
+        decisions.search(accesses, limits, tally);
+    }
+
+    fn order(&mut self) {
+        if !std::mem::replace(&mut self.is_ordered, true) {
+            registers::order(&self.parsed, &mut self.versions, &mut self.direct);
+        }
     }
 
     /// Finds the cycles among the known dependencies. If the version order is known, a strong level
     /// that they do not violate holds.
     fn find_cycles(&mut self, strongest: Level, options: &Options<'_>) {
-        let Analysis { parsed, versions, tally, decisions, .. } = self;
+        let Analysis { parsed, versions, graph, tally, decisions, .. } = self;
         let (depth, limits) = (Depth::of(strongest), &options.limits);
-        let graph = Graph::new(parsed, versions);
-        search::cycles(parsed, versions, &graph, depth, limits, tally);
-        let ordered = unread::find(parsed, versions, &graph, strongest, limits, tally);
+        let graph = graph.get_or_insert_with(|| Graph::new(parsed, versions));
+        search::cycles(parsed, versions, graph, depth, limits, tally);
+        let ordered = unread::find(parsed, versions, graph, strongest, limits, tally);
         if versions.undecided > 0 || tally.is_cut {
             return;
         }
@@ -99,31 +155,20 @@ impl<'h> Analysis<'h> {
         }
     }
 
-    pub fn operation(&self, transaction: u32) -> &'h Operation {
-        let position = self.parsed.transactions[transaction as usize].operation;
-        &self.history.operations[position as usize]
+    pub fn operation(&self, transaction: u32) -> &Operation {
+        self.operations.at(self.parsed.transactions[transaction as usize].operation)
     }
 
     /// What the micro-operation at this position of all carried or returned.
-    pub fn value(&self, transaction: u32, step: u32) -> &'h Value {
+    pub fn value(&self, transaction: u32, step: u32) -> &Value {
         let Operation { input, output, outcome, .. } = self.operation(transaction);
         let micro_operations = if *outcome == crate::history::Outcome::Ok { output } else { input };
         let position = step as usize - self.parsed.range(transaction).start;
-        let parts = |value: &'h Value| match value {
-            Value::List(parts) => parts.as_ref(),
-            _ => &[],
-        };
-        parts(micro_operations)
-            .get(position)
-            .map_or(&Value::Nil, |form| parts(form).get(2).unwrap_or(&Value::Nil))
+        let form = elements(micro_operations).get(position);
+        form.and_then(|form| elements(form).get(2)).unwrap_or(&Value::Nil)
     }
 
-    pub fn key(&self, key: u32) -> &'h Value {
-        self.parsed.keys[key as usize]
-    }
-
-    /// The value of a write.
-    pub fn written(&self, write: u32) -> &'h Value {
-        self.parsed.writes[write as usize].value
+    pub fn key(&self, key: u32) -> &Value {
+        &self.parsed.keys[key as usize]
     }
 }

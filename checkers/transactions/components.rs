@@ -10,6 +10,15 @@ pub(crate) fn components(
     nodes: u32,
     edge: impl Fn(u32, u32) -> Option<Option<u32>>,
 ) -> Vec<Vec<u32>> {
+    components_from(nodes, nodes, edge)
+}
+
+/// Those of the [`components`] that can be reached from the first `roots` nodes.
+pub(super) fn components_from(
+    roots: u32,
+    nodes: u32,
+    edge: impl Fn(u32, u32) -> Option<Option<u32>>,
+) -> Vec<Vec<u32>> {
     // The order of discovery, lowered to that of the earliest node that can be reached on the
     // stack; `DONE` once the component is complete.
     const DONE: u32 = NONE - 1;
@@ -19,7 +28,7 @@ pub(crate) fn components(
     let mut path: Vec<(u32, u32, u32)> = Vec::new();
     let mut discovered = 0;
     let mut found = Vec::new();
-    for root in 0..nodes {
+    for root in 0..roots {
         if low[root as usize] != NONE {
             continue;
         }

@@ -10,7 +10,7 @@ use super::weak;
 use crate::limits::{Budget, Limits, Spent};
 
 /// Enough for a history whose times or order are near its commit order.
-const QUICK: Effort = Effort { patience: 100, infers: false, seeks_violation: false };
+const QUICK: Effort = Effort { patience: 300, infers: false, seeks_violation: false };
 
 /// Steps that the searches may take per transaction beyond the step limit, so that a long history
 /// is not unknown merely for its length.

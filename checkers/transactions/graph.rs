@@ -12,6 +12,8 @@
 //! a group has two nodes, *from here on* and *up to here*; who is no member leads to the former
 //! of the first member, and a member to the former of the next and the latter of the one before.
 
+use std::cell::OnceCell;
+
 use super::cycle::{ANTI, Kinds, LINK, OVERWRITES, PROCESS, READS, REAL_TIME};
 use super::parse::{INITIAL, NONE, Parsed};
 use super::versions::{Next, Versions};
@@ -38,10 +40,12 @@ pub(super) struct Graph {
     /// By transaction: the first moment after its end.
     moments: Vec<u32>,
     is_committed: Vec<bool>,
+    /// The strongly connected components without process order and real time, once they are needed.
+    pub key_tangles: OnceCell<Vec<Vec<u32>>>,
 }
 
 impl Graph {
-    pub fn new(parsed: &Parsed<'_>, versions: &Versions) -> Graph {
+    pub fn new(parsed: &Parsed, versions: &Versions) -> Graph {
         let transactions = parsed.transactions.len() as u32;
         let pairs = dependencies(parsed, versions);
         let (starts, edges) = compress(transactions as usize, &pairs);
@@ -54,6 +58,7 @@ impl Graph {
             is_last: versions.is_last.clone(),
             moments: moments(parsed, versions),
             is_committed: versions.is_committed.clone(),
+            key_tangles: OnceCell::new(),
         }
     }
 
@@ -106,7 +111,7 @@ fn unpack(edge: u32) -> (Kinds, u32) {
 }
 
 /// All stored edges: from, and as stored.
-fn dependencies(parsed: &Parsed<'_>, versions: &Versions) -> Vec<(u32, u32)> {
+fn dependencies(parsed: &Parsed, versions: &Versions) -> Vec<(u32, u32)> {
     let mut edges: Vec<(u32, u32)> = Vec::with_capacity(2 * parsed.steps.len());
     for (number, transaction) in (0..).zip(&parsed.transactions) {
         if !versions.is_committed[number as usize] {
@@ -140,7 +145,7 @@ fn dependencies(parsed: &Parsed<'_>, versions: &Versions) -> Vec<(u32, u32)> {
 
 /// Puts a transaction before the writes that come next.
 fn before(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     transaction: u32,
     next: Next,
@@ -176,7 +181,7 @@ fn before(
 
 /// By transaction: the last acknowledged one of its process before it, or [`NONE`]. An
 /// unacknowledged transaction may commit after the rest of its session, so it precedes nothing.
-pub(super) fn session_predecessors(parsed: &Parsed<'_>, versions: &Versions) -> Vec<u32> {
+pub(super) fn session_predecessors(parsed: &Parsed, versions: &Versions) -> Vec<u32> {
     let mut predecessors = vec![NONE; parsed.transactions.len()];
     let mut last: FxHashMap<u64, (u32, Time)> = FxHashMap::default();
     for (number, transaction) in (0_u32..).zip(&parsed.transactions) {
@@ -196,7 +201,7 @@ pub(super) fn session_predecessors(parsed: &Parsed<'_>, versions: &Versions) -> 
 }
 
 /// By transaction, how many began no later than it ended: so the first that began after.
-fn moments(parsed: &Parsed<'_>, versions: &Versions) -> Vec<u32> {
+fn moments(parsed: &Parsed, versions: &Versions) -> Vec<u32> {
     let all = &parsed.transactions;
     let mut moments = Vec::with_capacity(all.len());
     for (number, transaction) in all.iter().enumerate() {

@@ -22,7 +22,7 @@ struct Touched {
 }
 
 /// Finds committed transactions that contradict themselves, and lost updates.
-pub(super) fn find(parsed: &Parsed<'_>, versions: &Versions, tally: &mut Tally) {
+pub(super) fn find(parsed: &Parsed, versions: &Versions, tally: &mut Tally) {
     let nothing = Touched { transaction: NONE, last: 0, read: NONE, written: NONE };
     let mut touched = vec![nothing; parsed.keys.len()];
     // By micro-operation of the present transaction: the one before it on the same key.
@@ -70,14 +70,14 @@ pub(super) fn find(parsed: &Parsed<'_>, versions: &Versions, tally: &mut Tally) 
 }
 
 /// Whether a list shows the later of two appends of one transaction before the earlier.
-fn is_reordered(parsed: &Parsed<'_>, versions: &Versions, earlier: u32, later: u32) -> bool {
+fn is_reordered(parsed: &Parsed, versions: &Versions, earlier: u32, later: u32) -> bool {
     let depth = |write: u32| versions.places[write as usize].depth;
     parsed.workload == Workload::ListAppend && depth(earlier) > depth(later)
 }
 
 /// Whether a micro-operation agrees with those before it on the same key.
 fn is_consistent(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     transaction: u32,
     steps: &[Step],
@@ -136,7 +136,7 @@ impl Updates {
     /// Notes that an acknowledged transaction replaced the version that it had read.
     fn add(
         &mut self,
-        parsed: &Parsed<'_>,
+        parsed: &Parsed,
         transaction: u32,
         key: u32,
         version: u32,

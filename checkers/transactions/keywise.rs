@@ -12,13 +12,14 @@ use super::tally::{Proof, Tally};
 use super::versions::Versions;
 use crate::beginning::Beginning;
 use crate::checker::Options;
-use crate::history::{Function, History, Operation, Outcome, Value};
+use crate::history::{Function, Operation, Outcome, Value};
+use crate::packed::Operations;
 use crate::register;
 
 /// Finds the keys that are not linearizable. Every read has to be resolved.
 pub(super) fn find(
-    history: &History,
-    parsed: &Parsed<'_>,
+    history: &dyn Operations,
+    parsed: &Parsed,
     versions: &Versions,
     options: &Options<'_>,
     tally: &mut Tally,
@@ -27,6 +28,9 @@ pub(super) fn find(
     let initial: Vec<&Value> =
         parsed.keys.iter().map(|key| beginning.of(|| key.to_string())).collect();
     for (key, operations) in (0..).zip(by_key(history, parsed, versions, &initial)) {
+        if options.limits.is_over() {
+            return;
+        }
         let initial = initial[key as usize].clone();
         let result = register::check_key(&operations, &Options { initial, ..options.clone() });
         if let Some(witness) = result.validity.witness() {
@@ -39,8 +43,8 @@ pub(super) fn find(
 
 /// What the committed transactions did to each key; the index is the transaction's number.
 fn by_key(
-    history: &History,
-    parsed: &Parsed<'_>,
+    history: &dyn Operations,
+    parsed: &Parsed,
     versions: &Versions,
     initial: &[&Value],
 ) -> Vec<Vec<Operation>> {
@@ -49,11 +53,12 @@ fn by_key(
         if !versions.is_committed[number as usize] {
             continue;
         }
-        let whole = &history.operations[transaction.operation as usize];
+        let whole = history.without_values(transaction.operation);
         for step in parsed.steps_of(number) {
             let value = match step.value {
-                INITIAL => initial[step.key as usize],
-                write => parsed.writes.get(write as usize).map_or(&Value::Nil, |w| w.value),
+                INITIAL => initial[step.key as usize].clone(),
+                NONE => Value::Nil,
+                write => parsed.written(write),
             };
             let operations = &mut keys[step.key as usize];
             match operations.last_mut().filter(|last| last.index == u64::from(number)) {
@@ -61,14 +66,14 @@ fn by_key(
                 Some(_) if !step.is_write => {}
                 Some(last) if last.f == Function::Read => {
                     last.f = Function::Cas;
-                    last.input = Value::pair(last.output.clone(), value.clone());
+                    last.input = Value::pair(last.output.clone(), value);
                 }
                 Some(last) => {
                     last.input = match last.input.as_pair() {
                         Some((expected, _)) if last.f == Function::Cas => {
-                            Value::pair(expected.clone(), value.clone())
+                            Value::pair(expected.clone(), value)
                         }
-                        _ => value.clone(),
+                        _ => value,
                     };
                 }
                 None if !step.is_write && step.value == NONE => {}
@@ -77,7 +82,7 @@ fn by_key(
                     f: if step.is_write { Function::Write } else { Function::Read },
                     key: None,
                     input: if step.is_write { value.clone() } else { Value::Nil },
-                    output: value.clone(),
+                    output: value,
                     complete: whole.complete.filter(|_| whole.outcome == Outcome::Ok),
                     error: None,
                     ..whole.clone()

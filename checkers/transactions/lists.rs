@@ -5,15 +5,17 @@
 //! it and from then on is its length. Nothing is copied.
 
 use super::anomaly::Anomaly;
-use super::parse::{INITIAL, NONE, Parsed, elements};
+use super::parse::{INITIAL, NONE, Parsed};
 use super::tally::{Proof, Tally};
 use super::versions::{Next, Place, Versions};
-use crate::history::{Outcome, Value};
+use crate::history::Outcome;
 
 /// The longest list that was read of one key.
 #[derive(Debug, Clone, Copy)]
-struct Longest<'h> {
-    list: &'h [Value],
+struct Longest {
+    /// Its number in [`Parsed::list`], and its length.
+    list: u32,
+    length: usize,
     reader: u32,
     /// Position of the micro-operation.
     step: u32,
@@ -21,11 +23,11 @@ struct Longest<'h> {
     start: u32,
 }
 
-struct Resolver<'p, 'h> {
-    parsed: &'p mut Parsed<'h>,
+struct Resolver<'p> {
+    parsed: &'p mut Parsed,
     tally: &'p mut Tally,
     versions: Versions,
-    longest: Vec<Longest<'h>>,
+    longest: Vec<Longest>,
     /// The writes of all longest lists; [`NONE`] for an element that nobody appended.
     order: Vec<u32>,
     /// By key: whether its reads do not fit together.
@@ -33,8 +35,10 @@ struct Resolver<'p, 'h> {
 }
 
 /// Finds the versions of all keys, and turns every read into the version that it read.
-pub(super) fn resolve(parsed: &mut Parsed<'_>, tally: &mut Tally) -> Versions {
-    let versions = Versions::new(parsed);
+pub(super) fn resolve(parsed: &mut Parsed, tally: &mut Tally) -> Versions {
+    let mut versions = Versions::new(parsed);
+    versions.allocate_order(parsed);
+    versions.previous = vec![NONE; parsed.writes.len()];
     let is_incompatible = vec![false; parsed.keys.len()];
     let longest = find_longest(parsed);
     let mut resolver =
@@ -49,23 +53,24 @@ pub(super) fn resolve(parsed: &mut Parsed<'_>, tally: &mut Tally) -> Versions {
             }
         }
     }
+    resolver.parsed.drop_lists();
     resolver.forget_incompatible();
     resolver.intermediate_reads();
     resolver.follow();
     resolver.versions
 }
 
-fn find_longest<'h>(parsed: &Parsed<'h>) -> Vec<Longest<'h>> {
-    let nothing = Longest { list: &[], reader: NONE, step: NONE, start: 0 };
+fn find_longest(parsed: &Parsed) -> Vec<Longest> {
+    let nothing = Longest { list: NONE, length: 0, reader: NONE, step: NONE, start: 0 };
     let mut longest = vec![nothing; parsed.keys.len()];
     for reader in parsed.acknowledged() {
         for position in parsed.range(reader) {
             let step = parsed.steps[position];
             let known = &mut longest[step.key as usize];
             if !step.is_write {
-                let list = elements(parsed.reads[step.value as usize]);
-                if list.len() > known.list.len() {
-                    *known = Longest { list, reader, step: position as u32, start: 0 };
+                let (list, length) = (step.value, parsed.list(step.value).len());
+                if length > known.length {
+                    *known = Longest { list, length, reader, step: position as u32, start: 0 };
                 }
             }
         }
@@ -73,7 +78,7 @@ fn find_longest<'h>(parsed: &Parsed<'h>) -> Vec<Longest<'h>> {
     longest
 }
 
-impl Resolver<'_, '_> {
+impl Resolver<'_> {
     /// Finds the writes of the longest list of a key.
     fn look_up(&mut self, key: u32) {
         let start = self.order.len();
@@ -81,7 +86,9 @@ impl Resolver<'_, '_> {
         longest.start = start as u32;
         let Longest { list, reader, step, .. } = *longest;
         self.versions.shown_by[key as usize] = reader;
-        self.elements(key, list, reader, step, true);
+        if list != NONE {
+            self.elements(key, list, reader, step, true);
+        }
         let mut aborted = NONE;
         let mut before = INITIAL;
         for position in start..self.order.len() {
@@ -106,12 +113,12 @@ impl Resolver<'_, '_> {
 
     /// Looks at each element of a list for what needs no order. With `is_order` the list is what
     /// the order of the key is taken from.
-    fn elements(&mut self, key: u32, list: &[Value], reader: u32, step: u32, is_order: bool) {
+    fn elements(&mut self, key: u32, list: u32, reader: u32, step: u32, is_order: bool) {
         let is_ambiguous = self.parsed.is_ambiguous[key as usize];
         let mut seen = rustc_hash::FxHashSet::default();
-        for (element, value) in list.iter().enumerate() {
-            let element = element as u32;
-            let write = self.parsed.ids.get(&(key, value)).copied().unwrap_or(NONE);
+        let mut hint = 0;
+        for (element, value) in (0..).zip(self.parsed.list(list)) {
+            let write = self.parsed.index.find_near(key, *value, &mut hint).unwrap_or(NONE);
             if write == NONE {
                 self.tally.add(Anomaly::GarbageRead, Proof::Garbage { reader, step, element });
             } else if !is_ambiguous {
@@ -144,10 +151,12 @@ impl Resolver<'_, '_> {
     /// Finds the version that a read shows.
     fn read(&mut self, reader: u32, position: usize) {
         let step = self.parsed.steps[position];
-        let list = elements(self.parsed.reads[step.value as usize]);
+        let list = self.parsed.list(step.value);
         let Longest { list: longest, step: longest_step, start, .. } =
             self.longest[step.key as usize];
-        let is_beginning = position == longest_step as usize || longest.starts_with(list);
+        let is_beginning = list.is_empty()
+            || position == longest_step as usize
+            || self.parsed.list(longest).starts_with(list);
         let version = match list.len() {
             _ if self.parsed.is_ambiguous[step.key as usize] => NONE,
             _ if !is_beginning => NONE,
@@ -155,7 +164,7 @@ impl Resolver<'_, '_> {
             length => self.order[start as usize + length - 1],
         };
         if !is_beginning {
-            self.elements(step.key, list, reader, position as u32, false);
+            self.elements(step.key, step.value, reader, position as u32, false);
             if !self.parsed.is_ambiguous[step.key as usize] {
                 self.is_incompatible[step.key as usize] = true;
                 let Longest { reader: other, step: other_step, .. } =
@@ -210,14 +219,14 @@ impl Resolver<'_, '_> {
             if self.is_incompatible[key] || self.parsed.is_ambiguous[key] {
                 continue;
             }
-            let Longest { list, start, .. } = self.longest[key];
-            let depth = list.len() as u32;
+            let Longest { length, start, .. } = self.longest[key];
+            let depth = length as u32;
             for (_, write) in here {
                 self.versions.places[*write as usize] = Place { chain: key as u32, depth };
             }
             let mut next = self.first_of_each(here);
             self.versions.unordered += usize::from(matches!(next, Next::Several { .. }));
-            for position in (start as usize..start as usize + list.len()).rev() {
+            for position in (start as usize..start as usize + length).rev() {
                 let write = self.order[position];
                 let Some(slot) = self.versions.next.get_mut(write as usize) else { continue };
                 // An element that is there twice counts where it is first.

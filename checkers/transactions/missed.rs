@@ -20,7 +20,7 @@ use crate::history::Outcome;
 const WORK: usize = 20_000_000;
 
 /// Finds them among the transactions of a tangle.
-pub(super) fn find(parsed: &Parsed<'_>, versions: &Versions, tangle: &Tangle, tally: &mut Tally) {
+pub(super) fn find(parsed: &Parsed, versions: &Versions, tangle: &Tangle, tally: &mut Tally) {
     let members = &tangle.nodes[..tangle.transactions as usize];
     let reads = members.iter().map(|member| match parsed.outcome(*member) {
         Outcome::Ok => foreign_reads(parsed, versions, *member),
@@ -40,8 +40,8 @@ pub(super) fn find(parsed: &Parsed<'_>, versions: &Versions, tangle: &Tangle, ta
     tally.is_cut |= search.work > WORK;
 }
 
-struct Search<'a, 'h> {
-    parsed: &'a Parsed<'h>,
+struct Search<'a> {
+    parsed: &'a Parsed,
     versions: &'a Versions,
     members: &'a [u32],
     /// By member: what its reads showed of others, with their positions.
@@ -49,7 +49,7 @@ struct Search<'a, 'h> {
     work: usize,
 }
 
-impl Search<'_, '_> {
+impl Search<'_> {
     /// By key: what the member read of it, and where.
     fn by_key(&self, member: usize) -> FxHashMap<u32, Vec<(usize, u32)>> {
         let mut by_key: FxHashMap<u32, Vec<(usize, u32)>> = FxHashMap::default();
@@ -157,7 +157,7 @@ impl Search<'_, '_> {
 
 /// The reads that show what others wrote, with their positions and the last such version: all of a
 /// list, also those after an append of its own; of a register those before it was written.
-fn foreign_reads(parsed: &Parsed<'_>, versions: &Versions, reader: u32) -> Vec<(usize, Step)> {
+fn foreign_reads(parsed: &Parsed, versions: &Versions, reader: u32) -> Vec<(usize, Step)> {
     let mut written = FxHashSet::default();
     let mut reads = Vec::new();
     for (position, step) in parsed.steps_of(reader).iter().enumerate() {

@@ -1,5 +1,6 @@
 //! Transaction isolation, from read uncommitted to strict serializable. [`check`] decides one
-//! [`Level`] and gives a counterexample. [`survey()`] and [`analyse`] decide all of them.
+//! [`Level`] and gives a counterexample. [`survey()`] and [`analyse`] decide all of them. An
+//! [`Analyser`] answers several questions about one history, which may be packed.
 //!
 //! Anomalies are named by the method of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from
 //! experimental observations", VLDB 14(3), 2020): infer from what was read in which order each
@@ -128,6 +129,7 @@
 //! ```
 
 mod accesses;
+mod analyser;
 mod analysis;
 mod anomaly;
 mod checkers;
@@ -152,6 +154,7 @@ mod search;
 mod story;
 mod survey;
 mod tally;
+mod tokens;
 mod topological;
 mod unread;
 mod verdict;
@@ -159,6 +162,7 @@ mod versions;
 mod weak;
 mod witness;
 
+pub use analyser::Analyser;
 pub use anomaly::{Anomaly, Order};
 pub use checkers::{LIST_APPEND, RW_REGISTER};
 pub(crate) use components::components;

@@ -38,10 +38,10 @@ fn strike(analysis: &Analysis<'_>, kept: &FxHashSet<u32>, micro_operations: &Val
     for micro_operation in micro_operations {
         let Value::List(parts) = micro_operation else { continue };
         let [f, key, value] = parts.as_ref() else { continue };
-        let Some(&key_number) = analysis.parsed.key_numbers.get(key) else { continue };
+        let Some(key_number) = analysis.parsed.key_number(key) else { continue };
         let is_ambiguous = analysis.parsed.is_ambiguous[key_number as usize];
-        let is_left = |value: &Value| match analysis.parsed.ids.get(&(key_number, value)) {
-            Some(write) => !is_ambiguous && kept.contains(&analysis.parsed.writer(*write)),
+        let is_left = |value: &Value| match analysis.parsed.write_of(key_number, value) {
+            Some(write) => !is_ambiguous && kept.contains(&analysis.parsed.writer(write)),
             None => true,
         };
         let value = match (value, analysis.parsed.workload) {

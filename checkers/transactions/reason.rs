@@ -15,7 +15,7 @@ pub(super) struct Reason {
 }
 
 /// All keys that give an edge; none if it is process order or real time.
-pub(super) fn reasons(parsed: &Parsed<'_>, versions: &Versions, link: Link) -> Vec<Reason> {
+pub(super) fn reasons(parsed: &Parsed, versions: &Versions, link: Link) -> Vec<Reason> {
     let mut reasons = Vec::new();
     let side = if link.kind == READS { link.to } else { link.from };
     for step in parsed.steps_of(side) {
@@ -45,7 +45,7 @@ pub(super) fn reasons(parsed: &Parsed<'_>, versions: &Versions, link: Link) -> V
 
 /// The write of that transaction that follows the version.
 fn follower(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     key: u32,
     version: u32,
@@ -68,7 +68,7 @@ fn follower(
 }
 
 /// A key that gives every edge of a cycle, if there is one.
-pub(super) fn common_key(parsed: &Parsed<'_>, versions: &Versions, links: &[Link]) -> Option<u32> {
+pub(super) fn common_key(parsed: &Parsed, versions: &Versions, links: &[Link]) -> Option<u32> {
     let (first, rest) = links.split_first()?;
     let gives = |link: &Link, key: u32| {
         reasons(parsed, versions, *link).iter().any(|reason| reason.key == key)

@@ -3,50 +3,58 @@
 //! then wrote the key put its own after it.
 
 use super::anomaly::Anomaly;
+use super::graph::compress;
 use super::parse::{INITIAL, NONE, Parsed, Write};
 use super::tally::{Proof, Tally};
+use super::tokens::Token;
 use super::versions::{NOWHERE, Next, Place, Versions};
 use crate::beginning::Beginning;
 use crate::history::{Outcome, Value};
 
-/// Finds the versions of all keys, and turns every read into the version that it read.
-pub(super) fn resolve(parsed: &mut Parsed<'_>, tally: &mut Tally, initial: &Value) -> Versions {
+/// Turns every read into the version that it read. [`order`] completes the versions.
+pub(super) fn resolve(parsed: &mut Parsed, tally: &mut Tally, initial: &Value) -> Versions {
     let beginning = Beginning::new(initial);
-    let initial: Vec<&Value> =
-        parsed.keys.iter().map(|key| beginning.of(|| key.to_string())).collect();
+    let initial = parsed.keys.iter().map(|key| beginning.of(|| key.to_string()));
+    let initial: Vec<Token> = initial.map(|value| parsed.tokens.of(value)).collect();
     let mut versions = Versions::new(parsed);
     for key in 0..parsed.keys.len() as u32 {
-        let is_written = parsed.ids.contains_key(&(key, initial[key as usize]));
+        let is_written = parsed.index.find(key, initial[key as usize]).is_some();
         let is_ambiguous = &mut parsed.is_ambiguous[key as usize];
         versions.ambiguous += usize::from(is_written && !*is_ambiguous);
         *is_ambiguous |= is_written;
     }
+    let mut keys: Vec<(Token, u32)> = initial.into_iter().map(|initial| (initial, 0)).collect();
     for reader in parsed.acknowledged().collect::<Vec<u32>>() {
         for position in parsed.range(reader) {
             if !parsed.steps[position].is_write {
-                read(parsed, &mut versions, tally, &initial, reader, position);
+                read(parsed, &mut versions, tally, &mut keys, reader, position);
             }
         }
     }
-    let before = replaced(parsed, &versions, tally);
-    follow(parsed, &mut versions, &before);
-    place(parsed, &mut versions, &before);
-    count_unordered(parsed, &mut versions);
     versions
 }
 
+/// Finds what is known of the order of the versions. A weak level that holds does not need it.
+pub(super) fn order(parsed: &Parsed, versions: &mut Versions, tally: &mut Tally) {
+    versions.allocate_order(parsed);
+    let before = replaced(parsed, versions, tally);
+    follow(parsed, versions, &before);
+    place(parsed, versions, &before);
+    count_unordered(parsed, versions);
+}
+
+/// `keys` has the initial value of each key, and the hint for its next lookup.
 fn read(
-    parsed: &mut Parsed<'_>,
+    parsed: &mut Parsed,
     versions: &mut Versions,
     tally: &mut Tally,
-    initial: &[&Value],
+    keys: &mut [(Token, u32)],
     reader: u32,
     position: usize,
 ) {
     let step = parsed.steps[position];
-    let value = parsed.reads[step.value as usize];
-    let initial = initial[step.key as usize];
-    let found = parsed.ids.get(&(step.key, value)).copied();
+    let (value, (initial, hint)) = (step.value, &mut keys[step.key as usize]);
+    let (initial, found) = (*initial, parsed.index.find_near(step.key, value, hint));
     parsed.steps[position].value = match found {
         _ if parsed.is_ambiguous[step.key as usize] && (found.is_some() || value == initial) => {
             NONE
@@ -72,7 +80,7 @@ fn read(
 
 /// By write: the version that its transaction had read and replaced by it, [`NONE`] if it wrote
 /// without looking or if the write is no version (not committed, or not final).
-fn replaced(parsed: &Parsed<'_>, versions: &Versions, tally: &mut Tally) -> Vec<u32> {
+fn replaced(parsed: &Parsed, versions: &Versions, tally: &mut Tally) -> Vec<u32> {
     let mut before = vec![NONE; parsed.writes.len()];
     // By key: the transaction that last touched it, what it had read, and whether it wrote.
     let mut touched = vec![(NONE, NONE, false); parsed.keys.len()];
@@ -115,7 +123,7 @@ fn replaced(parsed: &Parsed<'_>, versions: &Versions, tally: &mut Tally) -> Vec<
 }
 
 /// Whether a write left a version of its key.
-fn is_version(parsed: &Parsed<'_>, versions: &Versions, write: u32) -> bool {
+fn is_version(parsed: &Parsed, versions: &Versions, write: u32) -> bool {
     let write = &parsed.writes[write as usize];
     write.is_final
         && versions.is_committed[write.transaction as usize]
@@ -123,28 +131,30 @@ fn is_version(parsed: &Parsed<'_>, versions: &Versions, write: u32) -> bool {
 }
 
 /// Every version that replaced a known one follows that; all others follow the initial one.
-fn follow(parsed: &Parsed<'_>, versions: &mut Versions, before: &[u32]) {
-    let count = parsed.writes.len() as u32;
-    let mut pairs: Vec<(u32, u32)> = (0..count)
-        .filter(|write| is_version(parsed, versions, *write))
-        .map(|write| match before[write as usize] {
-            NONE | INITIAL => (count + parsed.writes[write as usize].key, write),
-            version => (version, write),
-        })
-        .collect();
-    pairs.sort_unstable();
-    for siblings in pairs.chunk_by(|one, other| one.0 == other.0) {
-        let next = versions.followers(siblings.iter().map(|(_, write)| *write));
-        match siblings[0].0 {
-            version if version < count => versions.next[version as usize] = next,
-            key => versions.next_of_initial[(key - count) as usize] = next,
+fn follow(parsed: &Parsed, versions: &mut Versions, before: &[u32]) {
+    let writes = 0..parsed.writes.len() as u32;
+    let (mut first, mut later) = (Vec::new(), Vec::new());
+    for write in writes.filter(|write| is_version(parsed, versions, *write)) {
+        match before[write as usize] {
+            NONE | INITIAL => first.push((parsed.writes[write as usize].key, write)),
+            version => later.push((version, write)),
         }
+    }
+    later.sort_unstable();
+    for siblings in later.chunk_by(|one, other| one.0 == other.0) {
+        let next = versions.followers(siblings.iter().map(|(_, write)| *write));
+        versions.next[siblings[0].0 as usize] = next;
+    }
+    let (starts, first) = compress(parsed.keys.len(), &first);
+    for (key, range) in starts.windows(2).enumerate() {
+        let siblings = &first[range[0] as usize..range[1] as usize];
+        versions.next_of_initial[key] = versions.followers(siblings.iter().copied());
     }
 }
 
 /// Puts versions into chains: each that nothing is known to precede begins one, and so does each
 /// of several that follow the same one.
-fn place(parsed: &Parsed<'_>, versions: &mut Versions, before: &[u32]) {
+fn place(parsed: &Parsed, versions: &mut Versions, before: &[u32]) {
     for write in 0..parsed.writes.len() as u32 {
         let begins = match before[write as usize] {
             NONE | INITIAL => true,
@@ -166,7 +176,7 @@ fn place(parsed: &Parsed<'_>, versions: &mut Versions, before: &[u32]) {
 }
 
 /// Counts the keys whose versions are not all in one chain.
-fn count_unordered(parsed: &Parsed<'_>, versions: &mut Versions) {
+fn count_unordered(parsed: &Parsed, versions: &mut Versions) {
     let mut chain = vec![NONE; parsed.keys.len()];
     let mut is_split = vec![false; parsed.keys.len()];
     for number in 0..parsed.writes.len() as u32 {

@@ -22,7 +22,7 @@
 //! found by then counts as unknown.
 
 use super::anomaly::{Anomaly, Order};
-use super::components::components;
+use super::components::components_from;
 use super::cycle::{
     ANTI, Allowed, Form, Kinds, Link, OVERWRITES, PROCESS, READS, REAL_TIME, Tangle,
 };
@@ -74,17 +74,20 @@ impl Depth {
 
 /// Finds the cycles of the graph.
 pub(super) fn cycles(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     graph: &Graph,
     depth: Depth,
     limits: &Limits<'_>,
     tally: &mut Tally,
 ) {
-    let mut local = vec![NONE; graph.groups_end as usize];
-    if depth == Depth::RealTime && tangles(graph, KEYS | PROCESS | REAL_TIME).is_empty() {
+    if depth == Depth::RealTime
+        && graph.key_tangles.get().is_none_or(Vec::is_empty)
+        && tangles(graph, KEYS | PROCESS | REAL_TIME).is_empty()
+    {
         return;
     }
+    let mut local = vec![NONE; graph.groups_end as usize];
     for nodes in tangles(graph, KEYS) {
         let mut tangle = Tangle::new(graph, nodes, &mut local);
         missed::find(parsed, versions, &tangle, tally);
@@ -131,11 +134,14 @@ pub(super) fn cycles(
 pub(super) fn tangles(graph: &Graph, kinds: Kinds) -> Vec<Vec<u32>> {
     let has_moments = kinds & REAL_TIME != 0;
     let nodes = if has_moments { graph.nodes() } else { graph.groups_end };
-    let kinds = kinds | super::cycle::LINK;
-    components(nodes, |node, position| {
-        let (kind, target) = graph.edge(node, position)?;
-        Some((kind & kinds != 0).then_some(target))
-    })
+    // Every cycle has a transaction.
+    let find = || {
+        components_from(graph.transactions, nodes, |node, position| {
+            let (kind, target) = graph.edge(node, position)?;
+            Some((kind & (kinds | super::cycle::LINK) != 0).then_some(target))
+        })
+    };
+    if kinds == KEYS { graph.key_tangles.get_or_init(find).clone() } else { find() }
 }
 
 /// A cycle of the first form that the tangle has, without process order and real time.
@@ -214,7 +220,7 @@ fn shortest(
 }
 
 /// What a cycle is called.
-fn name(parsed: &Parsed<'_>, versions: &Versions, links: &[Link], order: Order) -> Anomaly {
+fn name(parsed: &Parsed, versions: &Versions, links: &[Link], order: Order) -> Anomaly {
     let is_anti = |link: &Link| link.kind == ANTI;
     let count = links.iter().filter(|link| is_anti(link)).count();
     let next = links.iter().cycle().skip(1);

@@ -48,10 +48,14 @@ pub fn survey(
     workload: Workload,
     options: &Options<'_>,
 ) -> Result<Survey, String> {
+    Ok(of(&mut Analysis::new(history, workload, &options.initial)?, options))
+}
+
+pub(super) fn of(analysis: &mut Analysis<'_>, options: &Options<'_>) -> Survey {
     let all: Vec<Level> = Level::all().collect();
-    let analysis = Analysis::new(history, workload, &all, options)?;
+    analysis.decide(&all, options);
     let verdict = |level| {
-        let (holds, reason) = match holds(&analysis, level) {
+        let (holds, reason) = match holds(analysis, level) {
             Ok(()) => (Some(true), String::new()),
             Err(NotHeld::Violated(violation)) => (Some(false), violation.name()),
             Err(NotHeld::Unknown(reason)) => (None, reason),
@@ -62,10 +66,10 @@ pub fn survey(
         analysis.tally.all().map(|(violation, count, _)| (violation.name(), count)).collect();
     // Several levels can each have no version order.
     anomalies.dedup();
-    Ok(Survey {
+    Survey {
         committed: analysis.versions.is_committed.iter().filter(|committed| **committed).count(),
-        reads: analysis.parsed.reads.len(),
+        reads: analysis.parsed.reads,
         anomalies,
         levels: all.into_iter().map(verdict).collect(),
-    })
+    }
 }

@@ -70,7 +70,7 @@ pub(super) struct Found {
     pub proof: Proof,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Tally {
     pub found: BTreeMap<Anomaly, Found>,
     /// The weakest of the weak session levels that is violated, although it holds without

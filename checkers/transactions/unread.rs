@@ -63,7 +63,7 @@ const QUESTIONS: [Question; 4] = [
 /// The strongest model up to `strongest` that allows some order of the writes that nobody read, if
 /// there is a question; notes those that allow none.
 pub(super) fn find(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     graph: &Graph,
     strongest: Level,
@@ -112,7 +112,7 @@ enum Failure {
 
 /// Looks for an order in every tangle.
 fn settle(
-    parsed: &Parsed<'_>,
+    parsed: &Parsed,
     versions: &Versions,
     graph: &Graph,
     form: Form,
@@ -149,7 +149,7 @@ fn settle(
 
 /// By tangle: the transactions in it that wrote the same key and that nobody read, if there are
 /// two or more.
-fn groups(parsed: &Parsed<'_>, versions: &Versions, tangles: &[Vec<u32>]) -> Vec<Vec<Vec<u32>>> {
+fn groups(parsed: &Parsed, versions: &Versions, tangles: &[Vec<u32>]) -> Vec<Vec<Vec<u32>>> {
     let mut tangle_of = vec![NONE; parsed.transactions.len()];
     for (number, nodes) in (0..).zip(tangles) {
         for node in nodes {

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::analyser::Analyser;
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
 use super::level::Level;
@@ -119,7 +120,7 @@ impl Transactions {
             transactions: parsed.transactions.len(),
             committed: versions.is_committed.iter().filter(|committed| **committed).count(),
             keys: parsed.keys.len(),
-            reads: parsed.reads.len(),
+            reads: parsed.reads,
             anomalies,
             strongest: kept.iter().copied().filter(is_strongest).collect(),
             models,
@@ -142,7 +143,7 @@ pub fn analyse(
     workload: Workload,
     options: &Options<'_>,
 ) -> Result<Transactions, String> {
-    let analysis = Analysis::new(history, workload, &Model::ALL.map(Level::from), options)?;
+    let analysis = Analysis::decided(history, workload, &Model::ALL.map(Level::from), options)?;
     Ok(Transactions::new(&analysis))
 }
 
@@ -189,18 +190,28 @@ pub fn check(
     level: Level,
     options: &Options<'_>,
 ) -> Finding {
-    let operations = history.operations.len();
+    Analyser::new(history, workload, &options.initial).check(level, options)
+}
+
+/// The finding for a history of so many operations.
+pub(super) fn finding(
+    analysis: &mut Result<Analysis<'_>, String>,
+    operations: usize,
+    level: Level,
+    options: &Options<'_>,
+) -> Finding {
     let finding = |validity, summary, violations| {
         let check = level.name().to_owned();
         Finding { check, validity, summary, operations, violations, keys: Vec::new() }
     };
     let unknown = |reason: String| finding(Validity::Unknown { reason: reason.clone() }, reason, 0);
-    let analysis = match Analysis::new(history, workload, &[level], options) {
+    let analysis = match analysis {
         Ok(analysis) => analysis,
-        Err(reason) => return unknown(reason),
+        Err(reason) => return unknown(reason.clone()),
     };
-    let Analysis { parsed, tally, .. } = &analysis;
-    match (holds(&analysis, level), witness(&analysis, level, options)) {
+    analysis.decide(&[level], options);
+    let Analysis { parsed, tally, .. } = &*analysis;
+    match (holds(analysis, level), witness(analysis, level, options)) {
         (_, Some(witness)) => {
             let violations = tally.against(level).map(|(_, count, _)| count).sum();
             let names = tally.against(level).map(|(violation, ..)| violation.name()).collect();
@@ -211,7 +222,7 @@ pub fn check(
             unknown("found an anomaly but no counterexample".into())
         }
         (Err(NotHeld::Unknown(reason)), None) => unknown(reason),
-        (Ok(()), None) if parsed.reads.is_empty() => {
+        (Ok(()), None) if parsed.reads == 0 => {
             unknown("not exercised: no acknowledged transaction read a key".into())
         }
         (Ok(()), None) => {

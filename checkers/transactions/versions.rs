@@ -36,7 +36,7 @@ pub(super) struct Versions {
     pub next_of_initial: Vec<Next>,
     /// By write.
     pub places: Vec<Place>,
-    /// By write, of lists: what stands before it in the longest one; else [`NONE`].
+    /// By write, of lists: what stands before it in the longest one, or [`NONE`]. Empty for registers.
     pub previous: Vec<u32>,
     /// Writes that follow the same version, by version and then by number.
     pub members: Vec<u32>,
@@ -59,13 +59,13 @@ pub(super) struct Versions {
 }
 
 impl Versions {
-    pub fn new(parsed: &Parsed<'_>) -> Self {
+    pub fn new(parsed: &Parsed) -> Self {
         let (transactions, keys) = (parsed.transactions.len(), parsed.keys.len());
         Versions {
-            next: vec![Next::Nothing; parsed.writes.len()],
-            next_of_initial: vec![Next::Nothing; keys],
-            places: vec![NOWHERE; parsed.writes.len()],
-            previous: vec![NONE; parsed.writes.len()],
+            next: Vec::new(),
+            next_of_initial: Vec::new(),
+            places: Vec::new(),
+            previous: Vec::new(),
             members: Vec::new(),
             is_last: Vec::new(),
             is_committed: parsed.transactions.iter().map(|t| t.outcome == Outcome::Ok).collect(),
@@ -77,9 +77,16 @@ impl Versions {
         }
     }
 
+    /// Makes room for the order of the versions.
+    pub fn allocate_order(&mut self, parsed: &Parsed) {
+        self.next = vec![Next::Nothing; parsed.writes.len()];
+        self.next_of_initial = vec![Next::Nothing; parsed.keys.len()];
+        self.places = vec![NOWHERE; parsed.writes.len()];
+    }
+
     /// Notes that an acknowledged transaction read what another wrote: so that one committed,
     /// unless it is known to have failed.
-    pub fn see(&mut self, parsed: &Parsed<'_>, writer: u32, reader: u32) {
+    pub fn see(&mut self, parsed: &Parsed, writer: u32, reader: u32) {
         if parsed.outcome(writer) == Outcome::Info && self.seen_by[writer as usize] == NONE {
             self.seen_by[writer as usize] = reader;
             self.is_committed[writer as usize] = true;
@@ -88,9 +95,9 @@ impl Versions {
 
     /// The last version by another transaction in what one read: a list shows it below the
     /// reader's own appends, a register does not.
-    pub fn seen(&self, parsed: &Parsed<'_>, reader: u32, mut version: u32) -> u32 {
+    pub fn seen(&self, parsed: &Parsed, reader: u32, mut version: u32) -> u32 {
         while parsed.writes.get(version as usize).is_some_and(|write| write.transaction == reader) {
-            version = self.previous[version as usize];
+            version = self.previous.get(version as usize).copied().unwrap_or(NONE);
         }
         version
     }

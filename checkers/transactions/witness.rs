@@ -64,7 +64,7 @@ fn minimal(
             return false;
         }
         let alone = project(analysis, kept);
-        Analysis::new(&alone, workload, &[level], options).is_ok_and(|alone| {
+        Analysis::decided(&alone, workload, &[level], options).is_ok_and(|alone| {
             is_undecided |= alone.decisions.spent.is_some();
             alone.tally.contradicts(level)
         })
@@ -75,7 +75,7 @@ fn minimal(
     let mut kept = minimise(candidates, &mut is_violated);
     kept.sort_unstable();
     let alone = project(analysis, &kept);
-    let alone = Analysis::new(&alone, workload, &[level], options).ok()?;
+    let alone = Analysis::decided(&alone, workload, &[level], options).ok()?;
     let found = alone.tally.shortest(level)?;
     let all: Vec<u32> = (0..alone.parsed.transactions.len() as u32).collect();
     let told = story::tell(&alone, &all, found, options.clock);
@@ -253,8 +253,8 @@ fn writer(
     list: &[crate::history::Value],
     position: usize,
 ) -> Option<u32> {
-    let write = analysis.parsed.ids.get(&(key, list.get(position)?))?;
-    Some(analysis.parsed.writer(*write))
+    let write = analysis.parsed.write_of(key, list.get(position)?)?;
+    Some(analysis.parsed.writer(write))
 }
 
 /// What shows that the version that a reader read is older than the one it missed.

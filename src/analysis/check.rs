@@ -3,12 +3,15 @@
 //! The checkers are pure and start no thread, so the caller does.
 
 mod beginning;
+mod blocks;
 mod budget;
 mod isolation;
+mod packed;
 mod promises;
 mod read;
 mod unpack;
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -16,7 +19,7 @@ use std::time::{Duration, Instant};
 use splitbrain_checkers::beginning::told_by_reads;
 use splitbrain_checkers::checker::{Checker, Options, Scope};
 use splitbrain_checkers::finding::{Finding, Validity};
-use splitbrain_checkers::format::Reading;
+use splitbrain_checkers::format::{Problem, ProblemKind, Reading};
 use splitbrain_checkers::history::{History, Name, Operation, Value};
 use splitbrain_checkers::keys::{self, KeyResult};
 use splitbrain_checkers::limits::Limits;
@@ -26,8 +29,10 @@ use crate::support::text::count;
 use beginning::beginnings;
 pub use beginning::{Clue, clue};
 pub(crate) use isolation::isolation_notes;
+pub(crate) use packed::run_packed;
 pub(crate) use promises::undecided;
 pub use promises::{Promises, promises};
+pub(crate) use read::{Input, read_for};
 pub use read::{ReadError, read, read_bytes, read_recorded};
 
 /// What an object held before its first operation.
@@ -117,17 +122,23 @@ fn check(
 ) -> Finding {
     within(time, options.limits, |limits| {
         let options = Options { clock: reading.clock, limits, ..options.clone() };
-        each_key(name, &reading.history, &|operations| check_key(operations, &options))
+        let keys = keys::split_by_key(&reading.history);
+        each_key(name, keys, &|operations: &Vec<_>| check_key(operations, &options))
     })
 }
 
+fn finish(reading: &Reading, finding: Finding) -> Finding {
+    let mut finding = unless_incomplete(finding, &reading.problems);
+    invariants::refine(&mut finding, &reading.history, reading.clock);
+    finding
+}
+
 /// Nothing is refuted where events may be missing between others.
-fn finish(reading: &Reading, mut finding: Finding) -> Finding {
-    if !reading.has_gaps() {
-        invariants::refine(&mut finding, &reading.history, reading.clock);
+fn unless_incomplete(finding: Finding, problems: &[Problem]) -> Finding {
+    if problems.iter().all(|problem| problem.kind == ProblemKind::CutOff) {
         return finding;
     }
-    let events = count(reading.problems.len(), "event", "events");
+    let events = count(problems.len(), "event", "events");
     let reason = format!("{events} could not be read, so the history is incomplete");
     Finding {
         summary: reason.clone(),
@@ -151,12 +162,12 @@ pub(crate) fn within<T>(
 }
 
 /// Checks the keys of a history on all cores.
-fn each_key(
+fn each_key<K: Sync>(
     check: &str,
-    history: &History,
-    check_key: &(dyn Fn(&[&Operation]) -> KeyResult + Sync),
+    keys: BTreeMap<Option<Name>, K>,
+    check_key: &(dyn Fn(&K) -> KeyResult + Sync),
 ) -> Finding {
-    let keys: Vec<_> = keys::split_by_key(history).into_iter().collect();
+    let keys: Vec<_> = keys.into_iter().collect();
     let next = AtomicUsize::new(0);
     let worker = || {
         let mut results: Vec<(usize, KeyResult)> = Vec::new();

@@ -2,6 +2,7 @@
 
 mod edn;
 mod json_lines;
+mod stream;
 
 use super::*;
 use crate::history::Outcome;

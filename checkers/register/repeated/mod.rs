@@ -94,6 +94,7 @@ use std::borrow::Borrow;
 use crate::checker::Options;
 use crate::finding::Validity;
 use crate::history::Operation;
+use crate::packed::Operations;
 use crate::register::step::{self, Steps};
 use crate::words::{count, thousands, who};
 use budget::Budget;
@@ -103,14 +104,14 @@ use walk::{Ending, walk};
 /// Whether the operations of one register are linearizable, decided by search alone.
 pub fn check<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) -> Validity {
     match step::compact(operations, &options.initial) {
-        Ok(compacted) => check_steps(operations, &compacted, options),
+        Ok(compacted) => check_steps(&operations, &compacted, options),
         Err(reason) => Validity::Unknown { reason },
     }
 }
 
 /// As [`check`], for operations that are compacted already.
-pub(crate) fn check_steps<O: Borrow<Operation>>(
-    operations: &[O],
+pub(crate) fn check_steps(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     options: &Options<'_>,
 ) -> Validity {
@@ -124,7 +125,7 @@ pub(crate) fn check_steps<O: Borrow<Operation>>(
         }
         Ending::Spent { furthest, spent, configurations } => {
             let at = moments.operation(furthest).map_or_else(String::new, |last| {
-                let operation = operations[last.source as usize].borrow();
+                let operation = operations.at(last.source);
                 let instant = options.clock.instant(moments::time(last.finish));
                 format!(" up to {} ({instant})", who(operation))
             });

@@ -64,12 +64,12 @@ pub(super) fn candidates(compacted: &Steps<'_>, refused_cas_observes: bool) -> V
     let matters =
         |value: Option<ValueId>| !refusals.is_empty() || value.is_some_and(|v| needed[v as usize]);
     let steps =
-        compacted.steps.iter().filter(|step| step.sure || matters(step.writes)).map(|step| {
+        compacted.steps.iter().filter(|step| step.sure || matters(step.writes())).map(|step| {
             Candidate {
                 start: step.start,
                 finish: step.finish,
-                need: step.observes.map_or(Need::Anything, Need::Value),
-                writes: step.writes,
+                need: step.observes().map_or(Need::Anything, Need::Value),
+                writes: step.writes(),
                 source: step.source,
             }
         });
@@ -90,7 +90,7 @@ fn needed_values(compacted: &Steps<'_>) -> Vec<bool> {
     let mut needed = vec![false; compacted.values.len()];
     let mut unhandled = Vec::new();
     for step in &compacted.steps {
-        match (step.observes, step.writes) {
+        match (step.observes(), step.writes()) {
             (Some(found), _) if step.sure && !needed[found as usize] => {
                 needed[found as usize] = true;
                 unhandled.push(found);

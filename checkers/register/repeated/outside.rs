@@ -48,7 +48,7 @@ impl Writes {
         let values = compacted.values.len();
         let (mut until_horizon, mut has_later) = (vec![Vec::new(); values], vec![false; values]);
         for step in &compacted.steps {
-            let Some(value) = step.writes else { continue };
+            let Some(value) = step.writes() else { continue };
             match step.start <= horizon {
                 true => until_horizon[value as usize].push((step.finish, step.source)),
                 false => has_later[value as usize] = true,

@@ -1,6 +1,5 @@
 //! The witness of a search that found no order.
 
-use std::borrow::Borrow;
 use std::cmp::Reverse;
 
 use super::budget::Budget;
@@ -13,6 +12,7 @@ use crate::finding::{Arrow, Relation, Witness};
 use crate::history::Operation;
 use crate::limits::Limits;
 use crate::minimise::minimise;
+use crate::packed::Operations;
 use crate::register::step::{AFTER_ALL, INITIAL, Steps, ValueId};
 use crate::words::{NOT_MINIMAL, count, few, who};
 
@@ -26,8 +26,8 @@ const FIRST_SUSPECTS: usize = 16;
 /// Reduces what began before the moment where the search got stuck to a smallest set without an
 /// order. [`Writes::outside`] defines what remains of the operations that are left out. If the steps
 /// do not suffice, the set may be larger than needed, and the sentence says so.
-pub(super) fn witness<O: Borrow<Operation>>(
-    operations: &[O],
+pub(super) fn witness(
+    operations: &dyn Operations,
     compacted: &Steps<'_>,
     moments: &Moments<'_>,
     furthest: usize,
@@ -56,8 +56,7 @@ pub(super) fn witness<O: Borrow<Operation>>(
     let mut needed = minimise(&suspects[..few], &mut is_refuted);
     needed.sort_by_key(|candidate| (candidate.start, candidate.source));
     let outside = writes.outside(&needed);
-    let operation =
-        |candidate: &Candidate| -> &Operation { operations[candidate.source as usize].borrow() };
+    let operation = |candidate: &Candidate| operations.at(candidate.source);
     Witness {
         sentence: sentence(operation, compacted, &needed, &outside, undecided, options.clock),
         operations: needed.iter().map(|candidate| operation(candidate).clone()).collect(),

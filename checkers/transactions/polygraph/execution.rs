@@ -2,8 +2,6 @@
 
 use std::collections::VecDeque;
 
-use rustc_hash::FxHashMap;
-
 use super::precedence::Precedence;
 use super::{Case, Isolation, Readers};
 use crate::transactions::accesses::Accesses;
@@ -59,6 +57,10 @@ pub(super) struct Execution<'a> {
     unread: Vec<u32>,
     /// By key: its obstacles are ignored before this position.
     ignored_before: Vec<usize>,
+    /// For [`Self::missed`], by transaction: the last search that reached it, its edge towards the
+    /// reader, and whether that edge is only assumed.
+    onward: Vec<(u64, Link, bool)>,
+    search: u64,
     work: u64,
 }
 
@@ -73,6 +75,8 @@ impl<'a> Execution<'a> {
             committed: Latest::new(accesses),
             unread: versions.map(|version| readers.of(version).len() as u32).collect(),
             ignored_before: vec![0; accesses.keys],
+            onward: Vec::new(),
+            search: 0,
             work: 0,
         }
     }
@@ -177,10 +181,12 @@ impl<'a> Execution<'a> {
         if next == version || missed == reader {
             return None;
         }
-        // By transaction: its edge towards the reader, and whether that edge is only assumed.
-        let mut onward: FxHashMap<u32, (Link, bool)> = FxHashMap::default();
+        let unreached = (0, Link { from: NONE, to: NONE, kind: ANTI }, false);
+        self.onward.resize(accesses.transactions() as usize, unreached);
+        self.search += 1;
+        let (onward, search, first) = (&mut self.onward, self.search, graph.position(missed));
         let mut queue = VecDeque::from([reader]);
-        while !onward.contains_key(&missed) {
+        while onward[missed as usize].0 != search {
             let to = queue.pop_front()?;
             let known =
                 graph.sources(to).map(|(from, kind, literal)| (from, kind, literal.is_some()));
@@ -189,18 +195,22 @@ impl<'a> Execution<'a> {
             for (from, kind, is_assumed) in known.chain(older.map(|from| (from, OVERWRITES, true)))
             {
                 self.work += 1;
-                if from != INITIAL && graph.position(from) >= graph.position(missed) {
-                    onward.entry(from).or_insert_with(|| {
-                        queue.push_back(from);
-                        (Link { from, to, kind }, is_assumed)
-                    });
+                if from != INITIAL
+                    && graph.position(from) >= first
+                    && onward[from as usize].0 != search
+                {
+                    onward[from as usize] = (search, Link { from, to, kind }, is_assumed);
+                    queue.push_back(from);
                 }
             }
         }
         let writer = accesses.writer_of(version);
         let mut assumed = Vec::from_iter((writer != INITIAL).then_some((writer, missed)));
         let mut cycle = vec![Link { from: reader, to: missed, kind: ANTI }];
-        while let Some(&(link, is_assumed)) = cycle.last().and_then(|last| onward.get(&last.to)) {
+        let mut at = missed;
+        while at != reader {
+            let (_, link, is_assumed) = onward[at as usize];
+            at = link.to;
             assumed.extend(is_assumed.then_some((link.from, link.to)));
             cycle.push(link);
         }

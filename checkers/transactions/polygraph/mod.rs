@@ -42,6 +42,9 @@ const WORK_PER_STEP: u64 = 256;
 /// The same for the nodes of a pass of [`inference`].
 const NODES_PER_STEP: u64 = 16;
 
+/// Two writers are swapped only if that moves transactions this many times less than keeping their order.
+const SWAP_PENALTY: usize = 2;
+
 /// If the first transaction of each pair commits before the second, this cycle is forbidden.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Case {
@@ -235,8 +238,12 @@ impl Search<'_> {
     fn decide(&mut self, obstacle: Obstacle) -> Result<(), u32> {
         let literal = match obstacle {
             Obstacle::Writers(one, other) => {
-                let is_kept = self.displacement((one, other)) <= self.displacement((other, one));
-                self.clauses.literal(if is_kept { (one, other) } else { (other, one) })
+                let position = |it: u32| self.graph.initial_position(self.graph.nodes.commit(it));
+                let kept =
+                    if position(one) < position(other) { (one, other) } else { (other, one) };
+                let swapped = (kept.1, kept.0);
+                let is_kept = self.displacement(kept) <= SWAP_PENALTY * self.displacement(swapped);
+                self.clauses.literal(if is_kept { kept } else { swapped })
             }
             Obstacle::Cycle(Case { assumed, cycle }) => {
                 let literals: Vec<Literal> =
@@ -251,11 +258,12 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// How far an order of two writers moves a transaction at most. The current order is mostly
-    /// right, so the smaller change is tried first.
+    /// How far an order of two writers moves a transaction from the initial order at most. That order
+    /// is mostly right, so the smaller change is tried first. Distances in the current order would let
+    /// each bad decision justify the next, and the order would drift without bound.
     fn displacement(&self, pair: (u32, u32)) -> usize {
         let distance = |(source, target, _)| {
-            self.graph.position(source).saturating_sub(self.graph.position(target))
+            self.graph.initial_position(source).saturating_sub(self.graph.initial_position(target))
         };
         self.edges(pair).into_iter().map(distance).max().unwrap_or(0)
     }

@@ -73,6 +73,7 @@ pub(super) struct Precedence {
     pub nodes: Nodes,
     pub order: Vec<u32>,
     positions: Vec<u32>,
+    initial_positions: Vec<u32>,
     /// The known edges by target.
     starts: Vec<u32>,
     sources: Vec<(u32, Kinds)>,
@@ -115,9 +116,11 @@ impl Precedence {
             let path = shortest_path(count, (node, node), predecessor);
             nodes.links(path.into_iter().map(|(target, index)| of(target)[index]))
         })?;
+        let positions = positions(count, &order);
         Ok(Precedence {
             nodes,
-            positions: positions(count, &order),
+            initial_positions: positions.clone(),
+            positions,
             order,
             starts,
             sources,
@@ -131,6 +134,11 @@ impl Precedence {
 
     pub fn position(&self, node: u32) -> usize {
         self.positions[node as usize] as usize
+    }
+
+    /// The position before any edge was assumed.
+    pub fn initial_position(&self, node: u32) -> usize {
+        self.initial_positions[node as usize] as usize
     }
 
     /// The memory of the assumed edges.

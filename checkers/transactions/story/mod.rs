@@ -97,7 +97,7 @@ impl Teller<'_, '_> {
     /// `appended 3 to key x`, `wrote 3 to key x`.
     fn write(&self, write: u32) -> String {
         let key = self.key(self.analysis.parsed.writes[write as usize].key);
-        let value = self.analysis.written(write);
+        let value = self.analysis.parsed.written(write);
         match self.analysis.parsed.workload {
             Workload::ListAppend => format!("appended {value:#} to {key}"),
             Workload::RwRegister => format!("wrote {value:#} to {key}"),
@@ -236,7 +236,7 @@ impl Teller<'_, '_> {
 
     /// `up to element 5`, `as 5`, `as empty`.
     fn version(&self, version: u32) -> String {
-        let value = || self.analysis.written(version);
+        let value = || self.analysis.parsed.written(version);
         match (self.analysis.parsed.workload, version) {
             (Workload::ListAppend, INITIAL) => "as empty".to_owned(),
             (Workload::ListAppend, _) => format!("up to element {:#}", value()),
@@ -259,7 +259,7 @@ impl Teller<'_, '_> {
         };
         let name = self.key(key);
         let is_list = parsed.workload == Workload::ListAppend;
-        let value = self.analysis.written(next);
+        let value = self.analysis.parsed.written(next);
         let because = match link.kind {
             READS => format!("{from} {} and {to} read it", self.write(version)),
             OVERWRITES if is_list => {
@@ -277,7 +277,7 @@ impl Teller<'_, '_> {
                 format!("{from} read the initial value of {name} and {to} wrote {value:#} to it")
             }
             _ => {
-                let version = self.analysis.written(version);
+                let version = self.analysis.parsed.written(version);
                 format!("{from} read {version:#} from {name}, which {to} read and overwrote")
             }
         };

@@ -36,7 +36,7 @@ impl Teller<'_, '_> {
                 "{path} So {reader} must see that {visible} {missed}, but it read {key} {state}."
             );
         }
-        let value = self.analysis.written(self.last_write(writer, key));
+        let value = self.analysis.parsed.written(self.last_write(writer, key));
         let writer = self.name(writer);
         format!(
             "{path} So {reader} must see that {visible} {missed}, and since it read {writer}'s \

@@ -14,6 +14,7 @@
 
 mod atomic;
 mod causal;
+mod clocks;
 mod proof;
 
 use super::accesses::Accesses;
@@ -24,6 +25,9 @@ use super::parse::{INITIAL, NONE};
 use super::topological;
 use crate::limits::{Limits, Spent};
 pub(super) use proof::Dependency;
+
+/// About the cost of [`clocks`], in the visits of [`causal`] per transaction.
+const WORK_PER_TRANSACTION: usize = 8;
 
 /// Whether [`violation`] decides the level.
 pub(super) fn decides(level: Level) -> bool {
@@ -37,14 +41,18 @@ pub(super) fn violation(
     level: Level,
     limits: &Limits<'_>,
 ) -> Result<Option<Vec<Dependency>>, Spent> {
-    let mut graph = CommitGraph {
-        accesses,
-        has_sessions: level.has_sessions(),
-        is_transitive: level.implies(Model::Causal),
-        forced: Vec::new(),
-        starts: Vec::new(),
-        edges: Vec::new(),
-    };
+    violation_within(accesses, level, limits, WORK_PER_TRANSACTION)
+}
+
+/// The bit sets of [`causal`] may visit each transaction `visits` times on average before [`clocks`]
+/// are tried.
+fn violation_within(
+    accesses: &Accesses,
+    level: Level,
+    limits: &Limits<'_>,
+    visits: usize,
+) -> Result<Option<Vec<Dependency>>, Spent> {
+    let mut graph = CommitGraph::new(accesses, level);
     if level.implies(Model::MonotonicAtomicView) && !graph.is_transitive {
         atomic::from_reads(accesses, level.implies(Model::ReadAtomic), &mut graph.forced);
         if graph.has_sessions {
@@ -52,21 +60,29 @@ pub(super) fn violation(
         }
     }
     let mut order = accesses.likely_order.clone();
+    let (mut work, mut has_all_edges) = (Some(visits * order.len()), !graph.is_transitive);
     loop {
-        let is_initial = |edge: &&Forced| accesses.writer_of(edge.version) == INITIAL;
-        if let Some(edge) = graph.forced.iter().find(is_initial) {
-            return Ok(Some(vec![graph.explain(*edge)]));
-        }
-        graph.index();
-        let predecessor = |node, index| graph.predecessor(node, index);
-        order = match topological::sort(accesses.transactions(), order, predecessor) {
+        order = match graph.sort(order) {
             Ok(order) => order,
-            Err(node) => return Ok(Some(graph.cycle(node))),
+            Err(Conflict::Initial(edge)) => return Ok(Some(vec![graph.explain(edge)])),
+            Err(Conflict::Cycle(node)) => return Ok(Some(graph.cycle(node))),
         };
-        if !graph.is_transitive {
+        if has_all_edges {
             return Ok(None);
         }
-        let contradicted = causal::contradicted_edges(&graph, &order, limits)?;
+        let round = causal::Round::new(&graph, &order);
+        if let Some(left) = work {
+            work = left.checked_sub(round.work());
+            if work.is_none() && graph.has_sessions {
+                if let Some(all) = clocks::forced_edges(&graph, &order, limits)? {
+                    (graph.forced, has_all_edges) = (all, true);
+                    continue;
+                }
+            } else if work.is_none() && holds_with_sessions(accesses, limits)? {
+                return Ok(None);
+            }
+        }
+        let contradicted = round.contradicted_edges(&graph, &order, limits)?;
         if contradicted.is_empty() {
             return Ok(None);
         }
@@ -75,6 +91,15 @@ pub(super) fn violation(
             return Err(Spent::Memory);
         }
     }
+}
+
+/// Whether [`clocks`] show that strong session causal holds, which implies causal.
+fn holds_with_sessions(accesses: &Accesses, limits: &Limits<'_>) -> Result<bool, Spent> {
+    let mut graph = CommitGraph::new(accesses, Level::StrongSessionCausal);
+    let Ok(order) = graph.sort(accesses.likely_order.clone()) else { return Ok(false) };
+    let Some(forced) = clocks::forced_edges(&graph, &order, limits)? else { return Ok(false) };
+    graph.forced = forced;
+    Ok(graph.sort(order).is_ok())
 }
 
 /// `visible` commits before the writer of `version`: it wrote the same key, and it is visible to
@@ -97,7 +122,37 @@ struct CommitGraph<'a> {
     edges: Vec<u32>,
 }
 
-impl CommitGraph<'_> {
+/// Why a [`CommitGraph`] has no order.
+enum Conflict {
+    /// An edge to the initial state.
+    Initial(Forced),
+    /// A node on a cycle.
+    Cycle(u32),
+}
+
+impl<'a> CommitGraph<'a> {
+    fn new(accesses: &'a Accesses, level: Level) -> CommitGraph<'a> {
+        CommitGraph {
+            accesses,
+            has_sessions: level.has_sessions(),
+            is_transitive: level.implies(Model::Causal),
+            forced: Vec::new(),
+            starts: Vec::new(),
+            edges: Vec::new(),
+        }
+    }
+
+    /// A topological order near the given one.
+    fn sort(&mut self, order: Vec<u32>) -> Result<Vec<u32>, Conflict> {
+        let is_initial = |edge: &&Forced| self.accesses.writer_of(edge.version) == INITIAL;
+        if let Some(edge) = self.forced.iter().find(is_initial) {
+            return Err(Conflict::Initial(*edge));
+        }
+        self.index();
+        let predecessor = |node, index| self.predecessor(node, index);
+        topological::sort(self.accesses.transactions(), order, predecessor).map_err(Conflict::Cycle)
+    }
+
     fn index(&mut self) {
         let known = self.accesses.known.iter().map(|link| link.to);
         let forced = self.forced.iter().map(|edge| self.accesses.writer_of(edge.version));
@@ -130,3 +185,6 @@ impl CommitGraph<'_> {
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::history::History;
 use splitbrain_checkers::limits::Limits;
-use splitbrain_checkers::transactions::{self, Workload};
+use splitbrain_checkers::transactions::{Analyser, Workload};
 
 use super::{Beginning, initial_from_reads, within};
 
@@ -25,8 +25,17 @@ pub(crate) fn isolation_notes(
         Beginning::Known(value) => value.clone(),
         Beginning::Unknown => initial_from_reads(history),
     };
+    let mut analyser = Analyser::new(history, workload, &initial);
+    notes(&mut analyser, &Options { initial, ..options.clone() }, time)
+}
+
+pub(super) fn notes(
+    analyser: &mut Analyser<'_>,
+    options: &Options<'_>,
+    time: Duration,
+) -> Vec<String> {
     let analysed = within(time, Limits { steps: STEPS, ..options.limits }, |limits| {
-        transactions::survey(history, workload, &Options { initial, limits, ..options.clone() })
+        analyser.survey(&Options { limits, ..options.clone() })
     });
     let Ok(found) = analysed else { return Vec::new() };
     let anomalies: Vec<String> =

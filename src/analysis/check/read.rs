@@ -1,26 +1,22 @@
 //! Reading histories from files, on all cores.
 
+use std::convert::Infallible;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::thread::{self, Scope};
 
+use splitbrain_checkers::checker::Checker;
+use splitbrain_checkers::format::plume::{self, Lines, Table, TableBuilder};
 use splitbrain_checkers::format::{
-    self, Chunk, Format, FormatError, Joiner, Reading, Recorded, jsonl,
+    self, Assembler, FormatError, PackedReading, Reading, Recorded, Rejection, Stream,
 };
+use splitbrain_checkers::packed;
+use splitbrain_checkers::transactions::Workload;
 
+use super::blocks::{Block, Blocks};
 use super::budget::{Budget, cost_of_text};
-use super::cores;
 use super::unpack::{IsCut, unpack};
 use crate::support::memory::{Headroom, headroom};
-
-/// Bytes of one block of lines. Small, so that its events are still in the cache when they are
-/// joined.
-const BLOCK: usize = 512 << 10;
-
-/// Blocks that each core has to do or has done, and that are not joined yet.
-const DEPTH: usize = 2;
 
 /// Why a file could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -32,14 +28,13 @@ pub enum ReadError {
     Format(#[from] FormatError),
 }
 
-/// Reads a history in any format that we know, packed or not, as [`read_recorded`].
+/// Reads a history in any format that we know, compressed or not, as [`read_recorded`].
 pub fn read(path: &Path) -> Result<Reading, ReadError> {
     read_recorded(path).map(|recorded| recorded.reading)
 }
 
-/// Reads a history and says how. JSON lines are read block by block, parsed on all cores and joined
-/// in order meanwhile, so a long file is never in memory as a whole; but for one whose events do
-/// not stand as they happened.
+/// Reads a history and says how. A long file is parsed in blocks on all cores and is never in memory as
+/// a whole, unless a [`Stream`] rejects it.
 ///
 /// # Errors
 /// The file cannot be read or is no history. [`io::ErrorKind::OutOfMemory`] if it needs more than two
@@ -50,17 +45,30 @@ pub fn read_recorded(path: &Path) -> Result<Recorded, ReadError> {
 
 fn read_within(path: &Path, headroom: Headroom) -> Result<Recorded, ReadError> {
     let source = Source::open(path, headroom)?;
-    let is_cut = source.is_cut.clone();
-    let mut recorded = match source.read_lines()? {
-        Some(reading) => Recorded { reading, notes: Vec::new(), second_run: None },
-        None => format::read_recorded(&source.read_all()?)?,
-    };
-    if is_cut.get() {
-        recorded
-            .notes
-            .push("the compressed file is truncated; the intact part was read".to_owned());
-    }
+    let mut recorded = source.operations()?;
+    recorded.notes.extend(source.notes());
     Ok(recorded)
+}
+
+/// A history in the most compact form that its checker supports.
+pub(crate) enum Input {
+    Operations(Recorded),
+    Packed(PackedReading),
+    Plume(Table),
+}
+
+/// As [`read_recorded`], but packs a long history if the checker supports that. Also returns notes that
+/// follow those of the history.
+pub(crate) fn read_for(
+    path: &Path,
+    checker: Option<&Checker>,
+) -> Result<(Input, Vec<String>), ReadError> {
+    let source = Source::open(path, headroom())?;
+    let input = match checker.filter(|checker| packed::supports(checker)) {
+        Some(checker) => source.packed(checker)?,
+        None => Input::Operations(source.operations()?),
+    };
+    Ok((input, source.notes()))
 }
 
 /// The bytes of a file, decompressed. The memory limit is that of [`read_recorded`].
@@ -104,143 +112,69 @@ impl<'p> Source<'p> {
         self.blocks()?.read_all(cost_of_text)
     }
 
-    /// A long file of JSON lines in their order; `None` if it is something else.
-    fn read_lines(&self) -> Result<Option<Reading>, ReadError> {
+    fn notes(&self) -> Vec<String> {
+        let note = "the compressed file is truncated; the intact part was read";
+        Vec::from_iter(self.is_cut.get().then(|| note.to_owned()))
+    }
+
+    fn whole(&self) -> Result<Recorded, ReadError> {
+        Ok(format::read_recorded(&self.read_all()?)?)
+    }
+
+    fn operations(&self) -> Result<Recorded, ReadError> {
         let mut blocks = self.blocks()?;
-        let mut start = Vec::new();
-        blocks.fill(&mut start, BLOCK)?;
-        if blocks.is_over || !matches!(format::detect(&start), Ok(Format::JsonLines)) {
-            return Ok(None);
-        }
-        blocks.left = start;
-        read_lines(blocks)
-    }
-}
-
-/// This thread reads and joins; one for each core parses. Blocks go round, so that they come
-/// back in order.
-fn read_lines(mut blocks: Blocks<'_>) -> Result<Option<Reading>, ReadError> {
-    blocks.left = format::without_mark(&blocks.left).to_vec();
-    let mut joiner = Joiner::new(Format::JsonLines);
-    thread::scope(|scope| {
-        let workers: Vec<Worker> = (0..cores()).map(|_| Worker::start(scope)).collect();
-        let (mut sent, mut joined) = (0, 0);
-        // Blocks that were parsed, to be filled again.
-        let mut spare: Vec<Vec<u8>> = Vec::new();
-        loop {
-            while sent - joined < workers.len() * DEPTH
-                && let Some(block) = blocks.next(spare.pop().unwrap_or_default())?
-            {
-                // Fails only if the worker has panicked, which ends the scope with its panic.
-                let _ = workers[sent % workers.len()].blocks.send(block);
-                sent += 1;
-            }
-            if joined == sent {
-                return Ok(());
-            }
-            let Ok((chunk, bytes, block)) = workers[joined % workers.len()].parsed.recv() else {
-                return Ok(());
-            };
-            blocks.budget.spend(bytes as u64)?;
-            joiner.push(chunk);
-            if !joiner.is_ordered() {
-                return Ok(());
-            }
-            spare.push(block);
-            joined += 1;
-        }
-    })
-    .map_err(ReadError::File)?;
-    match joiner.is_ordered() {
-        true => Ok(Some(joiner.finish()?)),
-        false => Ok(None),
-    }
-}
-
-/// A thread that parses blocks.
-struct Worker {
-    blocks: SyncSender<Vec<u8>>,
-    /// The events of a block, the memory that they will take, and the block.
-    parsed: Receiver<(Chunk, usize, Vec<u8>)>,
-}
-
-impl Worker {
-    fn start<'scope>(scope: &'scope Scope<'scope, '_>) -> Worker {
-        let (blocks, to_parse) = sync_channel::<Vec<u8>>(DEPTH);
-        let (done, parsed) = sync_channel(DEPTH);
-        scope.spawn(move || {
-            for block in to_parse {
-                let chunk = jsonl::parse_chunk(&block);
-                let bytes = chunk.history_bytes();
-                if done.send((chunk, bytes, block)).is_err() {
-                    // Reading has failed, and nobody waits any more.
-                    return;
-                }
-            }
-        });
-        Worker { blocks, parsed }
-    }
-}
-
-/// A file in blocks of whole lines.
-struct Blocks<'s> {
-    file: Box<dyn Read + 's>,
-    /// Read, and not given out.
-    left: Vec<u8>,
-    is_over: bool,
-    budget: Budget,
-}
-
-impl<'s> Blocks<'s> {
-    fn new(file: Box<dyn Read + 's>, budget: Budget) -> Self {
-        Blocks { file, left: Vec::new(), is_over: false, budget }
-    }
-
-    /// The whole file. `cost` gives the memory that a part of it needs.
-    fn read_all(mut self, cost: fn(&[u8]) -> u64) -> io::Result<Vec<u8>> {
-        let mut all = Vec::new();
-        while !self.is_over {
-            let start = all.len();
-            self.fill(&mut all, BLOCK)?;
-            self.budget.spend(cost(&all[start..]))?;
-        }
-        all.shrink_to_fit();
-        Ok(all)
-    }
-
-    /// The next block, in the memory of one that is no longer needed. Only the last one may end
-    /// within a line.
-    fn next(&mut self, mut block: Vec<u8>) -> io::Result<Option<Vec<u8>>> {
-        block.clear();
-        block.append(&mut self.left);
-        let mut searched = 0;
-        loop {
-            let end = block[searched..].iter().rposition(|&byte| byte == b'\n');
-            match end {
-                Some(end) if !self.is_over => {
-                    let end = searched + end + 1;
-                    self.left.extend_from_slice(&block[end..]);
-                    block.truncate(end);
-                    return Ok(Some(block));
-                }
-                _ if self.is_over => return Ok((!block.is_empty()).then_some(block)),
-                _ => searched = block.len(),
-            }
-            if block.len() > BLOCK {
-                // One line, which is in memory both as text and parsed.
-                self.budget.allows(block.len() as u64 + cost_of_text(&block))?;
-            }
-            self.fill(&mut block, BLOCK)?;
+        let Some(stream) = blocks.peek()?.and_then(Stream::detect) else { return self.whole() };
+        match assemble(blocks, &stream)? {
+            Ok(assembler) => Ok(assembler.finish()?),
+            Err(_) => self.whole(),
         }
     }
 
-    /// Appends so many bytes, or what is left of the file.
-    fn fill(&mut self, buffer: &mut Vec<u8>, count: usize) -> io::Result<()> {
-        buffer.reserve(count);
-        let read = (&mut self.file).take(count as u64).read_to_end(buffer)?;
-        self.is_over |= read < count;
-        Ok(())
+    fn packed(&self, checker: &Checker) -> Result<Input, ReadError> {
+        let mut blocks = self.blocks()?;
+        let start = blocks.peek()?;
+        // Lines that end in a carriage return alone are found only in the whole file.
+        if start.is_some_and(|start| plume::is_plume(start) && start.contains(&b'\n'))
+            && Workload::of(checker.name) == Some(Workload::RwRegister)
+        {
+            return Ok(Input::Plume(plume_table(blocks)?));
+        }
+        let packed = match start.and_then(Stream::detect) {
+            Some(stream) => assemble(blocks, &stream.packed_for(checker))?,
+            None => Err(Rejection::Irregular),
+        };
+        Ok(match packed.map(Assembler::finish_packed) {
+            Ok(Some(reading)) => Input::Packed(reading),
+            Ok(None) | Err(Rejection::NotPlain) => Input::Operations(self.operations()?),
+            Err(_) => Input::Operations(self.whole()?),
+        })
     }
+}
+
+fn assemble(blocks: Blocks<'_>, stream: &Stream) -> io::Result<Result<Assembler, Rejection>> {
+    let parse = |block: &Block| {
+        let chunk = stream.parse(&block.bytes, block.is_first, block.is_last);
+        let bytes = chunk.history_bytes();
+        (chunk, bytes)
+    };
+    let mut assembler = stream.assembler();
+    let joined = blocks.parse(&|it| stream.boundary(it), &parse, &mut |it| assembler.push(it))?;
+    Ok(joined.map(|()| assembler))
+}
+
+fn plume_table(blocks: Blocks<'_>) -> io::Result<Table> {
+    let boundary = |bytes: &[u8]| bytes.iter().rposition(|byte| *byte == b'\n').map(|end| end + 1);
+    let parse = |Block { bytes, is_first, .. }: &Block| {
+        let lines = Lines::parse(if *is_first { format::without_mark(bytes) } else { bytes });
+        let bytes = lines.history_bytes();
+        (lines, bytes)
+    };
+    let mut builder = TableBuilder::default();
+    let Ok(()) = blocks.parse(&boundary, &parse, &mut |lines| {
+        builder.push(lines);
+        Ok::<(), Infallible>(())
+    })?;
+    Ok(builder.finish())
 }
 
 #[cfg(test)]
@@ -251,6 +185,7 @@ mod tests {
     use splitbrain_checkers::history::{Event, Function, Kind, Process, Time, Value};
 
     use super::*;
+    use crate::analysis::check::blocks::BLOCK;
 
     /// Lines of writes by one process, several blocks of them.
     fn long_history() -> Vec<u8> {
@@ -316,7 +251,7 @@ mod tests {
         let edn = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}";
         let one_line = format!("{json}\n{{\"value\":\"{}\"}}", "x".repeat(4 * BLOCK));
         for text in
-            [format!("{json}\n").repeat(20_000), format!("{edn}\n").repeat(10_000), one_line]
+            [format!("{json}\n").repeat(20_000), format!("{edn}\n").repeat(20_000), one_line]
         {
             let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
             gzip.write_all(text.as_bytes()).unwrap();

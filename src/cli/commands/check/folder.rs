@@ -9,7 +9,7 @@ use serde::Serialize;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Validity;
 
-use super::{Answer, Examined, Refusal, examine, read_file, runs};
+use super::{Answer, Refusal, compact, runs};
 use crate::cli::CheckArguments;
 use crate::cli::commands::{fault, refuse};
 use crate::support::exit::Exit;
@@ -138,21 +138,22 @@ fn row(
     arguments: &CheckArguments,
 ) -> (Row, serde_json::Value) {
     let examined = match file.is_file() {
-        true => read_file(file).and_then(|recorded| examine(recorded, checker, arguments)),
+        true => compact::check(file, checker, arguments, false),
         // A link to a folder may lead back to this one; a pipe may never end.
         false => Err(Refusal::File(io::Error::other("not a regular file"))),
     };
     let mut row =
         Row { name: name.to_owned(), operations: None, answer: Word::Unknown, why: String::new() };
     let json = match examined {
-        Ok(Examined { reading, finding, notes }) => {
-            row.operations = Some(reading.history.operations.len());
+        Ok(checked) => {
+            let answer = checked.answer();
+            let finding = answer.finding;
+            row.operations = Some(answer.invocations);
             (row.answer, row.why) = match &finding.validity {
                 Validity::Valid => (Word::Valid, finding.check.clone()),
                 Validity::Unknown { reason } => (Word::Unknown, reason.clone()),
                 Validity::Invalid { .. } => (Word::Invalid, finding.summary.clone()),
             };
-            let answer = Answer::new(&reading, &finding, &notes);
             serde_json::to_value(Checked { file: name, answer })
         }
         Err(refusal) => {

@@ -1,5 +1,6 @@
 //! `splitbrain check HISTORY --model M`: any recorded history, or every one in a folder.
 
+mod compact;
 mod folder;
 mod likely;
 mod page;
@@ -10,6 +11,7 @@ mod runs;
 mod shrink;
 
 use std::path::Path;
+use std::time::Instant;
 
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
@@ -28,6 +30,7 @@ use crate::cli::CheckArguments;
 pub use crate::compat::cli::commands::check;
 use crate::support::exit::Exit;
 use crate::support::memory;
+use compact::Checked;
 
 /// `html` is the file of `--html`.
 pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
@@ -48,38 +51,29 @@ pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
     if is_folder && !arguments.together {
         return folder::check(checker, arguments);
     }
-    // The page needs the operations, which this path does not keep.
-    if html.is_none()
-        && let Some((finding, completions)) = plume::prove(checker, arguments)
-    {
-        return print_valid(&finding, completions, checker, arguments);
-    }
-    let recorded = match is_folder {
-        true => runs::read_together(&arguments.history),
-        false => read_file(&arguments.history),
+    let general = |recorded| examine(recorded, checker, arguments, true).map(Checked::General);
+    let checked = match &arguments.history {
+        folder if is_folder => runs::read_together(folder).and_then(general),
+        // The page and the shrinker need the operations.
+        file if html.is_some() || arguments.shrink.is_some() => read_file(file).and_then(general),
+        file => compact::check(file, checker, arguments, true),
     };
-    let examined = recorded.and_then(|recorded| examine(recorded, checker, arguments));
-    let mut examined = match examined {
-        Ok(examined) => examined,
+    let checked = match checked {
+        Ok(checked) => checked,
         Err(refusal) => return refuse(format!("{}: {refusal}", arguments.history.display())),
     };
-    if examined.finding.validity.is_invalid() {
-        let options = options(arguments, examined.reading.clock);
-        let (history, time) = (&examined.reading.history, arguments.time_limit);
-        let beginning = beginning(arguments, &examined.notes);
-        let notes = isolation_notes(checker, history, (beginning, &options), time);
-        examined.notes.extend(notes);
-    }
-    let Examined { reading, finding, notes } = &examined;
+    let answer = checked.answer();
+    let finding = answer.finding;
     if !arguments.json {
-        print::result(&examined, checker);
+        print::result(&answer, checker);
     }
-    let shrink = |file| shrink::write(file, &examined, checker, arguments);
-    let part = arguments.shrink.as_deref().map(shrink);
+    let part = match (&arguments.shrink, &checked) {
+        (Some(file), Checked::General(it)) => Some(shrink::write(file, it, checker, arguments)),
+        _ => None,
+    };
     if arguments.json {
         let part = part.as_ref().and_then(|part| part.as_ref().ok()?.as_ref());
-        let answer = Answer { part, ..Answer::new(reading, finding, notes) };
-        match serde_json::to_string_pretty(&answer) {
+        match serde_json::to_string_pretty(&Answer { part, ..answer }) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }
@@ -91,40 +85,16 @@ pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
         _ => {}
     }
     let exit = Exit::from(&finding.validity);
-    if let Some(file) = html {
-        return match page::write(file, examined, checker, arguments) {
-            Ok(()) => exit,
-            Err(error) => fault(format!("--html {}: {error}", file.display())),
-        };
-    }
-    // The process ends here, and to free millions of operations one by one takes its time.
-    std::mem::forget(examined);
-    exit
-}
-
-/// Prints the result of [`plume::prove`] as the general path would.
-fn print_valid(
-    finding: &Finding,
-    completions: Completions,
-    checker: &Checker,
-    arguments: &CheckArguments,
-) -> Exit {
-    let mut notes = vec![format::plume::NOTE.to_owned()];
-    notes.extend(session_note(finding, checker, arguments));
-    if arguments.json {
-        let (invocations, notes) = (finding.operations, &notes);
-        let answer = Answer { finding, invocations, completions, problems: &[], notes, part: None };
-        match serde_json::to_string_pretty(&answer) {
-            Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+    match (html, checked) {
+        (Some(file), Checked::General(examined)) => {
+            if let Err(error) = page::write(file, examined, checker, arguments) {
+                return fault(format!("--html {}: {error}", file.display()));
+            }
         }
-        return Exit::Valid;
+        // The process ends here, and to free millions of operations one by one takes its time.
+        (_, checked) => std::mem::forget(checked),
     }
-    print::head(finding, checker, &completions, &notes).iter().for_each(|line| println!("{line}"));
-    if arguments.shrink.is_some() {
-        println!("{}", shrink::why_none(&finding.validity));
-    }
-    Exit::Valid
+    exit
 }
 
 /// What to say to one who gave no model: those that suit the history, and all.
@@ -157,11 +127,17 @@ enum Refusal {
     Misfit(String),
 }
 
+impl From<ReadError> for Refusal {
+    fn from(error: ReadError) -> Refusal {
+        match error {
+            ReadError::File(error) => Refusal::File(error),
+            ReadError::Format(error) => Refusal::NoHistory(error),
+        }
+    }
+}
+
 fn read_file(path: &Path) -> Result<Recorded, Refusal> {
-    read_recorded(path).map_err(|error| match error {
-        ReadError::File(error) => Refusal::File(error),
-        ReadError::Format(error) => Refusal::NoHistory(error),
-    })
+    Ok(read_recorded(path)?)
 }
 
 /// What came of a history.
@@ -172,11 +148,21 @@ struct Examined {
     notes: Vec<String>,
 }
 
-/// Checks what was read, within its limits.
+impl Examined {
+    fn answer(&self) -> Answer<'_> {
+        let Examined { reading, finding, notes } = self;
+        let completions = Completions::of(&reading.history.operations);
+        Answer::new(finding, completions, &reading.problems, reading.clock, notes)
+    }
+}
+
+/// Checks what was read, within its limits. With `wants_notes`, a violation of an isolation level gets
+/// notes on the other levels, within the same time limit.
 fn examine(
     recorded: Recorded,
     checker: &Checker,
     arguments: &CheckArguments,
+    wants_notes: bool,
 ) -> Result<Examined, Refusal> {
     let Recorded { mut reading, mut notes, second_run } = recorded;
     if let Some(run) = second_run {
@@ -189,10 +175,15 @@ fn examine(
     }
     let options = options(arguments, reading.clock);
     let beginning = beginning(arguments, &notes);
+    let begun = Instant::now();
     let mut finding = run_from(checker, &reading, beginning, &options, arguments.time_limit)
         .map_err(Refusal::Misfit)?;
     remarks::remark(&mut finding, &reading.history.operations, (checker, beginning, &options));
     notes.extend(session_note(&finding, checker, arguments));
+    if wants_notes && finding.validity.is_invalid() {
+        let time = arguments.time_limit.saturating_sub(begun.elapsed());
+        notes.extend(isolation_notes(checker, &reading.history, (beginning, &options), time));
+    }
     Ok(Examined { reading, finding, notes })
 }
 
@@ -264,6 +255,8 @@ struct Answer<'a> {
     invocations: usize,
     completions: Completions,
     problems: &'a [Problem],
+    #[serde(skip)]
+    clock: Clock,
     /// How the history was interpreted, and which isolation levels it still satisfies.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
@@ -272,7 +265,7 @@ struct Answer<'a> {
     part: Option<&'a shrink::Part>,
 }
 
-#[derive(serde::Serialize)]
+#[derive(Clone, Copy, serde::Serialize)]
 struct Completions {
     ok: usize,
     fail: usize,
@@ -282,16 +275,16 @@ struct Completions {
 }
 
 impl<'a> Answer<'a> {
-    fn new(reading: &'a Reading, finding: &'a Finding, notes: &'a [String]) -> Answer<'a> {
-        let operations = &reading.history.operations;
-        Answer {
-            finding,
-            invocations: operations.len(),
-            completions: Completions::of(operations),
-            problems: &reading.problems,
-            notes,
-            part: None,
-        }
+    fn new(
+        finding: &'a Finding,
+        completions: Completions,
+        problems: &'a [Problem],
+        clock: Clock,
+        notes: &'a [String],
+    ) -> Answer<'a> {
+        let Completions { ok, fail, info, open } = completions;
+        let invocations = ok + fail + info + open;
+        Answer { finding, invocations, completions, problems, clock, notes, part: None }
     }
 }
 

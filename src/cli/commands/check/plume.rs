@@ -1,49 +1,13 @@
 //! Histories in Plume's text format.
 
 use std::collections::HashSet;
-use std::fs::File;
-use std::io::Read;
 
-use splitbrain_checkers::checker::Checker;
-use splitbrain_checkers::finding::Finding;
-use splitbrain_checkers::format::plume::{self, Table};
+use splitbrain_checkers::format::plume;
 use splitbrain_checkers::history::{Operation, Outcome, Value};
-use splitbrain_checkers::transactions::{Level, Workload, prove_plume};
-
-use super::Completions;
-use crate::analysis::check::{read_bytes, within};
-use crate::cli::CheckArguments;
-
-/// How many bytes are read to recognise the format.
-const PEEK: u64 = 4096;
 
 /// Whether the notes are those of a history in this format.
 pub(super) fn is_source(notes: &[String]) -> bool {
     notes.iter().any(|note| note == plume::NOTE)
-}
-
-/// The fast path for a valid, uncompressed file. Everything else, errors included, is left to the
-/// general path.
-pub(super) fn prove(
-    checker: &Checker,
-    arguments: &CheckArguments,
-) -> Option<(Finding, Completions)> {
-    let level = Level::selected(checker, arguments.isolation)?;
-    let path = &arguments.history;
-    // A pipe can be read only once.
-    if Workload::of(checker.name) != Some(Workload::RwRegister) || !path.is_file() {
-        return None;
-    }
-    let mut start = Vec::new();
-    File::open(path).ok()?.take(PEEK).read_to_end(&mut start).ok()?;
-    if !plume::is_plume(&start) {
-        return None;
-    }
-    let table = Table::parse(&read_bytes(path).ok()?);
-    let limits = super::limits(arguments);
-    let finding = within(arguments.time_limit, limits, |it| prove_plume(&table, level, &it))?;
-    let (ok, fail) = table.outcomes();
-    Some((finding, Completions { ok, fail, info: 0, open: 0 }))
 }
 
 /// A counterexample as text, without its reads of other transactions' writes. JSON Lines cannot

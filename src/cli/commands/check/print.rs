@@ -8,7 +8,7 @@ use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Operation, Outcome};
 
-use super::{Completions, Examined, plume};
+use super::{Answer, Completions, plume};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text::{columns, count, left, plain, right, thousands};
 
@@ -17,30 +17,30 @@ pub(super) const PROBLEMS_SHOWN: usize = 10;
 const OPERATIONS_SHOWN: usize = 50;
 
 /// Prints the result. Prose is wrapped only on a terminal, so that piped output can be searched.
-pub(super) fn result(examined: &Examined, checker: &Checker) {
+pub(super) fn result(answer: &Answer<'_>, checker: &Checker) {
     let width = io::stdout().is_terminal().then(|| Screen::stdout().columns);
-    for line in lines(examined, checker, width) {
+    for line in lines(answer, checker, width) {
         println!("{line}");
     }
 }
 
-fn lines(examined: &Examined, checker: &Checker, width: Option<usize>) -> Vec<String> {
-    let Examined { reading, finding, notes } = examined;
+fn lines(answer: &Answer<'_>, checker: &Checker, width: Option<usize>) -> Vec<String> {
+    let &Answer { finding, completions, problems, clock, notes, .. } = answer;
     let prose = |text: String| match width {
         Some(width) => wrap(&plain(&text), width),
         None => vec![plain(&text)],
     };
     let mut head: Vec<String> =
-        reading.problems.iter().take(PROBLEMS_SHOWN).map(ToString::to_string).collect();
-    if reading.problems.len() > PROBLEMS_SHOWN {
-        let more = count(reading.problems.len() - PROBLEMS_SHOWN, "more problem", "more problems");
+        problems.iter().take(PROBLEMS_SHOWN).map(ToString::to_string).collect();
+    if problems.len() > PROBLEMS_SHOWN {
+        let more = count(problems.len() - PROBLEMS_SHOWN, "more problem", "more problems");
         head.push(format!("{more} (--json lists all)"));
     }
-    head.extend(self::head(finding, checker, &Completions::of(&reading.history.operations), notes));
+    head.extend(self::head(finding, checker, &completions, notes));
     let mut lines: Vec<String> = head.into_iter().flat_map(prose).collect();
     if let Some(witness) = finding.validity.witness() {
         lines.push(String::new());
-        lines.extend(table(witness, reading.clock, plume::is_source(notes)));
+        lines.extend(table(witness, clock, plume::is_source(notes)));
         lines.push(String::new());
         lines.extend(prose(witness.sentence.clone()));
         let instead = witness.instead.iter().map(|text| format!("In a correct store, {text}."));
@@ -50,7 +50,7 @@ fn lines(examined: &Examined, checker: &Checker, width: Option<usize>) -> Vec<St
 }
 
 /// The result, the totals and the notes.
-pub(super) fn head(
+fn head(
     finding: &Finding,
     checker: &Checker,
     completions: &Completions,
@@ -158,13 +158,15 @@ mod tests {
     use splitbrain_checkers::{notation, registry};
 
     use super::*;
+    use crate::cli::commands::check::Examined;
 
     fn printed(model: &str, history: &str) -> String {
         let checker = registry::find(model).unwrap();
         let (history, clock) = (notation::history(history), Clock::Events);
         let finding = checker.run(&history, &Options { clock, ..Options::default() });
         let reading = Reading { history, problems: Vec::new(), format: Format::Edn, clock };
-        lines(&Examined { reading, finding, notes: Vec::new() }, checker, Some(80)).join("\n")
+        lines(&Examined { reading, finding, notes: Vec::new() }.answer(), checker, Some(80))
+            .join("\n")
     }
 
     #[test]

@@ -114,7 +114,7 @@ fn smallest(examined: &Examined, checker: &Checker, arguments: &CheckArguments) 
     let is_refuted = |part: &History| {
         let written = write_history(part, reading.clock);
         let read = format::read_recorded(&written).ok();
-        let examined = read.and_then(|recorded| examine(recorded, checker, arguments).ok());
+        let examined = read.and_then(|recorded| examine(recorded, checker, arguments, false).ok());
         let refuted = examined.as_ref().and_then(|examined| examined.finding.validity.witness());
         refuted.is_some_and(|refuted| reason(refuted) == reason(witness))
     };

@@ -8,23 +8,23 @@
 //! - There are no times. Every operation begins and ends at time zero, which keeps session order
 //!   and implies no real-time order. Its `index` is its first line, and its `process` the session.
 
+mod parse;
+
 use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use super::{Format, FormatError, Problem, ProblemKind, Reading, Recorded, text};
-use crate::abbreviate;
+use super::{Format, FormatError, PackedReading, Problem, Reading, Recorded, text};
 use crate::clock::Clock;
 use crate::history::{Function, History, Operation, Outcome, Time, Value};
+use crate::packed::{Encoder, Packer};
+pub use parse::{Lines, TableBuilder};
 
 /// The note of every history in this format.
 pub const NOTE: &str = "Plume text format: 0 is the initial value (nil), and there are no times";
 
-/// The transaction of aborted operations.
-const ABORTED: i64 = -1;
-
-/// More lines than this do not fit the checker's tables.
-const LINES_MAX: usize = 1 << 28;
+/// Bytes that [`Table::parse`] parses at a time.
+const BLOCK: usize = 256 << 10;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Step {
@@ -64,67 +64,11 @@ pub fn is_plume(text: &[u8]) -> bool {
 impl Table {
     /// Parses UTF-8 text. A malformed line becomes a [`Problem`] of the history.
     pub fn parse(text: &[u8]) -> Table {
-        let mut table = Table::default();
-        let (mut keys, mut sessions) = (FxHashMap::default(), FxHashMap::default());
-        let mut rest = text::without_mark(text);
-        let mut line = 0;
-        while !rest.is_empty() {
-            line += 1;
-            if line > LINES_MAX {
-                let message = format!("more than {LINES_MAX} lines are not supported");
-                table.problems.push(Problem { line, kind: ProblemKind::Unreadable, message });
-                break;
-            }
-            let Some((is_write, [key, value, session, id], after)) = operation(rest) else {
-                rest = table.skip(rest, line);
-                continue;
-            };
-            rest = after;
-            if id == ABORTED && !is_write {
-                continue;
-            }
-            let end = table.steps.len() as u32 + 1;
-            table.steps.push(Step {
-                key: number(key, &mut keys, &mut table.keys),
-                value,
-                is_write,
-            });
-            match table.transactions.last_mut() {
-                Some(last)
-                    if last.is_committed
-                        && last.id == id
-                        && table.sessions[last.session as usize] == session =>
-                {
-                    last.steps.end = end;
-                }
-                _ => table.transactions.push(Transaction {
-                    id,
-                    session: number(session, &mut sessions, &mut table.sessions),
-                    line: line as u32,
-                    steps: end - 1..end,
-                    is_committed: id != ABORTED,
-                }),
-            }
+        let (text, mut builder) = (text::without_mark(text), TableBuilder::default());
+        for block in super::jsonl::split_at_lines(text, text.len() / BLOCK) {
+            builder.push(Lines::parse(block));
         }
-        table.join_fragments();
-        table.drop_setup();
-        table.interleave();
-        table
-    }
-
-    /// Passes over a line that is no operation, and returns the text after it.
-    fn skip<'t>(&mut self, text: &'t [u8], line: usize) -> &'t [u8] {
-        let end = text.iter().position(|byte| *byte == b'\n');
-        let content = text[..end.unwrap_or(text.len())].trim_ascii();
-        if !content.is_empty() && !text::is_comment(content) {
-            let message = format!(
-                "expected r(key,value,session,transaction) or w(...) with 64-bit integers, found `{}`",
-                abbreviate::name(&String::from_utf8_lossy(content))
-            );
-            // Even a cut last line is a gap: it may hold a write that an earlier line reads.
-            self.problems.push(Problem { line, kind: ProblemKind::Unreadable, message });
-        }
-        end.map_or(&[], |end| &text[end + 1..])
+        builder.finish()
     }
 
     /// Joins the parts of each transaction whose lines are not adjacent.
@@ -213,23 +157,10 @@ impl Table {
         };
         let operation = |transaction: &Transaction| {
             let steps = exact(self.steps_of(transaction).iter().map(step));
-            let (input, output, outcome) = match transaction.is_committed {
-                true => (Value::Nil, steps, Outcome::Ok),
-                false => (steps, Value::Nil, Outcome::Fail),
-            };
-            Operation {
-                index: transaction.line.into(),
-                process: self.sessions[transaction.session as usize].cast_unsigned(),
-                node: None,
-                f: f.clone(),
-                key: None,
-                input,
-                output,
-                invoke: Time(0),
-                complete: Some(Time(0)),
-                outcome,
-                intended: None,
-                error: None,
+            let operation = self.without_steps(transaction, &f);
+            match transaction.is_committed {
+                true => Operation { output: steps, ..operation },
+                false => Operation { input: steps, ..operation },
             }
         };
         let operations = self.transactions.iter().map(operation).collect();
@@ -238,6 +169,46 @@ impl Table {
             Reading { history, problems, format: Format::JepsenLog, clock: Clock::Events };
         Ok(Recorded { reading, notes: vec![NOTE.to_owned()], second_run: None })
     }
+
+    /// The history of [`into_recorded`](Self::into_recorded), packed. `None` if the file has no
+    /// transaction, or if the packed history would take 4 GiB.
+    pub fn pack(&self) -> Option<PackedReading> {
+        let (f, mut steps) = (Function::from_name("txn"), Encoder::default());
+        let mut packer = Packer::new(&["txn"]);
+        for transaction in &self.transactions {
+            steps.bytes.clear();
+            steps.open();
+            for step in self.steps_of(transaction) {
+                steps.step(if step.is_write { b"w" } else { b"r" })?;
+                steps.integer(self.keys[step.key as usize]);
+                if step.value == 0 { steps.nil() } else { steps.integer(step.value) }
+            }
+            steps.close();
+            let mut values: [&[u8]; 2] = [&[], &[]];
+            values[usize::from(transaction.is_committed)] = &steps.bytes;
+            packer.push(&self.without_steps(transaction, &f), values);
+        }
+        let history = packer.finish().filter(|history| !history.is_empty())?;
+        let (problems, notes) = (self.problems.clone(), vec![NOTE.to_owned()]);
+        Some(PackedReading { history, problems, clock: Clock::Events, notes })
+    }
+
+    fn without_steps(&self, transaction: &Transaction, f: &Function) -> Operation {
+        Operation {
+            index: transaction.line.into(),
+            process: self.sessions[transaction.session as usize].cast_unsigned(),
+            node: None,
+            f: f.clone(),
+            key: None,
+            input: Value::Nil,
+            output: Value::Nil,
+            invoke: Time(0),
+            complete: Some(Time(0)),
+            outcome: if transaction.is_committed { Outcome::Ok } else { Outcome::Fail },
+            intended: None,
+            error: None,
+        }
+    }
 }
 
 /// A list without spare capacity.
@@ -245,52 +216,6 @@ fn exact(items: impl ExactSizeIterator<Item = Value>) -> Value {
     let mut list = crate::history::List::with_capacity(items.len());
     list.extend(items);
     Value::List(list)
-}
-
-/// The index of a key or session, which is added if it is new.
-fn number(name: i64, numbers: &mut FxHashMap<i64, u32>, names: &mut Vec<i64>) -> u32 {
-    *numbers.entry(name).or_insert_with(|| {
-        names.push(name);
-        names.len() as u32 - 1
-    })
-}
-
-/// Parses the first line: whether it is a write, its four numbers, and the text after it.
-fn operation(text: &[u8]) -> Option<(bool, [i64; 4], &[u8])> {
-    let [kind @ (b'r' | b'w'), b'(', rest @ ..] = unpadded(text) else { return None };
-    let (mut numbers, mut rest) = ([0; 4], rest);
-    for (number, end) in numbers.iter_mut().zip(b",,,)") {
-        let (value, after) = integer(unpadded(rest))?;
-        let (next, after) = unpadded(after).split_first()?;
-        (next == end).then_some(())?;
-        (*number, rest) = (value, after);
-    }
-    match unpadded(rest) {
-        [b'\n', rest @ ..] | rest @ [] => Some((*kind == b'w', numbers, rest)),
-        _ => None,
-    }
-}
-
-fn unpadded(mut text: &[u8]) -> &[u8] {
-    while let [b' ' | b'\t' | b'\r', rest @ ..] = text {
-        text = rest;
-    }
-    text
-}
-
-/// An unsigned number above `i64::MAX` wraps, which keeps it distinct from the others.
-fn integer(text: &[u8]) -> Option<(i64, &[u8])> {
-    let digits = text.strip_prefix(b"-").unwrap_or(text);
-    let (mut magnitude, mut rest) = (0_u64, digits);
-    while let [digit @ b'0'..=b'9', after @ ..] = rest {
-        magnitude = magnitude.checked_mul(10)?.checked_add(u64::from(digit - b'0'))?;
-        rest = after;
-    }
-    let value = match digits.len() < text.len() {
-        true => 0_i64.checked_sub_unsigned(magnitude)?,
-        false => magnitude.cast_signed(),
-    };
-    (rest.len() < digits.len()).then_some((value, rest))
 }
 
 #[cfg(test)]

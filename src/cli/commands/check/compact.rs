@@ -1,0 +1,197 @@
+//! The compact path: long histories of registers and transactions are checked without building their
+//! operations, which take several times the time and memory of the check itself.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use splitbrain_checkers::checker::Checker;
+use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::format::plume::{self, Table};
+use splitbrain_checkers::format::{PackedReading, Problem, Recorded};
+use splitbrain_checkers::history::{Outcome, Value};
+use splitbrain_checkers::transactions::{Level, prove_plume};
+
+use super::{Answer, Completions, Examined, Refusal, beginning, examine, remarks, session_note};
+use crate::analysis::check::{Beginning, Input, read_for, run_packed, within};
+use crate::cli::CheckArguments;
+
+/// The result for a file.
+pub(super) enum Checked {
+    Compact(Summary),
+    /// The file is short, irregular or for another model.
+    General(Examined),
+}
+
+/// A result without its history.
+pub(super) struct Summary {
+    finding: Finding,
+    completions: Completions,
+    problems: Vec<Problem>,
+    clock: Clock,
+    notes: Vec<String>,
+}
+
+impl Checked {
+    pub fn answer(&self) -> Answer<'_> {
+        match self {
+            Checked::General(examined) => examined.answer(),
+            Checked::Compact(Summary { finding, completions, problems, clock, notes }) => {
+                Answer::new(finding, *completions, problems, *clock, notes)
+            }
+        }
+    }
+}
+
+/// Reads and checks a file, on the compact path if possible. `wants_notes` is as for [`examine`].
+pub(super) fn check(
+    file: &Path,
+    checker: &Checker,
+    arguments: &CheckArguments,
+    wants_notes: bool,
+) -> Result<Checked, Refusal> {
+    // An unknown initial value is inferred from the operations.
+    let packed_for = Some(checker).filter(|_| arguments.initial != Beginning::Unknown);
+    let (input, more_notes) = read_for(file, packed_for)?;
+    let begun = Instant::now();
+    let left = || arguments.time_limit.saturating_sub(begun.elapsed());
+    let general = |mut recorded: Recorded| {
+        recorded.notes.extend_from_slice(&more_notes);
+        examine(recorded, checker, arguments, wants_notes).map(Checked::General)
+    };
+    let packed = |mut reading: PackedReading| {
+        reading.notes.extend_from_slice(&more_notes);
+        check_packed(reading, checker, arguments, left(), wants_notes)
+    };
+    let mut summary = match input {
+        Input::Operations(recorded) => return general(recorded),
+        Input::Packed(reading) => packed(reading),
+        Input::Plume(table) => match prove(&table, checker, arguments, &more_notes) {
+            Some(summary) => summary,
+            None => match table.pack() {
+                Some(reading) => {
+                    drop(table);
+                    packed(reading)
+                }
+                None => return general(table.into_recorded().map_err(Refusal::NoHistory)?),
+            },
+        },
+    };
+    summary.notes.extend(session_note(&summary.finding, checker, arguments));
+    Ok(Checked::Compact(summary))
+}
+
+/// A valid history in Plume's format needs no more than its table.
+fn prove(
+    table: &Table,
+    checker: &Checker,
+    arguments: &CheckArguments,
+    more_notes: &[String],
+) -> Option<Summary> {
+    let (level, limits) =
+        (Level::selected(checker, arguments.isolation)?, super::limits(arguments));
+    let finding = within(arguments.time_limit, limits, |it| prove_plume(table, level, &it))?;
+    let (ok, fail) = table.outcomes();
+    Some(Summary {
+        finding,
+        completions: Completions { ok, fail, info: 0, open: 0 },
+        problems: Vec::new(),
+        clock: Clock::Events,
+        notes: [&[plume::NOTE.to_owned()][..], more_notes].concat(),
+    })
+}
+
+fn check_packed(
+    reading: PackedReading,
+    checker: &Checker,
+    arguments: &CheckArguments,
+    time: Duration,
+    wants_notes: bool,
+) -> Summary {
+    let beginning = beginning(arguments, &reading.notes);
+    let mut options = super::options(arguments, reading.clock);
+    if *beginning == Beginning::Known(Value::Nil) {
+        options.initial = Value::Nil;
+    }
+    let (mut finding, notes) = run_packed(checker, &reading, &options, time, wants_notes);
+    // A history with values that call for a remark is not packed.
+    remarks::remark(&mut finding, &[], (checker, beginning, &options));
+    let outcomes = [Some(Outcome::Ok), Some(Outcome::Fail), Some(Outcome::Info), None];
+    let [ok, fail, info, open] = outcomes.map(|outcome| reading.history.count(outcome));
+    Summary {
+        finding,
+        completions: Completions { ok, fail, info, open },
+        problems: reading.problems,
+        clock: reading.clock,
+        notes: [reading.notes, notes].concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+    use crate::cli::commands::check::read_file;
+    use crate::cli::{Cli, Command};
+
+    /// Several blocks of transactions or register operations, in which each read returns the last write.
+    /// With a `stale` read, that one returns the initial value.
+    fn history(format: &str, stale: Option<usize>) -> String {
+        let operation = |number: usize| {
+            let (key, is_read) = (number / 2 % 7, number % 2 == 1);
+            let value = if stale == Some(number) { 0 } else { number / 2 + 1 };
+            let (step, f) = if is_read { ("r", "read") } else { ("w", "write") };
+            let event = |kind: &str, value: usize| match (format, value) {
+                ("edn", 0) => format!("{{:process 0 :type :{kind} :f :{f} :value [{key} nil]}}\n"),
+                ("edn", _) => {
+                    format!("{{:process 0 :type :{kind} :f :{f} :value [{key} {value}]}}\n")
+                }
+                _ => format!(
+                    r#"{{"process":0,"type":"{kind}","f":"txn","value":[["{step}",{key},{}]]}}{}"#,
+                    if value == 0 { "null".to_owned() } else { value.to_string() },
+                    "\n"
+                ),
+            };
+            match format {
+                "plume" => format!("{step}({key},{value},0,{number}){:40}\n", ""),
+                _ => event("invoke", if is_read { 0 } else { value }) + &event("ok", value),
+            }
+        };
+        (0..12_000).map(operation).collect()
+    }
+
+    #[test]
+    fn the_compact_path_prints_what_the_general_path_does() {
+        let transactions = ["--model", "rw-register", "--isolation", "strong-session-causal"];
+        for (format, flags) in [
+            ("jsonl", &transactions[..]),
+            ("plume", &transactions[..]),
+            ("edn", &["--model", "register"][..]),
+        ] {
+            let (valid, invalid) = (history(format, None), history(format, Some(11_001)));
+            let truncated = invalid[..invalid.len() - 4].to_owned();
+            let unreadable = valid.replacen('\n', "\n?\n", 1);
+            let files = [(valid, 0), (invalid, 2), (truncated, 2), (unreadable, 1)];
+            for (number, (text, rank)) in files.into_iter().enumerate() {
+                let file = tempfile::NamedTempFile::new().unwrap();
+                std::fs::write(file.path(), text).unwrap();
+                let line =
+                    [&["splitbrain", "check", file.path().to_str().unwrap()][..], flags].concat();
+                let Command::Check(arguments) = Cli::parse_from(line).command else { panic!() };
+                let checker = arguments.model.unwrap();
+                let checked = check(file.path(), checker, &arguments, true).unwrap();
+                let general = examine(read_file(file.path()).unwrap(), checker, &arguments, true);
+                let json = |answer: Answer<'_>| serde_json::to_value(answer).unwrap();
+                assert_eq!(json(checked.answer()), json(general.unwrap().answer()), "{format}");
+                assert_eq!(checked.answer().finding.validity.rank(), rank, "{format} {number}");
+                let is_irregular = format == "edn" && rank == 1;
+                assert_eq!(
+                    matches!(checked, Checked::General(_)),
+                    is_irregular,
+                    "{format} {number}"
+                );
+            }
+        }
+    }
+}
