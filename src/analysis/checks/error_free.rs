@@ -53,7 +53,7 @@ fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
     for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
         search.logs += 1;
         let visit = |line: Line<'_>| {
-            if !log.is_error(line.text) {
+            if !line.is_error {
                 return;
             }
             if line.time.is_some_and(|time| exits.reasons(&log.node, time).next().is_some()) {

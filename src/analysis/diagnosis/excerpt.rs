@@ -71,7 +71,7 @@ pub struct Collector<'a> {
     instants: Vec<Time>,
     quoted: Option<&'a Quoted>,
     share: usize,
-    /// Of the current log.
+    /// Of the current log. Most of them are displaced, so their source and text are completed later.
     closest: BTreeMap<Closeness, Row>,
 }
 
@@ -103,7 +103,10 @@ impl<'a> Collector<'a> {
         let Some(time) = line.time.filter(|time| self.excerpt.window.contains(time)) else {
             return;
         };
-        let quoted = self.quoted.filter(|quoted| quoted.log == *log).map(|it| &it.quote);
+        let quoted = self
+            .quoted
+            .filter(|it| (&it.log.node, &it.log.process) == (&log.node, &log.process))
+            .map(|it| &it.quote);
         // Time zero stands for the whole startup.
         let is_startup = time == Time(0) && quoted.is_none_or(|quote| quote.time != Some(time));
         if is_startup || line.text.is_empty() {
@@ -120,16 +123,21 @@ impl<'a> Collector<'a> {
                 _ => return,
             }
         }
-        let row = Row::new(time, log.label(), RowKind::Log(severity), printable(line.text));
+        let row = Row::new(time, String::new(), RowKind::Log(severity), line.text.to_owned());
         let is_anchor = quoted.is_some_and(|quote| quote.number == line.number);
-        self.closest.insert(key, Row { folded: fold(line.text), is_anchor, ..row });
+        self.closest.insert(key, Row { is_anchor, ..row });
     }
 
     /// Call after the last line of each log.
-    pub fn end_log(&mut self) {
+    pub fn end_log(&mut self, log: &LogFile) {
         let mut lines: Vec<_> = std::mem::take(&mut self.closest).into_iter().collect();
         lines.sort_by_key(|((.., number), _)| *number);
-        self.excerpt.rows.extend(lines.into_iter().map(|(_, row)| row));
+        self.excerpt.rows.extend(lines.into_iter().map(|(_, row)| Row {
+            source: log.label(),
+            text: printable(&row.text),
+            folded: fold(&row.text),
+            ..row
+        }));
     }
 
     /// `None` if no node logged anything in the window.
@@ -197,11 +205,16 @@ mod tests {
 
     fn feed(collector: &mut Collector<'_>, node: &str, lines: &[(u64, &str)]) {
         for (index, &(time, text)) in lines.iter().enumerate() {
-            let line =
-                Line { number: index + 1, offset: 0, time: Some(Time(time * MILLISECOND)), text };
+            let line = Line {
+                number: index + 1,
+                offset: 0,
+                time: Some(Time(time * MILLISECOND)),
+                text,
+                is_error: false,
+            };
             collector.add(&server_log(node), &line, None);
         }
-        collector.end_log();
+        collector.end_log(&server_log(node));
     }
 
     #[test]

@@ -67,7 +67,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
     let mut severe = severe::Counter::default();
     for log in &files {
         let visit = |line: Line<'_>| {
-            let severity = match log.is_error(line.text) {
+            let severity = match line.is_error {
                 true => Some(Severity::Panic),
                 false if line.time > Some(teardown) => None,
                 false => Severity::of(line.text),
@@ -77,7 +77,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         };
         // `error-free` reports an unreadable log.
         let _ = logs.each_line(log, visit);
-        collectors.iter_mut().for_each(Collector::end_log);
+        collectors.iter_mut().for_each(|collector| collector.end_log(log));
     }
     let excerpt = |collector: Collector<'_>| collector.finish(&data.partitions, &leaders);
     Diagnosis {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
 
-use crate::store::node_logs::{Line, LogFile, Severity, pattern, printable};
+use crate::store::node_logs::{Line, LogFile, Severity, pattern, printable, write_pattern};
 use crate::support::text;
 
 /// Distinct messages that are counted per severity. Further ones count only in the total.
@@ -75,7 +75,9 @@ impl SevereLines {
 #[derive(Default)]
 pub struct Counter {
     total: usize,
-    groups: BTreeMap<Severity, BTreeMap<String, Group>>,
+    groups: BTreeMap<Severity, BTreeMap<Vec<u8>, Group>>,
+    /// The pattern of the current line.
+    key: Vec<u8>,
 }
 
 impl Counter {
@@ -83,15 +85,20 @@ impl Counter {
         self.total += 1;
         let (groups, example) =
             (self.groups.entry(severity).or_default(), printable(line.text.trim()));
-        let key = pattern(&example);
-        if groups.len() >= MESSAGES && !groups.contains_key(&key) {
+        write_pattern(&example, &mut self.key);
+        let first = line.time;
+        let Some(group) = groups.get_mut(&self.key) else {
+            if groups.len() < MESSAGES {
+                let nodes = BTreeSet::from([log.node.clone()]);
+                groups
+                    .insert(self.key.clone(), Group { severity, count: 1, nodes, first, example });
+            }
             return;
-        }
-        let (nodes, first) = (BTreeSet::new(), line.time);
-        let new = || Group { severity, count: 0, nodes, first, example: example.clone() };
-        let group = groups.entry(key).or_insert_with(new);
+        };
         group.count += 1;
-        group.nodes.insert(log.node.clone());
+        if !group.nodes.contains(&log.node) {
+            group.nodes.insert(log.node.clone());
+        }
         if first < group.first {
             (group.first, group.example) = (first, example);
         }
@@ -118,7 +125,7 @@ mod tests {
             ("n1", 6, "10:06 CRITICAL no journal"),
             ("n2", 4, "10:04 ERROR peer n1 lost"),
         ] {
-            let line = Line { number: 1, offset: 0, time: Some(Time(time)), text };
+            let line = Line { number: 1, offset: 0, time: Some(Time(time)), text, is_error: false };
             counter.add(&server_log(node), &line, Severity::of(text).unwrap());
         }
         let mut lines = counter.finish();

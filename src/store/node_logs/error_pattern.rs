@@ -3,6 +3,54 @@
 //! Servers echo their clients' statements and data, so a substring can occur in a harmless line. An anchored
 //! pattern spells out the start of the line, which only the server writes.
 
+use memchr::memmem::Finder;
+
+/// Finds the places in many lines at once where a pattern may match, at several GB/s.
+pub(super) struct Prefilter<'p>(Vec<(Finder<'p>, &'p str)>);
+
+impl<'p> Prefilter<'p> {
+    pub fn new(patterns: &'p [String]) -> Prefilter<'p> {
+        // Every matching line has each literal part. A replacement character stands for invalid bytes.
+        let longest_literal = |pattern: &'p String| {
+            let parts = pattern.trim_start_matches('^').split(['*', char::REPLACEMENT_CHARACTER]);
+            (Finder::new(parts.max_by_key(|part| part.len()).unwrap_or_default()), pattern.as_str())
+        };
+        Prefilter(patterns.iter().map(longest_literal).collect())
+    }
+
+    pub fn scan<'s>(&'s self, bytes: &'s [u8]) -> Scan<'s> {
+        let next = self.0.iter().map(|it| it.0.find(bytes).unwrap_or(usize::MAX)).collect();
+        Scan { finders: &self.0, bytes, next }
+    }
+}
+
+/// A search through some lines.
+pub(super) struct Scan<'s> {
+    finders: &'s [(Finder<'s>, &'s str)],
+    bytes: &'s [u8],
+    /// By pattern: its next occurrence, or `usize::MAX`.
+    next: Vec<usize>,
+}
+
+impl Scan<'_> {
+    /// Whether a pattern may match anywhere.
+    pub fn has_candidate(&self) -> bool {
+        self.next.iter().any(|next| *next != usize::MAX)
+    }
+
+    /// Whether a pattern matches the next line, which has this text and ends at `end`.
+    pub fn is_error(&mut self, line: &str, end: usize) -> bool {
+        let mut is_error = false;
+        for ((finder, pattern), next) in self.finders.iter().zip(&mut self.next) {
+            if *next < end {
+                *next = finder.find(&self.bytes[end..]).map_or(usize::MAX, |at| end + at);
+                is_error = is_error || matches(pattern, line);
+            }
+        }
+        is_error
+    }
+}
+
 /// Whether the line contains the pattern, or starts as a pattern with a leading `^` describes.
 pub fn matches(pattern: &str, line: &str) -> bool {
     // An indented line continues the message before it, such as a statement of several lines.
@@ -41,6 +89,9 @@ mod tests {
             ("^\tat *", "\tat a", true),
         ] {
             assert_eq!(matches(pattern, line), expected, "{pattern} {line}");
+            let patterns = [pattern.to_string()];
+            let found = Prefilter::new(&patterns).scan(line.as_bytes()).is_error(line, line.len());
+            assert_eq!(found, expected, "{pattern} {line}");
         }
     }
 

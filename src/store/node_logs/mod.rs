@@ -8,6 +8,7 @@ mod panic_line;
 mod severity;
 mod times;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
@@ -17,8 +18,9 @@ use splitbrain_checkers::history::{Name, Time};
 
 use crate::spec::{Site, TargetSpec};
 use crate::support::text;
+use error_pattern::Prefilter;
 pub use panic_line::Quote;
-pub use severity::{Severity, pattern};
+pub use severity::{Severity, pattern, write_pattern};
 pub use times::Timestamper;
 
 /// Characters of a line that are shown.
@@ -95,6 +97,8 @@ pub struct Line<'a> {
     pub time: Option<Time>,
     /// Of a line over 64 KiB, a part that matches `errors:`, or else its start.
     pub text: &'a str,
+    /// Whether it matches one of the recipe's `errors:` patterns.
+    pub is_error: bool,
 }
 
 /// The recorded logs of a run.
@@ -121,41 +125,69 @@ impl Logs {
         let path = log.path();
         let mut reader =
             BufReader::with_capacity(WINDOW as usize, File::open(self.nodes.join(&path))?);
-        let times = self.times.get(&path).map_or(&[][..], Vec::as_slice);
-        let (mut bytes, mut offset, mut number) = (Vec::new(), 0, 0);
-        while let length @ 1.. = read_line(&mut reader, log, &mut bytes)? {
+        let mut times = self.times.get(&path).map_or(&[][..], Vec::as_slice);
+        let (mut offset, mut number) = (0, 0);
+        let mut emit = |text: &str, length: u64, is_error: bool| {
             number += 1;
-            let seen = times.get(times.partition_point(|(size, _)| *size <= offset));
             // After a hard kill the last lines have no entry.
-            let time = seen.or(times.last()).map(|(_, time)| *time);
-            let text = String::from_utf8_lossy(&bytes);
-            visit(Line { number, offset, time, text: text.trim_end() });
+            while times.len() > 1 && times[0].0 <= offset {
+                times = &times[1..];
+            }
+            let time = times.first().map(|(_, time)| *time);
+            visit(Line { number, offset, time, text, is_error });
             offset += length;
+        };
+        let (prefilter, mut bytes) = (Prefilter::new(&log.errors), Vec::new());
+        loop {
+            let buffer = reader.fill_buf()?;
+            let lines = &buffer[..memchr::memrchr(b'\n', buffer).map_or(0, |last| last + 1)];
+            let (text, mut scan, mut start) = (str::from_utf8(lines), prefilter.scan(lines), 0);
+            for end in memchr::memchr_iter(b'\n', lines).map(|at| at + 1) {
+                let line = match text {
+                    Ok(text) => Cow::Borrowed(&text[start..end]),
+                    Err(_) => String::from_utf8_lossy(&lines[start..end]),
+                };
+                let line = line.trim_end();
+                emit(line, (end - start) as u64, scan.is_error(line, end));
+                start = end;
+            }
+            reader.consume(start);
+            // The line that crosses the end of the buffer.
+            let length @ 1.. = read_line(&mut reader, (log, &prefilter), &mut bytes)? else {
+                return Ok(());
+            };
+            let line = String::from_utf8_lossy(&bytes);
+            emit(line.trim_end(), length, log.is_error(line.trim_end()));
         }
-        Ok(())
     }
 
     /// The number of earlier lines, and the last `count` lines. Nothing if the log cannot be read.
     pub(crate) fn last_lines(&self, log: &LogFile, count: usize) -> (usize, Vec<String>) {
         let (mut skipped, mut lines) = (0, VecDeque::new());
         let _ = self.each_line(log, |Line { text, .. }| {
-            lines.push_back(
-                match (LONGEST_LAST_LINE..text.len()).find(|at| text.is_char_boundary(*at)) {
-                    Some(end) => format!("{}...", &text[..end]),
-                    None => text.to_string(),
-                },
-            );
-            if lines.len() > count {
-                lines.pop_front();
-                skipped += 1;
+            let is_full = lines.len() == count;
+            skipped += usize::from(is_full);
+            let Some(mut line) = (if is_full { lines.pop_front() } else { Some(String::new()) })
+            else {
+                return;
+            };
+            line.clear();
+            match (LONGEST_LAST_LINE..text.len()).find(|at| text.is_char_boundary(*at)) {
+                Some(end) => line.extend([&text[..end], "..."]),
+                None => line.push_str(text),
             }
+            lines.push_back(line);
         });
         (skipped, lines.into())
     }
 }
 
 /// Reads one line of any length into `kept`, as [`Line::text`] describes, and returns its length.
-fn read_line(reader: &mut impl BufRead, log: &LogFile, kept: &mut Vec<u8>) -> io::Result<u64> {
+fn read_line(
+    reader: &mut impl BufRead,
+    (log, prefilter): (&LogFile, &Prefilter<'_>),
+    kept: &mut Vec<u8>,
+) -> io::Result<u64> {
     let mut read_window = |bytes: &mut Vec<u8>| -> io::Result<(u64, bool)> {
         let count = reader.by_ref().take(WINDOW).read_until(b'\n', bytes)? as u64;
         Ok((count, count < WINDOW || bytes.ends_with(b"\n")))
@@ -171,7 +203,7 @@ fn read_line(reader: &mut impl BufRead, log: &LogFile, kept: &mut Vec<u8>) -> io
         window.drain(..window.len().saturating_sub(OVERLAP));
         let (count, is_last) = read_window(&mut window)?;
         (length, has_ended) = (length + count, is_last);
-        if has_error || log.errors.is_empty() {
+        if has_error || !prefilter.scan(&window).has_candidate() {
             continue;
         }
         let text = String::from_utf8_lossy(&window);
@@ -188,8 +220,25 @@ fn read_line(reader: &mut impl BufRead, log: &LogFile, kept: &mut Vec<u8>) -> io
     Ok(length)
 }
 
+/// Whether [`printable`] leaves the line as it is, by a quick test that says no to some such lines.
+fn is_printable(line: &str) -> bool {
+    // Eight bytes at a time: those below a space borrow, and DEL carries into the high bit.
+    const ONES: u64 = u64::from_ne_bytes([1; 8]);
+    let (words, rest) = line.as_bytes().as_chunks::<8>();
+    let is_plain = |word: &[u8; 8]| {
+        let word = u64::from_ne_bytes(*word);
+        (word | word.wrapping_sub(0x20 * ONES) | word.wrapping_add(ONES)) & (0x80 * ONES) == 0
+    };
+    line.len() <= LONGEST_LINE
+        && words.iter().all(is_plain)
+        && rest.iter().all(|byte| matches!(byte, b' '..=b'~'))
+}
+
 /// A line as reports show it: bounded, without colours or control characters.
 pub fn printable(line: &str) -> String {
+    if is_printable(line) {
+        return line.to_owned();
+    }
     let head: String = line.chars().take(2 * LONGEST_LINE).collect();
     let uncoloured = anstream::adapter::strip_str(&head).to_string();
     text::fit(&text::plain(&uncoloured), LONGEST_LINE)
@@ -258,6 +307,38 @@ pub mod tests {
     }
 
     #[test]
+    fn only_printable_ascii_takes_the_shortcut() {
+        for (character, at) in ('\0'..='ÿ').flat_map(|it| (0..11).map(move |at| (it, at))) {
+            let mut line = "~ ".repeat(5);
+            line.insert(at, character);
+            assert_eq!(is_printable(&line), matches!(character, ' '..='~'), "{line:?}");
+        }
+    }
+
+    #[test]
+    fn every_line_of_many_buffers_is_seen_once_with_its_errors() {
+        let errors = ["^* PANIC: *x", "lost", "\u{fffd}!"].map(String::from).to_vec();
+        let log = LogFile { errors, ..server_log("n1") };
+        let kinds: [&[u8]; 7] =
+            [b"1 PANIC: ax", b"", b"a b PANIC: x", b"\xc3\xa9 lost lost\r", b"los", b"t", b"\xff!"];
+        // The first buffers are valid UTF-8.
+        let line = |at: usize| kinds[at * at % 1_009 % if at < 30_000 { 6 } else { 7 }];
+        let lines: Vec<&[u8]> = (0..50_000).map(line).collect();
+        let folder = tempfile::tempdir().unwrap();
+        fs::create_dir(folder.path().join("n1")).unwrap();
+        fs::write(folder.path().join("n1/log"), lines.join(&b'\n')).unwrap();
+        let (mut count, mut offset) = (0, 0);
+        let visit = |line: Line<'_>| {
+            let text = String::from_utf8_lossy(lines[count]);
+            let expected = (count + 1, offset, text.trim_end(), log.is_error(text.trim_end()));
+            assert_eq!((line.number, line.offset, line.text, line.is_error), expected);
+            (count, offset) = (count + 1, offset + lines[count].len() as u64 + 1);
+        };
+        Logs::without_times(folder.path()).each_line(&log, visit).unwrap();
+        assert_eq!(count, lines.len() - usize::from(lines[lines.len() - 1].is_empty()));
+    }
+
+    #[test]
     fn a_long_line_is_one_line_of_bounded_size_and_keeps_its_error() {
         let window = WINDOW as usize;
         let log = LogFile { errors: vec![" got signal ".into()], ..server_log("n1") };
@@ -271,7 +352,7 @@ pub mod tests {
             let mut lines = Vec::new();
             let visit = |line: Line<'_>| {
                 assert!(line.text.len() < window + 20);
-                lines.push((line.offset as usize, log.is_error(line.text)));
+                lines.push((line.offset as usize, line.is_error));
             };
             open(folder.path()).each_line(&log, visit).unwrap();
             let (second, third) = (long.len(), long.len() + harmless.len());

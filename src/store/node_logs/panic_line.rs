@@ -28,6 +28,7 @@ impl Logs {
     /// The best explanation among these bytes of a log: the first line with an `errors:` pattern,
     /// else the last line of the highest severity, else the last line that is not indented.
     pub fn panic_line(&self, log: &LogFile, bytes: &Range<u64>) -> Option<Quote> {
+        // Most lines replace the best one, so its text is made printable only at the end.
         let mut best: Option<(Rank, Quote)> = None;
         let visit = |line: Line<'_>| {
             if !bytes.contains(&line.offset) || line.text.is_empty() {
@@ -37,23 +38,29 @@ impl Logs {
                 line.time.zip(quote.time).is_some_and(|(now, then)| now.since(then) > RECENT)
             };
             best.take_if(|(_, quote)| is_stale(quote));
-            let rank = Rank::of(log, line.text);
+            let rank = Rank::of(&line);
             match &mut best {
                 // Rust prints the message below `panicked at FILE:LINE:`.
                 Some((_, quote))
-                    if quote.number + 1 == line.number
-                        && quote.text.contains("panicked at")
-                        && quote.text.ends_with(':') =>
+                    if quote.number + 1 == line.number && is_panic_header(&quote.text) =>
                 {
-                    quote.text = printable(&format!("{} {}", quote.text, line.text.trim()));
+                    quote.text = format!("{} {}", printable(&quote.text), line.text.trim());
                 }
                 Some((held, _)) if *held > rank || held.is_recipe_error => {}
-                _ => best = Some((rank, Quote::of(&line))),
+                _ => {
+                    let Line { number, time, text, .. } = line;
+                    best = Some((rank, Quote { number, time, text: text.trim().to_owned() }));
+                }
             }
         };
         self.each_line(log, visit).ok()?;
-        best.map(|(_, quote)| quote)
+        best.map(|(_, quote)| Quote { text: printable(&quote.text), ..quote })
     }
+}
+
+fn is_panic_header(line: &str) -> bool {
+    // The end of a colour is an escape sequence that ends with `m`.
+    line.ends_with([':', 'm']) && line.contains("panicked at") && printable(line).ends_with(':')
 }
 
 /// Compared field by field.
@@ -66,11 +73,11 @@ struct Rank {
 }
 
 impl Rank {
-    fn of(log: &LogFile, line: &str) -> Rank {
+    fn of(line: &Line<'_>) -> Rank {
         Rank {
-            is_recipe_error: log.is_error(line),
-            severity: Severity::of(line),
-            is_flush_left: !line.starts_with(char::is_whitespace),
+            is_recipe_error: line.is_error,
+            severity: Severity::of(line.text),
+            is_flush_left: !line.text.starts_with(char::is_whitespace),
         }
     }
 }
