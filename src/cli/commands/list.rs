@@ -64,7 +64,7 @@ impl ValueEnum for Topic {
         let about = "Earlier runs, audits and hunts with their outcomes; also writes index.html";
         match self {
             Topic::BuiltIn(Listing::Figures) => {
-                let about = "Metrics that `--expect` can limit, such as latency percentiles";
+                let about = "Metrics that `--expect` can limit, such as latency percentiles (alias: figures)";
                 Some(PossibleValue::new("metrics").alias("figures").help(about))
             }
             Topic::BuiltIn(listing) => listing.to_possible_value(),

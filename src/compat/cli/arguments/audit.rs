@@ -29,7 +29,7 @@ pub struct AuditArguments {
     #[arg(long, value_enum, value_name = "CLASS", value_delimiter = ',')]
     pub only: Vec<FaultClass>,
     /// Fail unless the audit has this CAP verdict, such as CP, or meets this limit, such as
-    /// 'lost=0' (see `splitbrain list figures`). If repeated, any verdict may match and all limits
+    /// 'lost=0' (see `splitbrain list metrics`). If repeated, any verdict may match and all limits
     /// must hold
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
