@@ -22,6 +22,7 @@ use crate::sandbox::HostPath;
 use crate::sandbox::data_paths::{CONTAINER_DATA, DATA_ROOT, data_of};
 use crate::spec::admin::hooks::LeaderProbe;
 use crate::spec::{NodeSpec, Site, TargetSpec};
+use crate::support::text::excerpt;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -110,10 +111,6 @@ impl LeaderByCommand {
         };
         only(&by_host).or_else(|| only(&by_port))
     }
-}
-
-fn excerpt(text: &str) -> String {
-    text.trim().chars().take(200).collect()
 }
 
 #[async_trait]

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use super::console::Console;
 use crate::backend::cluster::command;
 use crate::backend::cluster::references::Expanded;
-use crate::sandbox::{Inside, Running};
+use crate::sandbox::{HostPath, Inside, Running};
 use crate::spec::RunSpec;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::support::exit::Exit;
@@ -155,7 +155,7 @@ pub const ENDED_AT_ONCE: u8 = 130;
 
 /// What a recipe's version command says, in one line.
 fn first_line(command: &str) -> Option<String> {
-    let start = format!("{{ {}\n}} 2>/dev/null | head -c 65536", command::fill(command).ok()?);
+    let start = format!("{{ {}\n}} 2>/dev/null | head -c 65536", HostPath::fill_in(command).ok()?);
     let output = command::shell(&start, &std::env::temp_dir()).output().ok()?;
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     said.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_string)

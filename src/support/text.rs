@@ -208,6 +208,11 @@ pub(crate) fn assignments(values: &BTreeMap<String, String>) -> String {
     each.join(", ")
 }
 
+/// Enough of a program's output or a response to recognise it in a message.
+pub(crate) fn excerpt(text: &str) -> String {
+    text.trim().chars().take(200).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -369,6 +369,25 @@ fn the_distroless_etcd_image_passes() {
     user.assert_all_can_be_deleted();
 }
 
+#[test]
+#[ignore = "long: make test-all"]
+fn the_built_in_recipe_runs_in_the_distroless_etcd_image() {
+    let user = User::with_image("etcd.tar", "extends: etcd\nimage: etcd.tar");
+    user.run(&["healthy: 3s"], "", 0);
+    user.assert_all_can_be_deleted();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_container_shares_a_directory_with_the_commands_on_the_host() {
+    let user = User::with_tiny_image();
+    let steps = "setup: echo token > {shared}/token\nafter-start: cat {shared}/token > {shared}/{node}\n\
+                 prepare: grep token {shared}/n1\n";
+    fs::write(user.home.join("target.yaml"), format!("{TINY}{steps}")).unwrap();
+    user.run(&["healthy: 3s"], "", 0);
+    user.assert_all_can_be_deleted();
+}
+
 fn assert_loses_writes_only_without_sync(user: &User, off: &str) {
     user.run(&POWER_CLOCK_DISK, "", 0);
     let run = user.run(&POWER_CLOCK_DISK[..3], &format!("--set sync={off}"), 1);

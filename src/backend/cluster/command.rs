@@ -1,18 +1,11 @@
-//! A shell command of a recipe, with what is known only on this machine filled in.
+//! Runs a shell command of a recipe.
 
-use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use splitbrain_targets::tools;
 
-use crate::sandbox::{HostPath, NodeEntry};
-
-/// Fills in `{self}`, the splitbrain binary, and `{tools}`, the directory of installed tools. Neither
-/// needs quoting. The result is for use in the sandbox.
-pub fn fill(text: &str) -> io::Result<String> {
-    HostPath::fill_in(text)
-}
+use crate::sandbox::NodeEntry;
 
 /// `sh -c` of a command that has been filled in. It finds the installed tools, reads nothing, and has
 /// its temporary files in the folder `temporary`.

@@ -15,14 +15,14 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 use super::process::Program;
+use super::simple_command;
 use crate::image::{Config, signal_number};
 use crate::sandbox::container::{Container, Launch, Layer, Namespaces};
+pub use crate::sandbox::data_paths::CONTAINER_DATA as DATA;
 use crate::sandbox::ids::{Ids, SUBORDINATE_IDS};
 use crate::sandbox::{NodeEntry, SharedDisk};
 use crate::spec::ContainerSpec;
 
-/// `{data}` in a container, relative to its root.
-pub const DATA: &str = "splitbrain";
 const SHELL: &str = "/bin/sh";
 /// Docker's.
 const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(10);
@@ -75,18 +75,22 @@ impl NodeContainer {
 
     /// The arguments that run a shell command. An image without a shell can run only a simple one.
     pub fn shell_arguments(&self, command: &str) -> io::Result<Vec<String>> {
+        let environment = self.current().environment.clone();
+        self.arguments_with(command, &environment)
+    }
+
+    fn arguments_with(
+        &self,
+        command: &str,
+        environment: &BTreeMap<String, String>,
+    ) -> io::Result<Vec<String>> {
         if self.layer.tree().find(SHELL).is_some() {
             return Ok(vec![SHELL.into(), "-c".into(), command.into()]);
         }
-        let is_simple = !command.trim().contains(|c| "|&;<>$`\n".contains(c));
-        let mut words = shlex::split(command).filter(|_| is_simple).ok_or_else(|| {
+        simple_command::arguments(command, environment).ok_or_else(|| {
             let message = format!("`{command}` requires {SHELL}, which the image lacks");
             io::Error::new(io::ErrorKind::NotFound, message)
-        })?;
-        if words.first().is_some_and(|word| word == "exec") {
-            words.remove(0);
-        }
-        Ok(words)
+        })
     }
 
     /// Runs a program in the running container. Dropping the future kills it.
@@ -153,12 +157,12 @@ impl ContainerProcess {
     /// Starts `command` in new namespaces, or the program's entry point if it is empty.
     pub fn spawn(&self, command: &str, program: &Program, output: File) -> io::Result<Child> {
         let node = &*self.container;
+        let mut container = node.with(&program.environment);
         // As PID 1, a shell would ignore SIGTERM.
         let (arguments, init) = match command.is_empty() {
             true => (program.entry_point.clone(), node.spec.init),
-            false => (node.shell_arguments(command)?, true),
+            false => (node.arguments_with(command, &container.environment)?, true),
         };
-        let mut container = node.with(&program.environment);
         let Launch { command, spawner } =
             container.launch(&arguments, node.entry.clone(), Namespaces::New { init }, false)?;
         let mut command = Command::from(command);

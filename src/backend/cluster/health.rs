@@ -5,9 +5,9 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::node::RunningNode;
-use super::ready::shortened;
 use crate::spec::Healthcheck;
 use crate::support::error::HarnessFault;
+use crate::support::text::excerpt;
 
 /// The longest pause between two checks at the start.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -50,7 +50,7 @@ impl Health {
         }
         let printed = [output.stdout, output.stderr].concat();
         let printed = String::from_utf8_lossy(&printed);
-        Err(format!("the health check failed ({}): {}", output.status, shortened(&printed)))
+        Err(format!("the health check failed ({}): {}", output.status, excerpt(&printed)))
     }
 
     /// Checks more often than `interval` asks. It therefore requires two passes in a row: the entry points

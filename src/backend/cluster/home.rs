@@ -5,10 +5,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::command;
 use super::container::{DATA, NodeContainer};
 use super::files::{self, Files};
 use super::process::Program;
+use crate::sandbox::HostPath;
 use crate::spec::{ServerSpec, quoted};
 
 pub struct Home {
@@ -23,7 +23,7 @@ impl Home {
     /// Fills in the placeholders that depend on this machine.
     pub fn fill(&self, text: &str) -> io::Result<String> {
         let data = if self.container.is_some() { &Path::new("/").join(DATA) } else { &self.data };
-        Ok(command::fill(text)?.replace("{data}", &data.to_string_lossy()))
+        Ok(HostPath::fill_in(text)?.replace("{data}", &data.to_string_lossy()))
     }
 
     pub fn files(&self, recipe: &ServerSpec) -> io::Result<Files> {

@@ -3,6 +3,7 @@
 //! A node is a server and the processes beside it, in the node's own namespaces. Configuration,
 //! logs and exit statuses go to the results. Data is on the sandbox's tmpfs.
 
+mod bootstrap;
 pub mod command;
 mod container;
 pub mod family;
@@ -20,22 +21,22 @@ mod ready;
 pub(crate) mod references;
 mod server;
 mod signals;
+mod simple_command;
 mod storage;
 mod volumes;
 pub mod wiring;
 
 use std::cell::RefCell;
-use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
 
 use splitbrain_checkers::history::Name;
 
 use crate::faults::{self, Needs};
-use crate::sandbox::Network;
-use crate::sandbox::data_paths::DATA_ROOT;
+use crate::sandbox::{HostPath, Network};
 use crate::spec::{Configuration, NodeSpec, Site, TargetSpec};
 use crate::support::error::HarnessFault;
+use crate::support::secrets::Secrets;
 
 pub use node::RunningNode;
 use order::Startup;
@@ -82,6 +83,7 @@ impl RunningCluster {
         }
         forward::publish(target, network)
             .map_err(|error| HarnessFault::Sandbox(format!("cannot publish a port: {error}")))?;
+        bootstrap::set_up(&target.hooks, nodes_folder, &expanded.secrets).await?;
         let storage = Storage::create(target.nodes.all(), need, network, reporting).await?;
         let storage = RefCell::new(storage);
         let start = |node: &NodeSpec| {
@@ -109,7 +111,9 @@ impl RunningCluster {
                     ready::wait_for_port(&plan.name, (plan.ip, port).into()).await?;
                 }
             }
-            cluster.prepare(command, &nodes_folder.with_file_name(PREPARE_LOG)).await?;
+            cluster
+                .prepare(command, &nodes_folder.with_file_name(PREPARE_LOG), &expanded.secrets)
+                .await?;
         }
         startup.all_ready().await?;
         for node in &cluster.nodes {
@@ -122,18 +126,19 @@ impl RunningCluster {
     }
 
     /// What the command says goes to `log`.
-    async fn prepare(&self, command: &str, log: &Path) -> Result<(), HarnessFault> {
+    async fn prepare(
+        &self,
+        command: &str,
+        log: &Path,
+        secrets: &Arc<Secrets>,
+    ) -> Result<(), HarnessFault> {
         let failed = |error| HarnessFault::Sandbox(format!("cannot run sh: {error}"));
-        let command = command::fill(command).map_err(failed)?;
-        let mut shell = command::shell(&command, Path::new(DATA_ROOT));
-        let output = File::create(log).map_err(failed)?;
-        shell.stdout(output.try_clone().map_err(failed)?).stderr(output);
-        let status = tokio::process::Command::from(shell).status().await.map_err(failed)?;
+        let status = bootstrap::run_logged(command, log, secrets).await.map_err(failed)?;
         if status.success() {
             return Ok(());
         }
         Err(HarnessFault::PrepareFailed {
-            command,
+            command: HostPath::fill_in(command).map_err(failed)?,
             status: status.to_string(),
             said: splitbrain_targets::bounded::log_tail(log).trim().to_string(),
             logs: self.nodes.iter().map(|node| node.last_words()).collect(),

@@ -337,6 +337,10 @@ impl RunningNode {
         splitbrain_targets::bounded::output(&mut shell).await.map(|it| self.masked(it))
     }
 
+    pub(super) fn secrets(&self) -> &Secrets {
+        &self.secrets
+    }
+
     /// Messages quote the output of a command that failed.
     fn masked(&self, mut output: Output) -> Output {
         if !output.status.success() {

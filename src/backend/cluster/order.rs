@@ -1,7 +1,5 @@
 //! Starts each node when its dependencies allow it, and waits until all are ready.
 
-mod bootstrap;
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +9,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::monitor::Monitor;
 use super::node::RunningNode;
-use super::{listening, ready};
+use super::{bootstrap, listening, ready};
 use crate::spec::{Awaited, Deployment, NodeRole, NodeSpec, TargetSpec};
 use crate::support::error::HarnessFault;
 
@@ -51,7 +49,6 @@ impl<'a> Startup<'a> {
         &self,
         start: &dyn Fn(&NodeSpec) -> Result<RunningNode, HarnessFault>,
     ) -> Result<Vec<Arc<RunningNode>>, HarnessFault> {
-        bootstrap::set_up(&self.target.hooks).await?;
         let each = self.slots.iter().enumerate().map(async |(position, slot)| {
             for (dependency, awaited) in self.dependencies(position) {
                 match awaited {

@@ -12,7 +12,7 @@ use super::command;
 use super::node::RunningNode;
 use crate::spec::{Ready, ReadyProbe};
 use crate::support::error::HarnessFault;
-use crate::support::text::root_cause;
+use crate::support::text::{excerpt, root_cause};
 
 /// Pause between two questions.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -35,7 +35,7 @@ pub async fn wait(ready: &Ready, node: &RunningNode) -> Result<(), HarnessFault>
             Ok(answer) => format!(
                 "the response to the ready check lacks {:?}: {}",
                 ready.contains,
-                shortened(&answer)
+                excerpt(&answer)
             ),
             Err(reason) => reason,
         };
@@ -83,7 +83,7 @@ async fn ask(
             if status == reqwest::StatusCode::OK {
                 Ok(text)
             } else {
-                Err(format!("{url}: {status} {}", shortened(&text)))
+                Err(format!("{url}: {status} {}", excerpt(&text)))
             }
         }
         ReadyProbe::Command(command) => {
@@ -105,13 +105,8 @@ async fn ask(
                 Ok(text)
             } else {
                 let error = String::from_utf8_lossy(&output.stderr);
-                Err(format!("{}: {command}: {}", output.status, shortened(&error)))
+                Err(format!("{}: {command}: {}", output.status, excerpt(&error)))
             }
         }
     }
-}
-
-/// Enough of an answer to see what it is.
-pub(super) fn shortened(text: &str) -> String {
-    text.trim().chars().take(200).collect()
 }

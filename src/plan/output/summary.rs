@@ -231,10 +231,19 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     for need in &target.needs {
         line(page, "needs", &format!("{}: {}", need.program, need.from));
     }
-    for (label, command) in [("version", &target.version), ("prepare", &target.prepare)] {
+    let hooks = &target.hooks;
+    for (label, command) in
+        [("version", &target.version), ("setup", &hooks.setup), ("prepare", &target.prepare)]
+    {
         if let Some(command) = command {
             line(page, label, command);
         }
+    }
+    for (node, command) in &hooks.after_start {
+        line(page, "after-start", &format!("on {node}: {command}"));
+    }
+    if let Some((node, probe)) = hooks.leader.first_key_value() {
+        line(page, "primary", &format!("as run for {node}: {}", probe.command));
     }
     for (operation, commands) in &target.admin {
         if let Some((node, command)) = commands.first_key_value() {

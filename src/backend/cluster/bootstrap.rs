@@ -5,18 +5,23 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::ExitStatus;
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use crate::backend::cluster::command;
-use crate::backend::cluster::node::RunningNode;
-use crate::backend::cluster::ready::shortened;
-use crate::backend::cluster::server::NOT_RUN;
+use super::command;
+use super::log_pipe::LogPipe;
+use super::node::RunningNode;
+use super::server::NOT_RUN;
+use crate::sandbox::HostPath;
 use crate::sandbox::data_paths::{DATA_ROOT, SHARED};
 use crate::spec::admin::hooks::Hooks;
 use crate::support::error::HarnessFault;
+use crate::support::secrets::Secrets;
+use crate::support::text::excerpt;
 
+/// Beside the directory of the nodes.
 const SETUP_LOG: &str = "setup.log";
 const SETUP_WITHIN: Duration = Duration::from_secs(300);
 /// In the node's directory of the results.
@@ -25,16 +30,20 @@ const AFTER_START_LOG: &str = "after-start.log";
 const DEFAULT_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Creates `{shared}` and runs `setup`.
-pub async fn set_up(hooks: &Hooks) -> Result<(), HarnessFault> {
+/// Creates `{shared}` and runs `setup`. `nodes` is the directory of the nodes in the results.
+pub async fn set_up(
+    hooks: &Hooks,
+    nodes: &Path,
+    secrets: &Arc<Secrets>,
+) -> Result<(), HarnessFault> {
     // The nodes may run as different users.
     fs::create_dir_all(SHARED)
         .and_then(|()| fs::set_permissions(SHARED, Permissions::from_mode(0o777)))
         .and_then(|()| fs::create_dir_all(DATA_ROOT))
         .map_err(|error| HarnessFault::Sandbox(format!("cannot create {SHARED}: {error}")))?;
     let Some(command) = &hooks.setup else { return Ok(()) };
-    let log = Path::new(DATA_ROOT).join(SETUP_LOG);
-    let problem = match timeout_at(Instant::now() + SETUP_WITHIN, run_logged(command, &log)).await {
+    let log = nodes.with_file_name(SETUP_LOG);
+    let problem = match timeout(SETUP_WITHIN, run_logged(command, &log, secrets)).await {
         Ok(Ok(status)) if status.success() => return Ok(()),
         Ok(Ok(status)) => format!("failed ({status})"),
         Ok(Err(error)) => format!("could not be run ({error})"),
@@ -46,11 +55,18 @@ pub async fn set_up(hooks: &Hooks) -> Result<(), HarnessFault> {
 }
 
 /// Runs a command outside the nodes, with its output in `log`.
-pub async fn run_logged(command: &str, log: &Path) -> io::Result<ExitStatus> {
-    let mut shell = command::shell(&command::fill(command)?, Path::new(DATA_ROOT));
-    let output = File::create(log)?;
+pub async fn run_logged(
+    command: &str,
+    log: &Path,
+    secrets: &Arc<Secrets>,
+) -> io::Result<ExitStatus> {
+    let mut shell = command::shell(&HostPath::fill_in(command)?, Path::new(DATA_ROOT));
+    let (file, pipe) = (File::create(log)?, LogPipe::new(secrets));
+    let output = if secrets.is_empty() { file } else { pipe.to(file)? };
     shell.stdout(output.try_clone()?).stderr(output);
-    tokio::process::Command::from(shell).kill_on_drop(true).status().await
+    let status = tokio::process::Command::from(shell).kill_on_drop(true).status().await;
+    pipe.drained().await;
+    status
 }
 
 /// Runs `after-start` on a node until it succeeds: the server, or the peer that it joins, may not be
@@ -65,13 +81,13 @@ pub async fn after_start(command: &str, node: &RunningNode) -> Result<(), Harnes
     let mut problem = "it is still running".to_string();
     while let Ok(output) = timeout_at(deadline, node.run(command)).await {
         let output = output.map_err(|error| failed(&error.to_string()))?;
-        let printed = [output.stdout, output.stderr].concat();
+        let printed = node.secrets().mask(&[output.stdout, output.stderr].concat()).into_owned();
         fs::write(log.with_file_name(AFTER_START_LOG), &printed)
             .map_err(HarnessFault::unwritten)?;
         if output.status.success() {
             return Ok(());
         }
-        problem = format!("{}: {}", output.status, shortened(&String::from_utf8_lossy(&printed)));
+        problem = format!("{}: {}", output.status, excerpt(&String::from_utf8_lossy(&printed)));
         if output.status.code().is_some_and(|code| NOT_RUN.contains(&code)) {
             return Err(failed(&problem));
         }
