@@ -3,6 +3,7 @@
 pub(crate) mod bytes;
 pub mod clock;
 pub(crate) mod compression;
+pub(crate) mod cpu;
 pub mod duration;
 pub(crate) mod engine;
 pub mod error;

@@ -5,8 +5,6 @@
 //! clients, which also have to wait for their turn. It needs little time, and gets that sooner than
 //! a server that always wants some, so it alone does not show that a machine is fully taken.
 
-pub(crate) mod cpu;
-
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -16,7 +14,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Pulse;
 
 use crate::support::clock::Clock;
-use crate::support::pulse::cpu::{Cpus, Reading};
+use crate::support::cpu::{Cpus, Reading};
 
 /// From one beat to the next. One that is a whole pace late is left out.
 const PACE: Duration = Duration::from_millis(10);

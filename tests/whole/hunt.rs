@@ -50,7 +50,12 @@ fn planned_parts_get_all_options() {
 fn an_interrupted_hunt_reports_the_violation_of_its_active_run() {
     let results = tempfile::tempdir().unwrap();
     let workload = results.path().join("w.yaml");
-    fs::write(&workload, "type: register\nrate: 50/s\nphases: [healthy: 5m]").unwrap();
+    fs::write(
+        &workload,
+        "type: register\nrate: 50/s\nphases: [healthy: 5m]\n\
+                          check: [causal]",
+    )
+    .unwrap();
     let mut hunt = splitbrain();
     hunt.arg("hunt").arg(&workload).arg("--results").arg(results.path());
     hunt.args("-t reference --set mode=single --set bug=stale-cache --seed 1".split(' '));
@@ -115,6 +120,52 @@ fn later_hunts_keep_a_finding_even_if_it_is_their_workload() {
     assert!(printed.contains("Earlier findings"), "{printed}");
     let files = printed.split(' ').filter(|word| word.ends_with("/found.yaml"));
     assert_eq!(files.filter(|file| Path::new(file).is_file()).count(), 2, "{printed}");
+}
+
+/// The second episode restarts all nodes, which repairs the replica that joined in the first.
+const JOIN_THEN_KILL: &str = "
+type: register
+clients: 2
+rate: 30/s
+await-recovery: true
+phases:
+  - healthy: 500ms
+  - { member: { add: replica }, for: 200ms }
+  - healthy: 500ms
+  - { kill: all, for: 100ms }
+  - healthy: 300ms
+  - settle: 3s
+check: [convergent]
+";
+
+#[test]
+#[ignore = "long: make test-all"]
+fn replicas_are_compared_before_a_restart_repairs_them() {
+    let results = tempfile::tempdir().unwrap();
+    let (results, workload) = (results.path(), results.path().join("join.yaml"));
+    fs::write(&workload, JOIN_THEN_KILL).unwrap();
+    let options = format!("{} --for 1s --no-shrink", workload.display());
+    hunt(&options, results, 0);
+    let printed = hunt(&format!("{options} --set bug=join-without-history"), results, 1);
+    assert!(printed.contains("smallest   1 fault,"), "{printed}");
+    for again in ["hunt/found.yaml", "hunt/join-reference/latest"] {
+        let run =
+            splitbrain().arg("run").arg(results.join(again)).arg("--results").arg(results).output();
+        let run = run.unwrap();
+        assert_eq!(run.status.code(), Some(1), "{again}: {}", said(&run));
+    }
+}
+
+#[test]
+fn a_run_stops_at_its_first_violation_and_the_others_are_cancelled() {
+    let results = tempfile::tempdir().unwrap();
+    let workload = results.path().join("w.yaml");
+    fs::write(&workload, "type: register\nrate: 50/s\nphases: [healthy: 5m]").unwrap();
+    let options = "--set mode=single --set bug=stale-cache --at-once 2 --no-shrink";
+    let began = Instant::now();
+    let printed = hunt(&format!("{} {options}", workload.display()), results.path(), 1);
+    assert!(began.elapsed() < Duration::from_secs(120), "{printed}");
+    assert_eq!(printed.matches("FAIL").count(), 1, "{printed}");
 }
 
 #[test]

@@ -185,10 +185,12 @@ impl Part {
         }
     }
 
-    /// Its first seed. No two parts come to the same one: a run takes longer than a second.
-    pub fn seed(self, asked: &Asked) -> u64 {
-        let seeds = asked.length.as_secs().saturating_add(1);
-        asked.seed.wrapping_add(seeds.wrapping_mul(self.number - 1))
+    /// The seed of its run with this number, from 0 on. The parts take turns with blocks of seeds, so no
+    /// two have the same one.
+    pub fn seed(self, asked: &Asked, run: u64) -> u64 {
+        let size = asked.length.as_secs().saturating_add(1);
+        let block = run / size * self.of + self.number - 1;
+        asked.seed.wrapping_add(size.wrapping_mul(block)).wrapping_add(run % size)
     }
 }
 

@@ -82,6 +82,16 @@ fn store(hunt: &HuntDirectory, set: &str, ended: Value, workloads: &[&str]) {
 }
 
 #[test]
+fn parts_share_no_seed_however_many_runs_they_make() {
+    let asked = r#"{"workload":"hunt","target":"etcd","set":[],"length":"1s","seed":10,"parts":2}"#;
+    let asked: Asked = serde_json::from_str(asked).unwrap();
+    let seeds = |part: Part| (0..5).map(|run| part.seed(&asked, run)).collect::<Vec<_>>();
+    assert_eq!(seeds(Part { number: 1, of: 2 }), [10, 11, 14, 15, 18]);
+    assert_eq!(seeds(Part { number: 2, of: 2 }), [12, 13, 16, 17, 20]);
+    assert_eq!(seeds(Part::WHOLE), [10, 11, 12, 13, 14]);
+}
+
+#[test]
 fn a_finding_counts_until_a_later_hunt_has_the_same_target_and_settings() {
     let results = Results::new();
     results.hunt("read=serializable", Some("first"));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use nix::libc;
 
-use crate::support::pulse::cpu::TICK;
+use crate::support::cpu::TICK;
 
 /// Of a process and all its descendants.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

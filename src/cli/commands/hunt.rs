@@ -1,6 +1,7 @@
 //! `splitbrain hunt`: searches for fault schedules that fail, then shrinks them. Also plans a hunt for
 //! several machines and collects their results.
 
+mod budget;
 mod clusters;
 mod collected;
 pub(super) mod ending;
@@ -21,6 +22,7 @@ use crate::backend::attach;
 use crate::campaign::control::Controls;
 use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Subject};
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::pool::AtOnce;
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::{hunt, hunt_with};
 use crate::plan::load_target_spec;
@@ -76,6 +78,9 @@ fn hunted(
     let input = loaded(&asked, is_planned)?;
     let target = &input.plan().target;
     asked.project = (!target.stack.compose_files.is_empty()).then(|| target.name.clone());
+    // Two instances of a command would share their files, and another cluster could violate a limit.
+    let is_exclusive = asked.command.is_some() || !input.plan().workload.expect.is_empty();
+    let at_once = AtOnce::new(asked.at_once, &input.plan().target, is_exclusive).map_err(refuse)?;
     let input_copy = OnceCell::<String>::new();
     let request = || {
         let workload = input_copy.get().unwrap_or(&asked.workload).clone();
@@ -139,6 +144,7 @@ fn hunted(
         part,
         directory,
         interrupt,
+        at_once,
         clusters,
         controls,
         explorer,

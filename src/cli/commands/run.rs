@@ -74,7 +74,8 @@ pub(crate) fn test(
 ) -> Result<Conclusion, Exit> {
     let planned = planned_with(&request(target, &arguments.plan)?, options)?;
     command::check(&planned.plan, &arguments.plan.workload, options)?;
-    let planned = planned.with_fail_fast(options)?;
+    let mut planned = planned.with_fail_fast(options)?;
+    planned.plan.for_hunt |= options.for_hunt;
     play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, None)
 }
 

@@ -32,7 +32,6 @@ struct Machine {
 #[derive(Debug)]
 struct Step {
     running: usize,
-    starting: usize,
     wanted: f64,
 }
 
@@ -59,8 +58,7 @@ impl Machine {
                 (meter, Usage { cpu, memory: GIB })
             });
             self.capacity.observe(STEP, (left - wanted).max(0.0), usages);
-            let starting = clusters.iter().filter(|(_, it)| it.stage == Stage::Starting).count();
-            steps.push(Step { running: clusters.len(), starting, wanted });
+            steps.push(Step { running: clusters.len(), wanted });
         }
         steps
     }
@@ -79,10 +77,11 @@ fn clusters_fill_the_cpus_within_seconds_and_never_overload_them() {
 }
 
 #[test]
-fn jvm_clusters_start_one_at_a_time() {
+fn jvm_clusters_boot_one_at_a_time() {
     for at_once in [AtOnce::Auto, AtOnce::Exactly(3)] {
         let steps = machine(at_once).run(JVM, 300);
-        assert!(steps.iter().all(|step| step.starting <= 1), "{at_once:?}: {steps:?}");
+        // Two that boot would want four CPUs.
+        assert!(steps.iter().all(|step| step.wanted < 3.0), "{at_once:?}: {steps:?}");
         assert!(steps.iter().any(|step| step.running == 3));
     }
 }

@@ -1,7 +1,5 @@
 //! Runs as many seeds at a time as the pool has room for, and records the findings and the coverage.
 
-mod budget;
-
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -9,7 +7,7 @@ use std::{fs, io};
 
 use splitbrain_checkers::history::Time;
 
-use self::budget::{Budget, planned};
+use super::budget::{Budget, planned};
 use super::clusters::Clusters;
 use super::ending::conclude;
 use super::findings::{Finding, Findings, failures, run_flags};
@@ -44,6 +42,7 @@ pub struct Search<'a> {
     pub request: RunRequest,
     pub directory: &'a HuntDirectory,
     pub interrupt: &'a Interrupt,
+    pub at_once: AtOnce,
     pub clusters: &'a Clusters,
     pub controls: &'a Controls<'a>,
     /// `None` if the workload has its own schedule.
@@ -78,11 +77,7 @@ impl Search<'_> {
         let mut findings = Findings::new(self.directory, self.clusters, self.controls);
         findings.store(self.record(Ended::CutShort, None))?;
         let mut stop = self.baseline().err();
-        let plan = self.controls.plan;
-        let is_exclusive = plan.command.is_some() || !plan.workload.expect.is_empty();
-        let at_once =
-            AtOnce::new(self.asked.at_once, &plan.target, is_exclusive).unwrap_or(AtOnce::ONE);
-        let (mut pool, mut tally) = (Pool::new(at_once, self.interrupt), Tally::default());
+        let (mut pool, mut tally) = (Pool::new(self.at_once, self.interrupt), Tally::default());
         if stop.is_none() {
             stop = self.search(&mut pool, &mut tally, &mut findings)?;
         }
@@ -192,7 +187,7 @@ impl Search<'_> {
     }
 
     fn seed(&self, number: usize) -> u64 {
-        self.part.seed(self.asked).wrapping_add(number as u64)
+        self.part.seed(self.asked, number as u64)
     }
 
     /// Takes the result of a run. `Some` if the search cannot continue.
