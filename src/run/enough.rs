@@ -20,6 +20,8 @@ use super::recovery::Services;
 const SLICE: Duration = Duration::from_millis(100);
 /// An answer that took longer is slow, for a machine without time to spare.
 const SLOW: Duration = Duration::from_millis(200);
+/// A pass requires this many responses.
+const FIRST_RESPONSES: usize = 20;
 
 /// What the clients of all nodes have seen so far.
 #[derive(Debug, Default)]
@@ -80,6 +82,18 @@ impl Seen {
             baseline::at_last(cell.first(slices).iter().enumerate().map(|(i, &n)| (due(i), n)))
         };
         !counts.cells.iter().any(|cell| baseline::is_shaky(at_last(cell)))
+    }
+
+    /// Whether the run has enough responses to judge, and for each class of operations a node that has
+    /// answered most of them. Unlike [`Seen::is_well`], it does not wait for the latency bound.
+    pub fn has_served(&self) -> bool {
+        let counts = self.counts();
+        let serves = |class: Class| {
+            let mut cells = counts.cells.iter().filter(|cell| cell.class == class);
+            cells.any(|cell| cell.total.answered * 4 >= cell.total.attempted * 3)
+        };
+        counts.cells.iter().map(|cell| cell.total.answered).sum::<usize>() >= FIRST_RESPONSES
+            && counts.cells.iter().all(|cell| serves(cell.class))
     }
 
     /// A cut has begun: from here on only what can be judged in it counts.

@@ -132,9 +132,14 @@ impl<'a> Timeline<'a> {
                     };
                     let stretch = Stretch { name: "healthy", least: *length, most: *length + more };
                     let timeout = self.session.shared.workload.timeout;
+                    // A hunt's first phase is shorter than the latency bound.
+                    let awaits_service =
+                        !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
                     let is_well = |seen: &Seen, now| match is_after_fault {
                         true => seen.services.has_recovered(),
-                        false => seen.is_well(timeout, now),
+                        false => {
+                            seen.is_well(timeout, now) && (!awaits_service || seen.has_served())
+                        }
                     };
                     self.wait(stretch, is_well, progress, &stop).await?;
                 }

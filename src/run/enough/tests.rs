@@ -172,3 +172,14 @@ fn answers_are_slow_if_more_than_a_tenth_of_them_is_at_one_node() {
     assert!(run.seen.take_slowness());
     assert!(!run.seen.take_slowness());
 }
+
+#[test]
+fn a_cluster_has_served_once_one_node_has_answered_most_operations() {
+    let mut run = Run::default();
+    assert!(!run.seen.has_served());
+    run.load((0, 100), |_, _| None);
+    run.load((100, 300), |node, _| (node == "n1").then_some(5));
+    assert!(!run.seen.has_served());
+    run.load((300, 400), |node, _| (node == "n1").then_some(5));
+    assert!(run.seen.has_served());
+}
