@@ -11,7 +11,6 @@ use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::effects::Effect;
 use super::episodes::Episodes;
-use super::faults::millis;
 use crate::faults::admin::TRANSFER_LEADER;
 use crate::faults::{Call, Edge, FaultSpec, TriggerEvent, TriggerRecord};
 use crate::plan::in_yaml;
@@ -21,12 +20,14 @@ use crate::store::CrashPoint;
 
 /// The load alone reaches a point that had this many calls in a run.
 const FREQUENT: u64 = 100;
-/// Rare points in one episode. Many do not occur in it.
-const RARE_AT_ONCE: usize = 12;
-/// Frequent points in one episode, and the repetitions of an admin operation.
+/// Points in one episode. Many do not occur in it.
+const AT_ONCE: usize = 12;
+/// Points in an episode that relies on the load, and the repetitions of an admin operation.
 const TURNS: u32 = 3;
 /// How long a node is down after a crash.
 const DOWN: &str = "100ms";
+/// Separates the arming of the points from their cause.
+const ARMING: Duration = Duration::from_millis(100);
 
 /// A file pattern and a call.
 type Point = (String, Call);
@@ -42,6 +43,17 @@ enum Cause {
     /// A start after the others have run their admin operations.
     CatchUp,
     Operation(String),
+}
+
+impl Cause {
+    /// The load would fire a frequent point before any other cause, unless the node is down when it is armed.
+    fn reaches(&self, point: &Visits) -> bool {
+        match self {
+            Cause::Load => point.is_frequent,
+            Cause::Recovery | Cause::CatchUp => true,
+            Cause::Restart | Cause::Operation(_) => !point.is_frequent,
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -73,8 +85,7 @@ impl CrashPoints {
 
     /// The points to arm next: first those without a crash, and of these the least tried with this cause.
     fn take(&mut self, cause: &Cause, count: usize, random: &mut impl Rng) -> Vec<Point> {
-        let is_load = *cause == Cause::Load;
-        let mut points = Vec::from_iter(self.0.iter_mut().filter(|it| it.1.is_frequent == is_load));
+        let mut points = Vec::from_iter(self.0.iter_mut().filter(|it| cause.reaches(it.1)));
         points.shuffle(random);
         points.sort_by_key(|(_, it)| 2 * it.crashes + it.armed.get(cause).copied().unwrap_or(0));
         let arm = |(point, visits): (&Point, &mut Visits)| {
@@ -93,7 +104,7 @@ impl Episodes<'_> {
         let database = self.topology.database().choose(self.random);
         let node = database.map_or("all".into(), |node| in_yaml(node));
         let turn = self.scale.steps(1.2, 1.5, self.random);
-        let count = if cause == Cause::Load { TURNS as usize } else { RARE_AT_ONCE };
+        let count = if cause == Cause::Load { TURNS as usize } else { AT_ONCE };
         let points = self.crash_points.take(&cause, count, self.random);
         if points.is_empty() {
             return None;
@@ -107,7 +118,8 @@ impl Episodes<'_> {
                     let nodes = *[node.as_str(), "all"].choose(self.random)?;
                     (nodes, self.random.random_range(1..=3), turn * number)
                 }
-                _ => (node.as_str(), 1, Duration::ZERO),
+                Cause::Recovery | Cause::CatchUp => (node.as_str(), 1, ARMING),
+                Cause::Restart | Cause::Operation(_) => (node.as_str(), 1, Duration::ZERO),
             };
             let when =
                 format!("{{ file: {}, call: {call}, at: {at}, nth: {nth} }}", in_yaml(&file));
@@ -130,36 +142,38 @@ impl Episodes<'_> {
         Some(self.novelty.choose(&causes, describe, self.random)?.0.clone())
     }
 
-    /// The faults of a cause. They begin once the points are armed.
+    /// The faults of a cause.
     fn provoke(
-        &mut self,
+        &self,
         cause: &Cause,
         (crash, node): (&str, &str),
         turn: Duration,
     ) -> Option<Vec<FaultSpec>> {
-        let start = millis(100, 200, self.random);
+        let down_for = |length| {
+            let mut down = parse_fault(&format!("{crash}: {node}"))?;
+            down.timing.lasts = length;
+            Some(down)
+        };
         match cause {
             Cause::Load => Some(Vec::new()),
-            Cause::Recovery => Some(vec![timed(&format!("{crash}: {node}, for: {DOWN}"), start)?]),
-            Cause::Restart => Some(vec![timed(&format!("restart: {node}"), start)?]),
+            Cause::Recovery => Some(vec![down_for(2 * ARMING)?]),
+            Cause::Restart => Some(vec![timed(&format!("restart: {node}"), ARMING)?]),
             Cause::CatchUp => {
-                let mut down = timed(&format!("{crash}: {node}"), start)?;
-                down.timing.lasts = turn;
                 let others = self.topology.database().iter().map(|it| in_yaml(it));
                 let others = Vec::from_iter(others.filter(|it| it != node)).join(", ");
                 let operations = self.operations().into_iter();
                 let operations =
                     operations.filter(|it| it != TRANSFER_LEADER && !others.is_empty());
                 let on_others = |it| timed(&format!("admin: {it}, node: [{others}]"), turn * 3 / 5);
-                operations.map(on_others).chain([Some(down)]).collect()
+                operations.map(on_others).chain([down_for(turn)]).collect()
             }
-            // A transfer begins at the leader, and a node that has just crashed may not know one.
+            // A transfer runs on the leader, which may be unknown after the first crash.
             Cause::Operation(it) if it == TRANSFER_LEADER => {
-                Some(vec![timed(&format!("admin: {it}"), start)?])
+                Some(vec![timed(&format!("admin: {it}"), ARMING)?])
             }
             Cause::Operation(it) => {
                 let operation = format!("admin: {it}, node: {node}");
-                (0..TURNS).map(|number| timed(&operation, start + turn * number)).collect()
+                (0..TURNS).map(|number| timed(&operation, ARMING + turn * number)).collect()
             }
         }
     }

@@ -57,7 +57,9 @@ type Order = fn(Effect, Effect) -> Pattern;
 const PAIRS: &[(Order, Property, Property, u32)] = &[
     // A delay widens the window between two steps of a protocol, and the second fault falls into it.
     (During, &[Delay, SlowSync], ENDS_PROCESS, 6),
-    (During, &[Delay, LateMessages], DEPOSES, 4),
+    (During, &[Delay], DEPOSES, 4),
+    // Messages from before a change of leader arrive after it.
+    (During, &[LateMessages], DEPOSES, 6),
     // A node that cannot ask the others relies on its own sense of time.
     (During, &[Isolation], DISTORTS_TIME, 4),
     // A node returns after the others have discarded what it missed.
@@ -76,7 +78,7 @@ type Form = fn(Effect) -> Pattern;
 const SINGLES: &[(Form, Property, u32)] = &[
     (Alone, &[Isolation], 8),
     (Alone, ENDS_PROCESS, 4),
-    (Alone, &[Delay], 4),
+    (Alone, &[Delay], 6),
     (Alone, CAUSES_RETRIES, 3),
     (Alone, ADMINISTERS, 3),
     (Alone, &[ClockSkew, Truncation], 2),
@@ -220,6 +222,7 @@ mod tests {
         let deck = Deck::new(&[Crash, Delay], 1, true);
         let opening = [
             Alone(Crash),
+            Alone(Delay),
             Alone(Delay),
             Prolonged(Crash),
             Repeated(Crash),

@@ -19,7 +19,7 @@ use crate::spec::{Partition, PhaseSpec, Topology};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// The least time between two episodes. The run extends it until the cluster has recovered.
-pub const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(300) };
+const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(300) };
 /// The length of a phase whose fault has no duration.
 const MOMENT: Duration = Duration::from_millis(200);
 /// The most services that one backlog episode pauses in turn.
@@ -54,7 +54,8 @@ impl Scene {
 }
 
 impl Episodes<'_> {
-    /// `None` if the pattern does not apply, or the target does not accept what was drawn.
+    /// An episode and the rest after it. `None` if the pattern does not apply, or the target does not accept
+    /// what was drawn.
     pub fn draw(&mut self, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
         let scene = &mut Scene { pattern, victim: self.victim(pattern)?, last: None };
         let mut phases = match pattern {
@@ -72,7 +73,18 @@ impl Episodes<'_> {
             Pattern::AnyOther(_) => return None,
         };
         phases.extend(self.provoking_operation());
+        phases.push(self.rest_after(&phases));
         self.space.fault_rejection(&phases).is_none().then_some(phases)
+    }
+
+    /// A new member gets time to join. If it crashed before that, it would restart as the old one.
+    fn rest_after(&mut self, phases: &[PhaseSpec]) -> PhaseSpec {
+        let since_rest = phases.iter().rev().take_while(|phase| phase.is_fault());
+        let mut kinds = since_rest.flat_map(PhaseSpec::faults).filter_map(FaultSpec::kind);
+        match kinds.any(|kind| kind.leaves == NodeState::Outside) {
+            true => PhaseSpec::Healthy { length: self.scale.steps(1.0, 1.5, self.random) },
+            false => REST,
+        }
     }
 
     /// Mostly the leader.
@@ -208,9 +220,8 @@ impl Episodes<'_> {
         scene: &mut Scene,
     ) -> Option<Vec<PhaseSpec>> {
         let mut phases = vec![self.alone(first, scene)?];
-        // A node that is stopped before it has joined would restart as the old member.
         if first == Effect::Membership {
-            phases.push(PhaseSpec::Healthy { length: self.scale.steps(1.0, 1.5, self.random) });
+            phases.push(self.rest_after(&phases));
         }
         let may_lack_leader = first.is(ENDS_PROCESS) || first == Effect::WriteError;
         if may_lack_leader && !matches!(scene.victim, Victim::Node(_)) {

@@ -1,5 +1,7 @@
 //! Draws one case per seed: stress settings, the next episodes of the deck, and a load that suits them.
 
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use rand::seq::IndexedRandom;
@@ -8,9 +10,9 @@ use rand::{Rng, SeedableRng};
 use super::coverage::Coverage;
 use super::crash_points::CrashPoints;
 use super::deck::{Deck, Focus, Pattern};
-use super::episodes::{Episodes, REST};
+use super::episodes::Episodes;
 use super::faults::Random;
-use super::load::{Ceiling, Load, total_rate};
+use super::load::Load;
 use super::menu::{HostCheck, Menu};
 use super::novelty::Novelty;
 use super::scale::Scale;
@@ -40,7 +42,9 @@ pub struct Explorer<'a> {
     novelty: Novelty,
     scale: Scale,
     crash_points: CrashPoints,
-    ceiling: Ceiling,
+    /// By stress settings. `None` if the target rejects them.
+    menus: BTreeMap<Vec<String>, Option<Rc<(SearchSpace, Menu)>>>,
+    was_overloaded: bool,
     /// How long the command takes, if it is short and does not wait for the end of the schedule.
     command_length: Option<Duration>,
 }
@@ -59,7 +63,7 @@ impl<'a> Explorer<'a> {
         host: HostCheck<'a>,
         excluded: &'a [String],
     ) -> Explorer<'a> {
-        let (novelty, crash_points, ceiling, command_length) = Default::default();
+        let (novelty, crash_points, menus, was_overloaded, command_length) = Default::default();
         let scale = Scale::new(space.failover_allowance());
         Explorer {
             space,
@@ -69,7 +73,8 @@ impl<'a> Explorer<'a> {
             novelty,
             scale,
             crash_points,
-            ceiling,
+            menus,
+            was_overloaded,
             command_length,
         }
     }
@@ -96,15 +101,12 @@ impl<'a> Explorer<'a> {
         self.command_length = Some(length);
     }
 
-    /// Learns the target's failover time, crash points and highest rate from a run. Runs may come in any
-    /// order.
+    /// Learns the target's failover time and crash points from a run. Runs may come in any order.
     pub fn observe(&mut self, run: &Recorded, folder: &RunFolder, was_overloaded: bool) {
         self.scale.observe(&run.triggers);
         // Points that cannot be read only guide no later run.
         self.crash_points.observe(&folder.crash_points().unwrap_or_default(), &run.triggers);
-        if let Some(rate) = total_rate(&run.plan.workload, run.plan.target.nodes.database().len()) {
-            self.ceiling.observe(rate, was_overloaded);
-        }
+        self.was_overloaded = was_overloaded;
     }
 
     #[cfg(test)]
@@ -117,18 +119,17 @@ impl<'a> Explorer<'a> {
     pub fn draw(&mut self, seed: u64) -> Result<Case, String> {
         let random = &mut Random::seed_from_u64(seed);
         let mut stress = self.stress(random);
-        let stressed = (!stress.is_empty()).then(|| (self.reload)(&stress)).flatten();
-        if stressed.is_none() {
+        let stressed = self.stressed(&stress).or_else(|| {
             stress.clear();
-        }
-        let space = stressed.as_ref().unwrap_or(self.space);
-        let menu = Menu::new(space, self.excluded, self.host);
+            self.stressed(&[])
+        });
+        let (space, menu) = &*stressed.expect("the initial settings are valid");
         let mut rejection = match is_for_durability(space) {
             true => "a hunt for `durable` alone requires a fault that stops nodes".to_string(),
             false => "all faults are skipped".to_string(),
         };
         for _ in 0..ATTEMPTS {
-            let Some(Schedule { phases, focus, is_opening }) = self.schedule(space, &menu, random)
+            let Some(Schedule { phases, focus, is_opening }) = self.schedule(space, menu, random)
             else {
                 continue;
             };
@@ -139,8 +140,8 @@ impl<'a> Explorer<'a> {
                 workload.phases[0] = PhaseSpec::Healthy { length };
             }
             if workload.clients > 0 {
-                let (ceiling, novelty) = (self.ceiling, &mut self.novelty);
-                Load { space, focus, is_opening, ceiling, novelty, random }.draw(&mut workload);
+                let (is_slow, novelty) = (self.was_overloaded, &mut self.novelty);
+                Load { space, focus, is_opening, is_slow, novelty, random }.draw(&mut workload);
             }
             let plan = RunSpec { workload, ..space.plan.clone() };
             // The menu has checked one example, but the nodes of an existing cluster may differ.
@@ -151,6 +152,16 @@ impl<'a> Explorer<'a> {
             }
         }
         Err(rejection)
+    }
+
+    /// The search space and the menu with these settings.
+    fn stressed(&mut self, stress: &[String]) -> Option<Rc<(SearchSpace, Menu)>> {
+        let load = || {
+            let space = if stress.is_empty() { self.space.clone() } else { (self.reload)(stress)? };
+            let menu = Menu::new(&space, self.excluded, self.host);
+            Some(Rc::new((space, menu)))
+        };
+        self.menus.entry(stress.to_vec()).or_insert_with(load).clone()
     }
 
     /// `NAME=VALUE`. Each setting keeps its default in one run of four.
@@ -189,10 +200,9 @@ impl<'a> Explorer<'a> {
                 focus.is_none_or(|focus| it.focus() == focus) && !(is_damaged && it.damages_files())
             };
             let Some(pattern) = deck.deal(&fits, drawer.novelty, drawer.random) else { continue };
-            let Some(mut phases) = (0..EPISODE_ATTEMPTS).find_map(|_| drawer.draw(pattern)) else {
+            let Some(phases) = (0..EPISODE_ATTEMPTS).find_map(|_| drawer.draw(pattern)) else {
                 continue;
             };
-            phases.push(REST);
             length += phases.iter().map(|it| likely_length(it, drawer.scale)).sum::<Duration>();
             focus = Some(pattern.focus());
             episodes.push((pattern, phases));

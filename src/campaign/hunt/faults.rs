@@ -68,8 +68,9 @@ pub const FAMILIES: &[Family] = &[
     family(
         "link",
         &[
-            (Delay, 3, "{ delay: $DELAY, jitter: 20ms }"),
-            (Delay, 3, "{ node: $NODE, delay: $DELAY }"),
+            (Delay, 5, "{ node: $NODE, delay: $DELAY, one-way: true }"),
+            (Delay, 2, "{ node: $NODE, delay: $DELAY }"),
+            (Delay, 2, "{ delay: $DELAY, jitter: 20ms }"),
             (LateMessages, 3, "{ node: $NODE, delay: $LATE }"),
             (LateMessages, 3, "{ to: $NODE, delay: $LATE }"),
             (LateMessages, 1, "{ delay: $LATE, jitter: 20ms }"),

@@ -14,37 +14,16 @@ const RATES: &[usize] = &[150, 200, 300, 400, 800];
 /// Of all nodes together. A fault blocks many until their timeout, and the others must reach every node.
 const CLIENTS: &[usize] = &[18, 30];
 const MOST_CLIENTS_PER_NODE: usize = 10;
-const LEAST_RATE: f64 = 20.0;
 const KIB: usize = 1024;
 /// Per second. The highest rates do not get the largest values.
 const MOST_BYTES: f64 = 2.5e6;
-
-/// The total rate that the target keeps up with. `None` until it has been overloaded.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Ceiling(Option<f64>);
-
-impl Ceiling {
-    /// An overloaded run limits later ones to half of its total rate. Other runs gradually undo that,
-    /// because the cause may have been the machine.
-    pub fn observe(&mut self, rate: f64, was_overloaded: bool) {
-        let highest = RATES[RATES.len() - 1] as f64;
-        self.0 = match was_overloaded {
-            true => Some(self.0.unwrap_or(highest).min(rate / 2.0).max(LEAST_RATE)),
-            false => self.0.map(|ceiling| ceiling * 1.25).filter(|ceiling| *ceiling < highest),
-        };
-    }
-}
-
-/// Operations per second of all clients. `None`: unlimited.
-pub fn total_rate(workload: &WorkloadSpec, nodes: usize) -> Option<f64> {
-    workload.rate.map(|rate| rate * (workload.clients * nodes) as f64)
-}
 
 pub struct Load<'a> {
     pub space: &'a SearchSpace,
     pub focus: Focus,
     pub is_opening: bool,
-    pub ceiling: Ceiling,
+    /// Whether the latest run was overloaded.
+    pub is_slow: bool,
     pub novelty: &'a mut Novelty,
     pub random: &'a mut Random,
 }
@@ -100,18 +79,17 @@ impl Load<'_> {
         if !fixed.rate {
             let total =
                 self.pick("rate", if self.is_opening { OPENING_RATES } else { RATES }) as f64;
-            let each =
-                total.min(self.ceiling.0.unwrap_or(total)) / (workload.clients * nodes) as f64;
+            let each = total / (workload.clients * nodes) as f64;
             workload.rate = Some(each.round().max(1.0));
         }
     }
 
     fn data(&mut self, workload: &mut WorkloadSpec) {
         let (space, data) = (self.space, workload.data);
-        let is_light = self.is_opening || self.ceiling.0.is_some();
+        let is_light = self.is_opening || self.is_slow;
         let mut size = if is_light { 0 } else { self.pick("value-size", &[0, KIB, 8 * KIB]) };
-        let rate = total_rate(workload, space.plan.target.nodes.database().len());
-        if rate.unwrap_or(0.0) * size as f64 > MOST_BYTES {
+        let clients = workload.clients * space.plan.target.nodes.database().len();
+        if workload.rate.unwrap_or(0.0) * (clients * size) as f64 > MOST_BYTES {
             size = KIB;
         }
         // Small values may fit into the blocks that a full disk has already allocated.
@@ -132,19 +110,5 @@ impl Load<'_> {
         if space.supports(preloaded) {
             workload.data = preloaded;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parallel_overloaded_runs_halve_the_rate_once() {
-        let mut ceiling = Ceiling::default();
-        (0..4).for_each(|_| ceiling.observe(300.0, true));
-        assert_eq!(ceiling.0, Some(150.0));
-        (0..8).for_each(|_| ceiling.observe(150.0, false));
-        assert_eq!(ceiling.0, None);
     }
 }

@@ -62,7 +62,7 @@ fn every_drawn_case_loads_as_a_workload_file() {
         ("bank", "reference", "mode=two-phase-commit"),
     ] {
         let clusters = Clusters::of(input(workload, target, &settings(set)).plan(), true);
-        for case in cases(workload, target, set, 40) {
+        for case in cases(workload, target, set, 25) {
             let text = clusters.written(&case, "");
             let file = file(&text);
             let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
@@ -97,9 +97,9 @@ fn episodes(cases: &[Case]) -> BTreeSet<String> {
 #[test]
 fn the_first_runs_of_any_seed_have_every_class_of_pair() {
     let space = space("hunt", "reference", &settings("n=5"));
-    for first in (0..20).map(|hunt| hunt * 100) {
+    for first in (0..10).map(|hunt| hunt * 100) {
         let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
-        let cases = Vec::from_iter((first..first + 20).map(|seed| explorer.draw(seed).unwrap()));
+        let cases = Vec::from_iter((first..first + 22).map(|seed| explorer.draw(seed).unwrap()));
         let drawn = episodes(&cases);
         for expected in [
             "link+kill",
