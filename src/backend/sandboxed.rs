@@ -59,15 +59,9 @@ impl<'a> Sandboxed<'a> {
         }
         folder.become_latest().map_err(HarnessFault::unwritten)?;
         let network = Arc::new(network);
-        let cluster = RunningCluster::start_with(
-            target,
-            expanded,
-            needs,
-            &network,
-            &folder.nodes(),
-            reporting,
-        )
-        .await?;
+        let cluster =
+            RunningCluster::start(target, expanded, needs, &network, &folder.nodes(), reporting)
+                .await?;
         let monitor = Arc::clone(&reporting.monitor);
         Ok(Sandboxed { plan, folder, monitor, network, cluster, timestamper: None })
     }

@@ -2,9 +2,11 @@
 
 use tokio::sync::watch;
 
+use crate::backend::cluster::references::Expanded;
 use crate::plan::Plan;
 use crate::run::run_with;
 use crate::sandbox::Inside;
+use crate::spec::RunSpec;
 use crate::store::{Ending, RunFolder};
 use crate::support::error::HarnessFault;
 use crate::support::progress::Progress;
@@ -24,5 +26,7 @@ pub async fn run(
     progress: &Progress,
     stop: watch::Receiver<bool>,
 ) -> Result<Ending, HarnessFault> {
-    run_with(inside, &plan.into(), folder, progress, stop, None).await
+    let plan: RunSpec = plan.into();
+    let expanded = Expanded::of(&plan.target).map_err(HarnessFault::Sandbox)?;
+    run_with(inside, &plan, &expanded, folder, progress, stop, None).await
 }

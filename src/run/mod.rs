@@ -68,12 +68,12 @@ use timeline::Timeline;
 pub(crate) async fn run_with(
     inside: Option<&Inside>,
     plan: &RunSpec,
+    expanded: &Expanded,
     folder: &RunFolder,
     progress: &Progress,
     stop: watch::Receiver<bool>,
     console: Option<&Console>,
 ) -> Result<Ending, HarnessFault> {
-    let expanded = &Expanded::of(&plan.target).map_err(HarnessFault::Sandbox)?;
     let addresses = AddressBook::default();
     let driver = drivers::following(&plan.target, &addresses).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };

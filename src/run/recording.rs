@@ -31,11 +31,12 @@ use start_hint::with_hint;
 pub fn record(
     inside: Option<&Inside>,
     folder: &RunFolder,
+    expanded: &Expanded,
     progress_json: bool,
     console: Option<&Console>,
     verbose: u8,
 ) -> Exit {
-    match try_to_record(inside, folder, progress_json, console, verbose) {
+    match try_to_record(inside, folder, expanded, progress_json, console, verbose) {
         Ok(Ok(())) => Exit::Valid,
         Ok(Err(fault)) => {
             say(format!("splitbrain: {fault}"));
@@ -51,11 +52,12 @@ pub fn record(
 fn try_to_record(
     inside: Option<&Inside>,
     folder: &RunFolder,
+    expanded: &Expanded,
     progress_json: bool,
     console: Option<&Console>,
     verbose: u8,
 ) -> io::Result<Result<(), String>> {
-    logging::start(&folder.log(), verbose)?;
+    logging::start(&folder.log(), &expanded.secrets, verbose)?;
     let plan = folder.spec()?;
     if let Some(inside) = inside {
         Running::of(inside, plan.target.nodes.all_names())?.write(folder.path())?;
@@ -73,7 +75,7 @@ fn try_to_record(
     // One worker: the clients have threads of their own.
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-    runtime.block_on(play(inside, &plan, folder, &progress, console))
+    runtime.block_on(play(inside, &plan, folder, expanded, &progress, console))
 }
 
 /// Runs, and keeps in `run.json` how that ended.
@@ -81,6 +83,7 @@ async fn play(
     inside: Option<&Inside>,
     plan: &RunSpec,
     folder: &RunFolder,
+    expanded: &Expanded,
     progress: &Progress,
     console: Option<&Console>,
 ) -> io::Result<Result<(), String>> {
@@ -100,10 +103,10 @@ async fn play(
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
-    let variables = Expanded::of(&plan.target).map_err(io::Error::other)?;
-    let result = run::run_with(inside, plan, folder, progress, stopped, console).await;
-    let result =
-        result.map_err(|fault| (variables.mask(&with_hint(&fault, &plan.target)), fault.log()));
+    let result = run::run_with(inside, plan, expanded, folder, progress, stopped, console).await;
+    let result = result.map_err(|fault| {
+        (expanded.secrets.mask_text(&with_hint(&fault, &plan.target)), fault.log())
+    });
     let ending = result.clone().unwrap_or_else(|(message, log)| Ending::Fault { message, log });
     progress.finish();
     tracing::info!(?ending, "run ended");

@@ -1,8 +1,9 @@
 //! Logs: to a file in the run's folder, and to standard error with `-v`.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
+use std::sync::Arc;
 
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::Layer;
@@ -11,6 +12,20 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 
 use crate::support::screen::Screen;
+use crate::support::secrets::Secrets;
+
+/// Each write is one whole event.
+struct MaskedFile(File, Arc<Secrets>);
+
+impl Write for &MaskedFile {
+    fn write(&mut self, event: &[u8]) -> io::Result<usize> {
+        (&self.0).write_all(&self.1.mask(event)).map(|()| event.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
 
 /// What our own code says, and the warnings of libraries: an HTTP client alone has several lines
 /// to say of every request.
@@ -19,11 +34,11 @@ fn of_the_harness(level: LevelFilter) -> Targets {
 }
 
 /// Starts logging; an error if the file cannot be opened or logging was started before.
-pub fn start(file: &Path, verbose: u8) -> io::Result<()> {
+pub fn start(file: &Path, secrets: &Arc<Secrets>, verbose: u8) -> io::Result<()> {
     let file = File::options().create(true).append(true).open(file)?;
     let to_file = tracing_subscriber::fmt::layer()
         .with_ansi(false)
-        .with_writer(file)
+        .with_writer(Arc::new(MaskedFile(file, Arc::clone(secrets))))
         .with_filter(of_the_harness(LevelFilter::DEBUG));
     let to_terminal = match verbose {
         0 => Targets::new(),

@@ -427,7 +427,8 @@ fn a_killed_run_leaves_no_secret_in_its_logs() {
     fs::write(user.home.join("compose.yaml"), LEAKY).unwrap();
     fs::write(user.home.join("conf/file"), "hush-of-the-file\n").unwrap();
     fs::write(user.home.join(".env"), "TOKEN=hush-hush\n").unwrap();
-    fs::write(user.home.join("w.yaml"), "phases: [{ pause: app, for: 50s }]").unwrap();
+    fs::write(user.home.join("w.yaml"), "phases: [{ pause: app, for: 50s }, { healthy: 1s }]")
+        .unwrap();
     let test = "sh -c 'cat .env; sleep 60'";
     let plan = user.shell(&format!("splitbrain plan w.yaml --target . -- {test}"));
     for secret in ["secret      /etc/key: copy of", "/run/secrets/token: the value of TOKEN"] {
@@ -487,8 +488,7 @@ fn a_compose_file_with_build_runs_the_image_that_compose_built() {
     let output = command.env("SPLITBRAIN_IMAGES", user.home.join("images")).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let printed = String::from_utf8_lossy(&output.stdout);
-    for expected in
-        ["build web", "exit 254", "PASS  built: the command", "PASS  built: no failures"]
+    for expected in ["build web", "exit 254", "PASS  home: the command", "PASS  home: no failures"]
     {
         assert!(printed.contains(expected), "{expected}: {printed}");
     }

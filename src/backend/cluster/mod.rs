@@ -58,18 +58,6 @@ impl RunningCluster {
     /// Configuration and logs go to `nodes_folder`. The nodes get what the planned faults `need`.
     pub async fn start(
         target: &TargetSpec,
-        need: Needs,
-        network: &Arc<Network>,
-        nodes_folder: &Path,
-        reporting: &Reporting,
-    ) -> Result<RunningCluster, HarnessFault> {
-        let expanded = Expanded::of(target).map_err(HarnessFault::Sandbox)?;
-        RunningCluster::start_with(target, &expanded, need, network, nodes_folder, reporting).await
-    }
-
-    /// As [`RunningCluster::start`], with variables that have been read.
-    pub async fn start_with(
-        target: &TargetSpec,
         expanded: &Expanded,
         need: Needs,
         network: &Arc<Network>,

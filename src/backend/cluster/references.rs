@@ -50,10 +50,6 @@ impl Expanded {
         Ok(Expanded { servers, secrets: Arc::new(secrets) })
     }
 
-    pub fn mask(&self, text: &str) -> String {
-        self.secrets.mask_text(text)
-    }
-
     /// The target with these values. Call it inside the sandbox: it writes the secrets and configs that have
     /// no file, and mounts them.
     pub(super) fn apply(&self, target: &TargetSpec) -> io::Result<TargetSpec> {

@@ -9,7 +9,8 @@ use tokio::sync::mpsc;
 
 use super::loading::{programs_present, target};
 use super::{fault, refuse};
-use crate::backend::cluster::{Reporting, RunningCluster};
+use crate::backend::cluster::references::Expanded;
+use crate::backend::cluster::{Reporting, RunningCluster, wiring};
 use crate::backend::doctor::{Check, render};
 use crate::cli::{DriverTestArgs, TargetUse};
 pub use crate::compat::cli::commands::driver_test;
@@ -116,13 +117,22 @@ async fn checks(
     let addresses: Vec<(Name, _)> =
         target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
     let network = Network::create(inside, &addresses, &target.sysctl);
-    let network = network.map_err(|error| error.to_string())?.into();
+    let mut network = network.map_err(|error| error.to_string())?;
+    wiring::apply(target, &mut network).map_err(|error| error.to_string())?;
+    let (network, expanded) = (network.into(), Expanded::of(target)?);
     let (faults, mut faulted) = mpsc::unbounded_channel();
     let reporting = Reporting { monitor: Default::default(), faults };
     let tested = async {
         let nodes = folder.join("nodes");
-        let running =
-            RunningCluster::start(target, Needs::default(), &network, &nodes, &reporting).await;
+        let running = RunningCluster::start(
+            target,
+            &expanded,
+            Needs::default(),
+            &network,
+            &nodes,
+            &reporting,
+        )
+        .await;
         let running = running.map_err(|fault| with_hint(&fault, target))?;
         let checks = subject.test().await;
         running.stop().await;

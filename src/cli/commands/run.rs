@@ -87,7 +87,7 @@ pub(super) fn play(
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
     images::prepare(&mut plan.target)?;
-    Expanded::of(&plan.target).map_err(refuse)?;
+    let expanded = Expanded::of(&plan.target).map_err(refuse)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&plan)?;
     for told in if console.is_none() { outlook(&plan) } else { target_warnings(&plan.target) } {
@@ -109,6 +109,7 @@ pub(super) fn play(
         let exit = recording::record(
             None,
             &folder,
+            &expanded,
             settings.progress_json,
             console.as_ref(),
             settings.verbose,
@@ -124,6 +125,7 @@ pub(super) fn play(
                 let exit = recording::record(
                     Some(&inside),
                     &folder,
+                    &expanded,
                     settings.progress_json,
                     console.as_ref(),
                     settings.verbose,
