@@ -11,19 +11,22 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Bypass, Context, Inputs, Verdict, verdict_in};
 
 use super::{Recorded, check, window};
-use crate::store::RunFolder;
+use crate::faults::NetworkRecord;
+use crate::store::{NETWORK, RunFolder};
 
-/// What a run recorded of its leaders, and of containers that are not nodes.
+/// What a run recorded of its leaders, its baseline network, and containers that are not nodes.
 #[derive(Default)]
 pub struct Topology {
     bypasses: Vec<Bypass>,
     leaders: Vec<(Time, Name)>,
+    pub(super) network: Option<NetworkRecord>,
 }
 
 impl Topology {
     pub fn read(folder: &RunFolder) -> anyhow::Result<Topology> {
         let samples = folder.leaders().context("leaders.jsonl")?.into_iter();
         Ok(Topology {
+            network: folder.read_json(NETWORK).ok(),
             bypasses: folder.bypasses().context("bypasses.jsonl")?,
             leaders: samples.filter_map(|it| Some((it.responded, it.leader?))).collect(),
         })

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Value;
 use splitbrain_checkers::partition::{Partition, Pulse};
 
 use super::{RunData, faults_of};
-use crate::faults::FaultRecord;
+use crate::faults::{FaultRecord, FaultSpec};
 use crate::spec::fail_fast::hunt;
 use crate::support::{duration, text};
 
@@ -18,7 +18,11 @@ const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
 
 /// One sentence each.
 pub(crate) fn conditions(data: &RunData) -> Vec<String> {
-    overload(data).into_iter().chain(light_load(data)).chain(slow_link(data)).collect()
+    overload(data)
+        .into_iter()
+        .chain(light_load(data))
+        .chain(slow_link(data).or_else(|| slow_network(data)))
+        .collect()
 }
 
 fn light_load(data: &RunData) -> Option<String> {
@@ -53,11 +57,35 @@ fn overload(data: &RunData) -> Option<String> {
     })
 }
 
+fn is_much_slower(measured: Duration, requested: Duration) -> bool {
+    measured > 2 * requested + MARGIN
+}
+
+/// The longest delay of the baseline network.
+fn baseline(data: &RunData) -> Duration {
+    data.plan.workload.network.longest(&data.plan.target.nodes.topology())
+}
+
+/// Link faults add to the measured delay, and have their own test.
+fn slow_network(data: &RunData) -> Option<String> {
+    let measured = data.measurements.network.as_ref()?.one_way_at_most?;
+    let has_link_faults = data.plan.workload.faults().any(FaultSpec::is_link);
+    let requested =
+        Some(baseline(data)).filter(|it| !has_link_faults && is_much_slower(measured, *it))?;
+    Some(format!(
+        "the baseline network was much slower than requested: the p99 delay was {} instead of {}.",
+        text::duration(measured),
+        text::duration(requested),
+    ))
+}
+
 /// The link fault that exceeded its request by most.
 fn slow_link(data: &RunData) -> Option<String> {
+    let baseline = baseline(data);
     let slow = data.faults.iter().filter_map(|fault| {
-        let (measured, requested) = (fault.one_way_at_most?, requested(fault, &data.faults)?);
-        (measured > 2 * requested + MARGIN).then_some((fault, measured, requested))
+        let (measured, requested) =
+            (fault.one_way_at_most?, requested(fault, &data.faults)? + baseline);
+        is_much_slower(measured, requested).then_some((fault, measured, requested))
     });
     let (fault, measured, requested) = slow.max_by_key(|(_, measured, it)| *measured - *it)?;
     Some(format!(

@@ -31,7 +31,18 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
     };
     let skipped: Vec<String> = marks.map(sentence).collect();
     let missing = if skipped.is_empty() { unrecorded(recorded) } else { skipped };
-    partitions.chain(faults).chain(triggers::never_fired(recorded)).chain(missing).collect()
+    let faults = partitions.chain(faults).chain(network(recorded));
+    faults.chain(triggers::never_fired(recorded)).chain(missing).collect()
+}
+
+fn network(recorded: &Recorded) -> Option<String> {
+    let is_due = !recorded.plan.workload.network.is_empty()
+        && recorded.record.ending == Some(Ending::Complete);
+    let reason = match &recorded.topology.network {
+        Some(record) => record.unverified.as_deref()?,
+        None => is_due.then_some("network.json is missing or unreadable")?,
+    };
+    Some(format!("the baseline network could not be verified: {reason}"))
 }
 
 /// In a complete run every injection leaves a record. The partitions of one phase may share theirs.

@@ -64,7 +64,8 @@ fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
     let linearizable = judged.finding(Role::LINEARIZABILITY);
     let nodes = plan.target.nodes.database_names();
     let told = || cost::cost(&reading.history, faults, &nodes, linearizable, plan.seed);
-    partitions.is_empty().then(told).flatten()
+    // The fit assumes that healthy phases have no delay.
+    (partitions.is_empty() && plan.workload.network.is_empty()).then(told).flatten()
 }
 
 /// A path as somebody would type it who is where the command was given.
@@ -205,6 +206,10 @@ fn verdict(
         target.operations.contains(&splitbrain_checkers::history::Function::Cas),
     );
     details.extend(means);
+    let network = recorded.topology.network.iter();
+    details.extend(
+        network.map(|it| format!("on the baseline network ({}), {}", workload.network, it.seen)),
+    );
     VerdictView {
         kind: verdict.kind,
         sentence,

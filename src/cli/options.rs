@@ -8,6 +8,7 @@ use clap::builder::PossibleValuesParser;
 
 use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource};
 use crate::campaign::hunt::FAMILIES;
+use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
@@ -36,6 +37,13 @@ pub(crate) struct PlanArgs {
 pub struct RunOptions {
     #[command(flatten)]
     pub source: TargetSource,
+    /// Number of nodes, as with `--set n=N`. The IDs of a Maelstrom program then start at n0
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=25))]
+    pub node_count: Option<u8>,
+    /// One-way delay between the nodes for the whole run. It is not a fault. A bare number is in
+    /// milliseconds
+    #[arg(long, value_name = "DURATION")]
+    pub latency: Option<String>,
     /// Stop at the first violation of `linearizable` or when COMMAND fails, heal, and check the history
     /// so far. Requires a register workload or a command
     #[arg(long)]
@@ -62,6 +70,16 @@ pub struct CommandOptions {
     /// continue until the file $SPLITBRAIN_DONE exists
     #[arg(last = true, value_name = "COMMAND")]
     pub command: Vec<String>,
+}
+
+impl RunOptions {
+    /// Adds `--node-count` and `--latency` to a request.
+    pub(crate) fn set_topology(&self, request: &mut RunRequest) {
+        request.latency = self.latency.clone().or(request.latency.take());
+        if let Some(count) = self.node_count {
+            crate::plan::set_node_count(request, count);
+        }
+    }
 }
 
 impl CommandOptions {

@@ -61,6 +61,11 @@ impl Capabilities {
                  splitbrain crashed",
                 spec.fault
             ),
+            Capability::ClientHosts if spec.spares_clients() => format!(
+                "`{}` is not supported on an existing cluster: the clients may share their address \
+                 with the servers. It works with `--compose`",
+                super::link::SPARE_CLIENTS
+            ),
             Capability::ClientHosts => "`clients` is not supported on an existing cluster: the \
                                         clients share their address with other programs. It \
                                         works with `--compose`"

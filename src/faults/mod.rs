@@ -56,7 +56,7 @@ pub use effect::Effect;
 pub use evidence::Evidence;
 pub(crate) use holds::Holds;
 pub use link::Regions;
-pub(crate) use link::{Heal, Impairer};
+pub(crate) use link::{AppliedNetwork, BaselineNetwork, Heal, Impairer, NetworkRecord};
 pub use load::keep_on;
 pub use member::Membership;
 pub(crate) use options::share;

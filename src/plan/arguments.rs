@@ -16,6 +16,7 @@ pub struct Arguments {
     pub named: Named,
     pub control: Option<Range<usize>>,
     pub time: Option<(String, Range<usize>)>,
+    pub latency: Option<(String, Range<usize>)>,
     pub expect: Vec<(String, Range<usize>)>,
     pub fault: Vec<(String, Range<usize>)>,
 }
@@ -39,6 +40,7 @@ impl Arguments {
         let set = request.set.iter().map(|value| (value.clone(), push("--set ", value))).collect();
         let control = request.control.then(|| push("", "--control"));
         let time = request.time.as_ref().map(|time| (time.clone(), push("--time ", time)));
+        let latency = request.latency.as_ref().map(|it| (it.clone(), push("--latency ", it)));
         let expect = request.expect.iter();
         let expect = expect.map(|value| (value.clone(), push("--expect ", value))).collect();
         let fault = request.fault.iter();
@@ -51,6 +53,7 @@ impl Arguments {
             named: Named { target, set },
             control,
             time,
+            latency,
             expect,
             fault,
         }
@@ -83,6 +86,7 @@ mod tests {
             control: true,
             time: Some("30s".to_string()),
             seed: None,
+            latency: None,
             expect: vec!["lost=0".to_string()],
             fault: vec!["kill: one".to_string()],
         });

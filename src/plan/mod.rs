@@ -65,5 +65,6 @@ pub(crate) use target::{login as login_fields, program};
 pub(crate) use workload::adapt::partition_length;
 pub(crate) use workload::expectations::add_expectations;
 pub(crate) use workload::maelstrom;
+pub(crate) use workload::maelstrom::set_node_count;
 pub use workload::partition::CUTS;
 pub(crate) use workload::replay::repeat_recorded;

@@ -82,6 +82,7 @@ mod tests {
             expect: Vec::new(),
             data: Default::default(),
             await_recovery: false,
+            network: Default::default(),
             sql: None,
         }
     }

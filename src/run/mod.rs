@@ -15,6 +15,7 @@ pub mod generator;
 mod leaders;
 mod live;
 mod log_follower;
+mod network;
 mod pace;
 pub mod record;
 pub(crate) mod recording;
@@ -219,6 +220,7 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
+            let network = network::apply(&session).await?;
             if self.console.is_some() || self.plan.workload.phases.iter().any(PhaseSpec::is_fault) {
                 recovery::observe_baseline(self.plan, &session).await;
             }
@@ -252,6 +254,7 @@ impl Run<'_> {
                 timeline.end().await?;
             }
             let recorded = session.record_crash_points().await;
+            let recorded = recorded.and(network::record(&session, network).await);
             played.and_then(|ending| recorded.map(|()| ending))
         };
         let reported = tokio::select! {

@@ -182,6 +182,7 @@ fn closed_loop() -> WorkloadSpec {
         expect: Vec::new(),
         data: Default::default(),
         await_recovery: false,
+        network: Default::default(),
         sql: None,
     }
 }

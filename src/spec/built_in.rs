@@ -65,6 +65,7 @@ const OTHERS: &[(&str, &str)] = &[
     ("slow-links", include_str!("../../workloads/slow-links.yaml")),
     ("cost", include_str!("../../workloads/cost.yaml")),
     ("regions", include_str!("../../workloads/regions.yaml")),
+    ("regions-partition", include_str!("../../workloads/regions-partition.yaml")),
     ("isolation", include_str!("../../workloads/isolation.yaml")),
     ("findings/etcd-locks", include_str!("../../workloads/findings/etcd-locks.yaml")),
     ("findings/etcd-power-cut", include_str!("../../workloads/findings/etcd-power-cut.yaml")),

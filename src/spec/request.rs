@@ -20,6 +20,8 @@ pub(crate) struct RunRequest {
     pub seed: Option<u64>,
     /// `--time 30s`: the total length of all phases except `settle`. They are scaled by one factor.
     pub time: Option<String>,
+    /// `--latency 100ms`: the `delay` of the workload's `network`.
+    pub latency: Option<String>,
     /// Each `--expect`. They add to the expectations of the workload.
     pub expect: Vec<String>,
     /// Each `--fault`. Together they replace the faults of the workload.
@@ -42,6 +44,7 @@ impl RunRequest {
         self.set.iter().for_each(|setting| option("--set", setting));
         self.fault.iter().for_each(|fault| option("--fault", fault));
         self.time.iter().for_each(|time| option("--time", time));
+        self.latency.iter().for_each(|latency| option("--latency", latency));
         self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
         self.expect.iter().for_each(|expected| option("--expect", expected));
         words

@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Function;
 use super::data::Data;
 use super::expect::{self, Expectation, Quantity};
 use super::{Check, Partition, PhaseSpec};
-use crate::faults::{FaultSpec, FaultTarget, Needs, NodeState, Trigger};
+use crate::faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
 use crate::workload::sql::Script;
 use crate::workload::{Transaction, WorkloadType};
 
@@ -38,6 +38,8 @@ pub(crate) struct WorkloadSpec {
     pub rate: Option<f64>,
     /// How long a client waits for a response before it records the operation as indeterminate.
     pub timeout: Duration,
+    /// The delays between the nodes throughout the run.
+    pub network: BaselineNetwork,
     pub phases: Vec<PhaseSpec>,
     pub checks: Vec<Check>,
     /// The run must get one of the verdicts and meet all of the limits.
@@ -104,18 +106,21 @@ impl WorkloadSpec {
         self.faults().filter_map(|fault| fault.kind()).any(|kind| kind.leaves == NodeState::Ended)
     }
 
-    /// What its faults and triggers need before the nodes start.
+    /// What its faults, triggers and network need before the nodes start.
     pub fn needs(&self) -> Needs {
         let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
         let disk = self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
-        needs.fold(Needs { disk, ..Needs::default() }, |all, one| Needs {
-            clock: all.clock || one.clock,
-            disk: all.disk || one.disk,
-            links: all.links || one.links,
-            memory: all.memory || one.memory,
-            members: all.members || one.members,
-            names: all.names || one.names,
-        })
+        needs.fold(
+            Needs { disk, links: !self.network.is_empty(), ..Needs::default() },
+            |all, one| Needs {
+                clock: all.clock || one.clock,
+                disk: all.disk || one.disk,
+                links: all.links || one.links,
+                memory: all.memory || one.memory,
+                members: all.members || one.members,
+                names: all.names || one.names,
+            },
+        )
     }
 
     /// The workload without what planning adds (random choices, the maximum length of partitions)

@@ -64,6 +64,8 @@ pub const COST: &str = "cost.json";
 pub(crate) const KEPT_DATA: &str = "data.json";
 /// The message counts, if the driver has any.
 pub(crate) const MESSAGES: &str = "messages.json";
+/// The measurements of the baseline network, if the workload has one.
+pub(crate) const NETWORK: &str = "network.json";
 /// The scorecard of an audit.
 pub(crate) const AUDIT: &str = "audit.json";
 /// The errors that the server found in a workload's SQL.

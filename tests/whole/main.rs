@@ -36,6 +36,7 @@ mod manual;
 mod matrix;
 mod members;
 mod names;
+mod network;
 mod node_faults;
 mod nodes;
 mod ordinary;

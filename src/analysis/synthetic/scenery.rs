@@ -164,6 +164,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             expect: Vec::new(),
             data: Default::default(),
             await_recovery: false,
+            network: Default::default(),
             sql: None,
         },
         target: TargetSpec {

@@ -79,6 +79,7 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ("--fault", !fault.is_empty()),
         ("--seed", seed.is_some()),
         ("--time", time.is_some()),
+        ("--latency", request.latency.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
     if !(target.is_empty()

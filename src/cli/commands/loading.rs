@@ -46,6 +46,7 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
         control: arguments.control,
         seed: arguments.seed,
         time: arguments.time.clone(),
+        latency: None,
         expect: arguments.expect.clone(),
         fault: arguments.fault.clone(),
     })
@@ -53,6 +54,8 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
 
 /// The validated plan. Errors have been printed to standard error.
 pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planned, Exit> {
+    let request = &mut request.clone();
+    options.set_topology(request);
     if let Some(file) = again::recorded(&request.workload) {
         let mut planned = again::planned(&file, request)?;
         command::replace(&mut planned.plan, options);

@@ -7,7 +7,9 @@ use super::extras::{Extras, NodeExtras, driver_section};
 use super::native_types::{decode_types, encode_types};
 use super::phase::{to_phases, to_specs};
 use super::{NodePlan, Plan, Target, Workload};
-use crate::spec::{NO_DRIVER, NodeRole, NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
+use crate::spec::{
+    NO_DRIVER, NodeRole, NodeSpec, RunRequest, RunSpec, Site, TargetSpec, WorkloadSpec,
+};
 
 /// Malformed extras count as absent. Reading `plan.yaml` rejects them before.
 impl From<&Plan> for RunSpec {
@@ -19,6 +21,8 @@ impl From<&Plan> for RunSpec {
             command,
             data,
             sql,
+            network,
+            latency,
             admin: _,
             no_primary: _,
             services: _,
@@ -28,9 +32,9 @@ impl From<&Plan> for RunSpec {
             hooks: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
-            request: request.into(),
+            request: RunRequest { latency, ..request.into() },
             seed: *seed,
-            workload: WorkloadSpec { data, await_recovery, sql, ..workload.into() },
+            workload: WorkloadSpec { data, network, await_recovery, sql, ..workload.into() },
             target: target.into(),
             command,
             fail_fast,
@@ -45,6 +49,7 @@ impl From<&RunSpec> for Plan {
         let (workload, extras) = split_workload(workload);
         let extras = Extras {
             command: command.clone(),
+            latency: request.latency.clone(),
             fail_fast: *fail_fast,
             for_hunt: *for_hunt,
             ..extras
@@ -88,6 +93,7 @@ impl From<&Workload> for WorkloadSpec {
             expect: expect.iter().map(Into::into).collect(),
             data: Default::default(),
             await_recovery: false,
+            network: Default::default(),
             sql: None,
         }
     }
@@ -119,6 +125,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         data,
         await_recovery,
         sql,
+        network,
     } = spec.clone();
     let (phases, expect) = (to_phases(&phases), expect.iter().map(Into::into).collect());
     (
@@ -138,7 +145,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
             phases,
             expect,
         },
-        Extras { data, await_recovery, sql, ..Extras::default() },
+        Extras { data, network, await_recovery, sql, ..Extras::default() },
     )
 }
 

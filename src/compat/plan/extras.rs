@@ -9,6 +9,7 @@ use splitbrain_checkers::history::Name;
 
 use super::Target;
 use super::model::is_default;
+use crate::faults::BaselineNetwork;
 use crate::spec::admin::Commands;
 use crate::spec::admin::hooks::Hooks;
 use crate::spec::command::UserCommand;
@@ -34,6 +35,11 @@ pub(super) struct Extras {
     pub command: Option<UserCommand>,
     #[serde(skip_serializing_if = "is_default")]
     pub data: Data,
+    #[serde(skip_serializing_if = "is_default")]
+    pub network: BaselineNetwork,
+    /// The request's `--latency`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub latency: Option<String>,
     #[serde(skip_serializing_if = "is_default")]
     pub sql: Option<Script>,
     #[serde(skip_serializing_if = "is_default")]

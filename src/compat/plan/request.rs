@@ -49,13 +49,24 @@ impl Request {
 impl From<&Request> for RunRequest {
     fn from(request: &Request) -> RunRequest {
         let Request { workload, target, set, control, seed, time, expect, fault } = request.clone();
-        RunRequest { workload, target: target.into(), set, control, seed, time, expect, fault }
+        RunRequest {
+            latency: None,
+            workload,
+            target: target.into(),
+            set,
+            control,
+            seed,
+            time,
+            expect,
+            fault,
+        }
     }
 }
 
 impl From<&RunRequest> for Request {
     fn from(spec: &RunRequest) -> Request {
-        let RunRequest { workload, target, set, control, seed, time, expect, fault } = spec.clone();
+        let RunRequest { latency: _, workload, target, set, control, seed, time, expect, fault } =
+            spec.clone();
         Request { workload, target: target.to_string(), set, control, seed, time, expect, fault }
     }
 }

@@ -63,6 +63,8 @@ fn every_field_that_a_plan_encodes_survives() {
     spec.workload.data.value_size = Some(100);
     spec.workload.expect.push("p99(writes,after-recovery)<50ms".parse().unwrap());
     spec.target.no_primary = true;
+    spec.workload.network.0.set("delay", "5ms".into());
+    spec.request.latency = Some("5".into());
     assert_round_trip(&spec);
 
     let sql = planned("sql", "postgres", &[]).unwrap();

@@ -1,6 +1,7 @@
 //! `link`: network delay, packet loss and other faults on the links between nodes, and to their clients.
 
 mod asked;
+mod baseline;
 mod evidence;
 mod impairer;
 mod regions;
@@ -22,6 +23,7 @@ use super::{
 };
 use crate::compat::fault_names::names_in_label;
 use asked::Asked;
+pub(crate) use baseline::{AppliedNetwork, BaselineNetwork, NetworkRecord};
 pub(crate) use impairer::{Heal, Impairer};
 pub use regions::Regions;
 use selection::{ALL, is_clients};

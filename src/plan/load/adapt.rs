@@ -4,7 +4,7 @@ use super::Context;
 use crate::plan::rules::{Cluster, Subject, admin};
 use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale, services};
 use crate::plan::workload::services::{fit_clients, name_nodes};
-use crate::plan::workload::{Draft, fault_flag};
+use crate::plan::workload::{Draft, fault_flag, network};
 use crate::spec::built_in::{AUDIT_PREFIX, is_for_services};
 
 /// Returns where on the command line the faults of `--fault` stand.
@@ -24,6 +24,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     fit_clients(draft, cluster, is_built_in);
     adapt::to_target(draft, cluster, is_built_in);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
+    network::adapt(line, arguments, draft, cluster);
     name_nodes(draft, cluster, is_built_in);
     if leaderless {
         // Validation rejects any other request for the leader in `--fault`.

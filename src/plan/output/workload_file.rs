@@ -111,6 +111,10 @@ fn optional_fields(workload: &WorkloadSpec) -> String {
     for (name, value) in workload.data.fields() {
         text += &format!("{name}: {value}\n");
     }
+    if !workload.network.is_empty() {
+        let options = workload.network.0.iter().map(|(name, value)| format!("{name}: {value}"));
+        text += &format!("network: {{ {} }}\n", joined(options));
+    }
     if workload.await_recovery {
         text += "await-recovery: true\n";
     }

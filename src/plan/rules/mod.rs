@@ -40,6 +40,7 @@ pub enum Subject {
     Clients,
     Rate,
     Timeout,
+    Network,
     Phases,
     Phase(usize),
     /// The phase, and the position in [`PhaseSpec::faults`].
@@ -168,6 +169,9 @@ pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) ->
             timing::check((number, position), fault, workload, cluster, &mut problems);
         }
     }
+    if let Some(why) = network_rejection(cluster).filter(|_| !workload.network.is_empty()) {
+        problems.add(Subject::Network, format!("`network` {why}"), INSTEAD_OF_NETWORK);
+    }
     problems.0.extend(admin::problems(workload, cluster));
     problems.0.extend(command::problems(workload, unclear, cluster));
     checks(workload, unclear, &mut problems);
@@ -177,6 +181,13 @@ pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) ->
         }
     }
     problems.0
+}
+
+pub const INSTEAD_OF_NETWORK: &str = "use a `link` fault, or a target that splitbrain starts";
+
+/// Why the cluster cannot have a baseline network, as the end of a sentence.
+pub fn network_rejection(cluster: &Cluster) -> Option<&'static str> {
+    cluster.attached.then_some("is not supported on an existing cluster, which has its own network")
 }
 
 fn numbers(workload: &WorkloadSpec, problems: &mut Problems) {

@@ -206,6 +206,8 @@ fn every_built_in_workload_loads() {
             "register-without-cas" => with(TARGET, "write, cas]", "write]"),
             // Findings have targets of their own, and the audit tests its schedules.
             name if name.contains('/') => continue,
+            // Only a Maelstrom program supports it.
+            "echo" => continue,
             "bank" | "transfer" | "list-append" | "rw-register" | "isolation"
             | "txn-list-append" | "txn-rw-register" | "watch" => with(
                 &with(TARGET, "driver: http", "driver: sql"),
@@ -426,6 +428,7 @@ fn the_command_to_ask_again_is_one_that_a_shell_reads_back() {
         control: false,
         seed: None,
         time: Some("30s".to_string()),
+        latency: None,
         expect: vec!["lost=0".to_string(), "stale<1%".to_string()],
         fault: vec!["kill: primary".to_string()],
     };

@@ -10,6 +10,7 @@ pub mod expectations;
 mod fault;
 pub mod fault_flag;
 pub mod maelstrom;
+pub mod network;
 pub mod own_target;
 pub mod partition;
 pub mod phases;
@@ -56,7 +57,7 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 22] = [
+pub const FIELDS: [Field; 23] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
@@ -74,6 +75,7 @@ pub const FIELDS: [Field; 22] = [
         Shape::List(&Shape::Part("phase")),
     ),
     ("await-recovery", "true", Shape::Boolean),
+    network::FIELD,
     (
         "check",
         "[linearizable, convergent, available]",
@@ -157,6 +159,7 @@ impl Draft {
                 expect: Vec::new(),
                 data: Default::default(),
                 await_recovery: false,
+                network: Default::default(),
                 sql: None,
             },
             own_targets: OwnTargets::default(),
@@ -234,6 +237,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     }
     draft.workload.await_recovery =
         values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
+    network::read(reader, &fields, &mut draft);
     draft.data = data::read(reader, &fields);
     draft.workload.data = draft.data.data;
     reject_fields_of_other_types(reader, &fields, &draft);
@@ -245,7 +249,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
 /// Whether a field makes sense without clients. Any other one requires `type`.
 fn is_of_schedule(entry: &Entry) -> bool {
     match (&*entry.key, &entry.value.kind) {
-        ("phases" | "await-recovery" | "target" | "set" | "control", _) => true,
+        ("phases" | "network" | "await-recovery" | "target" | "set" | "control", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,

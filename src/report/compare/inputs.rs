@@ -117,6 +117,7 @@ impl Inputs {
             expect,
             data,
             await_recovery,
+            network,
             sql,
         } = workload;
         let fields = json!({
@@ -141,6 +142,7 @@ impl Inputs {
             self.add(Source::Workload, name, value);
         }
         sql.iter().for_each(|script| self.add_sql(script));
+        self.add(Source::Workload, "network", (!network.is_empty()).then(|| network.to_string()));
         self.add(Source::Workload, "await-recovery", await_recovery.then_some(true));
     }
 

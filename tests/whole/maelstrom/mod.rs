@@ -166,6 +166,38 @@ fn a_limit_on_availability_is_decided_for_ids() {
     }
 }
 
+/// The challenges of the manual, as arguments of `splitbrain run`.
+fn challenges() -> Vec<String> {
+    let lines = MANUAL.replace("\\\n", "").replace('\'', "");
+    lines.lines().filter_map(|line| Some(line.strip_prefix("splitbrain run ")?.into())).collect()
+}
+
+#[test]
+fn every_challenge_of_the_manual_can_be_planned() {
+    assert_eq!(challenges().len(), 13);
+    for challenge in challenges() {
+        let arguments = challenge.replace("./my-node", "cat");
+        let output = splitbrain().arg("plan").args(arguments.split_whitespace()).output().unwrap();
+        assert!(output.status.success(), "{challenge}: {output:?}");
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_limits_of_efficient_broadcast_hold_on_25_nodes_unless_the_hub_is_slow() {
+    let scene = Scene::new();
+    let script = scene.file("node.py", include_str!("node.py"));
+    let challenge = challenges().into_iter().find(|it| it.contains("messages-per-op<30")).unwrap();
+    for (kind, exit) in [("broadcast-hub", 0), ("broadcast-hub-slow", 1)] {
+        let node = format!("python3 {script} {kind}");
+        let arguments =
+            challenge.split_whitespace().map(|it| if it == "./my-node" { &*node } else { it });
+        let run = run_as(&scene.results(), arguments);
+        assert_eq!((run.exit, &*run.finding("set-full")), (exit, "valid"), "{}", run.story());
+        assert!(exit == 0 || headline(&run).contains("propagation-"), "{}", run.story());
+    }
+}
+
 /// One test per workload: the correct node passes, and the broken one violates this check.
 macro_rules! pairs {
     ($($test:ident: $workload:literal, $check:literal;)*) => {$(
@@ -182,6 +214,7 @@ macro_rules! pairs {
 }
 
 pairs! {
+    pair_of_echo: "echo", "echo";
     pair_of_lin_kv: "lin-kv", "linearizable";
     pair_of_broadcast: "broadcast", "convergent";
     pair_of_g_set: "g-set", "convergent";

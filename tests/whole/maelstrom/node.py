@@ -143,6 +143,20 @@ class Star(Broadcast):
         self.send_to("n0", {"type": "merge", "state": state, "padding": "x" * 200})
 
 
+class Hub(Broadcast):
+    """Sends each message once, through n0, which waits `pause` seconds before it passes it on."""
+
+    repeats, pause = False, 0.0
+
+    def tell(self, state: dict[str, int]) -> None:
+        self.send_to("n0", {"type": "relay", "state": state})
+
+    def relay(self, body: dict[str, Any]) -> None:
+        time.sleep(self.pause)
+        self.merge(body)
+        super().tell(body["state"])
+
+
 class Indexed(Broadcast):
     """Exits at the RPC `fails_at` if the number in its ID is no index into the nodes."""
 
@@ -233,6 +247,15 @@ class Kv(Node):
         self.state[body["key"]] = body["to"]
 
 
+class Echo(Node):
+    """With `answer`, every response has that payload."""
+
+    answer: str | None = None
+
+    def echo(self, body: dict[str, Any]) -> dict[str, Any]:
+        return {"echo": self.answer or body["echo"]}
+
+
 class Ids(Node):
     shares = True
 
@@ -316,11 +339,15 @@ NODES = {
     "broadcast-broken": Broadcast(repeats=False),
     "broadcast-crashes": Indexed(fails_at="broadcast"),
     "broadcast-deaf": Deaf(),
+    "broadcast-hub": Hub(),
+    "broadcast-hub-slow": Hub(pause=1.0),
     "broadcast-indexed": Indexed(),
     "broadcast-large": Broadcast(repeats=False, padding=300_000),
     "broadcast-noisy": Noisy(),
     "broadcast-star": Star(),
     "broadcast-wrong-field": Broadcast(field="values"),
+    "echo": Echo(),
+    "echo-broken": Echo(answer="hello"),
     "g-set": GSet(),
     "g-set-broken": GSet(repeats=False),
     "g-counter": GCounter(),

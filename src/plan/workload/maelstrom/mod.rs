@@ -13,7 +13,7 @@ use crate::faults::TriggerEvent;
 use crate::plan::arguments::Arguments;
 use crate::plan::target::maelstrom::PROGRAM;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, TargetSource, WorkloadSpec};
 use crate::support::text;
 
 /// The settings of the recipe that the planner acts on.
@@ -21,6 +21,7 @@ const WORKLOAD: &str = "workload";
 const NEMESIS: &str = "nemesis";
 const ISOLATION: &str = "isolation";
 const EPISODE: &str = "episode";
+const FIRST_ID: &str = "first-id";
 /// The value of `program` without `--node`.
 const NO_PROGRAM: &str = "none";
 
@@ -38,6 +39,15 @@ pub fn workload_setting(name: &str) -> String {
 /// The argument of `--set` that keeps only this fault phase, counted from 1.
 pub fn episode_setting(episode: usize) -> String {
     format!("{EPISODE}={episode}")
+}
+
+/// Applies `--node-count`. As in Maelstrom, it numbers the IDs of a program from n0.
+pub(crate) fn set_node_count(request: &mut RunRequest, count: u8) {
+    request.set.push(format!("n={count}"));
+    let is_program = matches!(request.target.source, TargetSource::Node(_));
+    if is_program && chosen(&request.set, FIRST_ID).is_none() {
+        request.set.push(format!("{FIRST_ID}=n0"));
+    }
 }
 
 /// Whether these arguments of `--set` select a workload.
@@ -149,8 +159,10 @@ pub(crate) fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) 
     if !workload.data_type.features().is_generic_load || is_maelstrom_workload(&workload.name) {
         return;
     }
-    let WorkloadSpec { name, phases, expect, checks, data, await_recovery, .. } = workload.clone();
-    *workload = WorkloadSpec { name, phases, expect, data, await_recovery, ..lender.workload };
+    let WorkloadSpec { name, network, phases, expect, checks, data, await_recovery, .. } =
+        workload.clone();
+    *workload =
+        WorkloadSpec { name, network, phases, expect, data, await_recovery, ..lender.workload };
     if checks.contains(&Check::Durable) && !workload.checks.contains(&Check::Durable) {
         workload.checks.push(Check::Durable);
     }

@@ -1,0 +1,103 @@
+//! The baseline network, and the limits on elections, messages and propagation.
+
+use super::*;
+use crate::plan::output::workload_file::workload_yaml;
+use crate::spec::{Check, WorkloadSpec};
+
+const REGIONS: &str = "link: { regions: [virginia, frankfurt, tokyo] }";
+
+fn planned(phases: &str, more: &str) -> WorkloadSpec {
+    let workload =
+        format!("type: register\nphases: [{{ healthy: 3s }}, {phases}, {{ settle: 9s }}]\n{more}");
+    good(&workload, TARGET, &[], None).workload
+}
+
+fn beside(fault: &str) -> String {
+    format!("{{ faults: [{{ {REGIONS} }}, {{ {fault} }}], for: 15s }}")
+}
+
+fn with_flags(workload: &str, latency: Option<&str>, expect: &[&str]) -> Result<RunSpec, String> {
+    let request = RunRequest {
+        workload: workload.into(),
+        target: "store".into(),
+        latency: latency.map(Into::into),
+        expect: expect.iter().map(ToString::to_string).collect(),
+        ..RunRequest::default()
+    };
+    load_spec(&request, &registry(&[("store", TARGET)])).map_err(|errors| errors.to_string())
+}
+
+#[test]
+fn regions_beside_a_partition_are_the_baseline_network() {
+    let phases = format!("{{ {REGIONS}, for: 2s }}, {}", beside("partition: { isolate: n3 }"));
+    let workload = planned(&phases, "expect: [CP]");
+    assert_eq!(workload.network.to_string(), "regions [virginia, frankfurt, tokyo]");
+    assert_eq!(
+        (crate::spec::cap_phases(&workload.phases), workload.faults().count()),
+        (vec![2], 1)
+    );
+    assert!(workload.checks.contains(&Check::Available) && workload.needs().links);
+    let written = workload_yaml(&workload, &"store".into(), &[], "");
+    assert_eq!(good(&written, TARGET, &[], None).workload.network, workload.network);
+}
+
+#[test]
+fn other_uses_of_regions_stay_faults() {
+    let partition = beside("partition: { isolate: n3 }");
+    for (phases, more) in [
+        (format!("{{ {REGIONS}, for: 2s }}"), ""),
+        (beside("kill: n3"), ""),
+        (format!("{partition}, {{ link: {{ regions: [tokyo, seoul] }}, for: 2s }}"), ""),
+        (partition.replace("tokyo]", "tokyo], loss: 1%"), ""),
+        (partition, "expect: [p95<50ms]"),
+    ] {
+        let workload = planned(&phases, more);
+        assert!(
+            workload.network.is_empty() && workload.faults().any(|it| it.is_link()),
+            "{phases}"
+        );
+    }
+}
+
+#[test]
+fn latency_sets_the_delay_and_is_part_of_the_command() {
+    for (latency, network) in [("100", "delay 100ms"), ("1s", "delay 1s"), ("0", "")] {
+        let plan = with_flags("register", Some(latency), &["CP"]).unwrap();
+        assert_eq!(plan.workload.network.to_string(), network);
+        assert!(plan.request.command(1).contains(&format!("--latency {latency} ")));
+    }
+    let both = with_flags("regions-partition", Some("5"), &[]).unwrap().workload.network;
+    assert!(both.to_string().starts_with("delay 5ms, regions"), "{both}");
+    for latency in ["soon", "-5", "1h"] {
+        assert!(with_flags("register", Some(latency), &[]).unwrap_err().contains("--latency"));
+    }
+}
+
+#[test]
+fn an_invalid_network_is_rejected() {
+    for (network, expected) in [
+        ("{ regions: [virginia, atlantis] }", "no region `atlantis`"),
+        ("{ loss: 1% }", "`loss`"),
+        ("{ jitter: 5ms }", "greater than `delay`"),
+    ] {
+        let workload = format!("type: register\nnetwork: {network}\nphases: [{{ healthy: 3s }}]");
+        let errors = load_texts(&workload, TARGET, &[], None).unwrap_err().to_string();
+        assert!(errors.contains(expected), "{errors}");
+    }
+}
+
+#[test]
+fn a_limit_that_cannot_be_measured_is_rejected() {
+    assert!(with_flags("register", None, &["elections<=1"]).is_ok());
+    assert!(with_flags("broadcast", None, &["propagation-max<1s"]).is_ok());
+    for (workload, limit, expected) in [
+        ("register", "messages-per-op<2.5", "Maelstrom program"),
+        ("register", "propagation-p50<1s", "grow-only set"),
+        ("set", "propagation-max<1s", "grow-only set"),
+    ] {
+        assert!(with_flags(workload, None, &[limit]).unwrap_err().contains(expected), "{limit}");
+    }
+    let workload = "type: register\nphases: [{ healthy: 3s }]\nexpect: [elections=0]";
+    let errors = load_texts(workload, &format!("primary: false\n{TARGET}"), &[], None).unwrap_err();
+    assert!(errors.to_string().contains("has no known leader"), "{errors}");
+}

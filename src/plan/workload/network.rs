@@ -1,0 +1,104 @@
+//! The baseline network of a workload: its field `network`, `--latency`, and regions beside a partition.
+
+use std::time::Duration;
+
+use super::Draft;
+use crate::faults::{BaselineNetwork, FaultSpec, InvalidOption};
+use crate::plan::arguments::Arguments;
+use crate::plan::rules::{self, Cluster, Subject};
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::Shape;
+use crate::spec::expect::{self, Expectation};
+use crate::spec::{Check, PhaseSpec, cap_phases, spans_phase};
+use crate::support::duration;
+
+pub const FIELD: Field =
+    ("network", "{ regions: [virginia, frankfurt, tokyo] }", Shape::Fields(&NETWORK));
+
+const NETWORK: Schema = Schema {
+    what: "`network`",
+    fields: &[
+        ("regions", "[virginia, frankfurt, tokyo]", Shape::Any),
+        ("distances", "{ office: { shop: 8ms } }", Shape::Any),
+        (DELAY, "50ms", Shape::Text),
+        ("jitter", "5ms", Shape::Text),
+    ],
+};
+const DELAY: &str = "delay";
+
+pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
+    let Some(entry) = fields.get(FIELD.0) else { return };
+    let Some(fields) = reader.fields(&entry.value, &entry.key_bytes, &NETWORK) else { return };
+    let mut network = BaselineNetwork::default();
+    for option in NETWORK.names().filter_map(|name| fields.get(name)) {
+        network.0.set(&option.key, option.value.to_json());
+    }
+    for InvalidOption { option, message, accepted } in network.validate() {
+        let bytes = fields.get(option).map_or(&entry.key_bytes, |it| &it.value.bytes);
+        reader.refuse(bytes, message, accepted);
+    }
+    draft.put(Subject::Network, &entry.key_bytes);
+    draft.workload.network = network;
+}
+
+/// Completes the network once the workload has its final faults.
+pub fn adapt(line: &Reader, arguments: &Arguments, draft: &mut Draft, cluster: &Cluster) {
+    if !cluster.attached {
+        let of_line = arguments.expect.iter().filter_map(|(text, _)| text.parse().ok());
+        let expected: Vec<Expectation> = of_line.chain(draft.workload.expect.clone()).collect();
+        // A limit on latency was written for phases without the delay.
+        if !expect::limits(&expected).any(|limit| limit.figure.is_latency()) {
+            lift_regions(draft, expect::verdicts(&expected).next().is_some());
+        }
+    }
+    let Some((written, bytes)) = &arguments.latency else { return };
+    if let Some(why) = rules::network_rejection(cluster) {
+        return line.refuse(bytes, format!("`--latency` {why}"), rules::INSTEAD_OF_NETWORK);
+    }
+    // Maelstrom's flag is in milliseconds.
+    let unit = if written.parse::<f64>().is_ok() { "ms" } else { "" };
+    let (delay, network) = (format!("{written}{unit}"), &mut draft.workload.network);
+    let known = network.validate();
+    network.0.set(DELAY, delay.as_str().into());
+    if duration::parse(&delay).is_ok_and(|delay| delay == Duration::ZERO) {
+        network.0.take::<String>(DELAY);
+    }
+    for invalid in network.validate().into_iter().filter(|it| !known.contains(it)) {
+        line.refuse(bytes, format!("--latency sets {}", invalid.message), invalid.accepted);
+    }
+}
+
+/// Makes `link: { regions }` the network if it shares a phase with nothing but partitions, and if the workload
+/// places its nodes nowhere else.
+fn lift_regions(draft: &mut Draft, expects_verdict: bool) {
+    let workload = &mut draft.workload;
+    let placement =
+        |fault: &FaultSpec| BaselineNetwork::of_regions(fault).filter(|_| spans_phase(fault));
+    let without = |phase: &PhaseSpec| {
+        let mut phase = phase.clone();
+        let others = phase.faults().iter().filter(|fault| placement(fault).is_none());
+        match others.cloned().collect::<Vec<_>>() {
+            others if others.is_empty() && phase.is_fault() => {
+                phase = PhaseSpec::Healthy { length: phase.length() };
+            }
+            others => phase.set_faults(others),
+        }
+        phase
+    };
+    let phases: Vec<PhaseSpec> = workload.phases.iter().map(without).collect();
+    let judged =
+        cap_phases(&phases).into_iter().flat_map(|number| workload.phases[number].faults());
+    let Some(network) = judged.filter_map(placement).next() else { return };
+    let is_elsewhere = |fault: &FaultSpec| {
+        fault.options.value("regions").is_some() && placement(fault).as_ref() != Some(&network)
+    };
+    if !workload.network.is_empty() || workload.faults().any(is_elsewhere) {
+        return;
+    }
+    (workload.network, workload.phases) = (network, phases);
+    // The check extends the partition until the verdict can be decided.
+    let has_default_checks = !draft.places.contains_key(&Subject::Checks);
+    if expects_verdict && has_default_checks && !workload.checks.contains(&Check::Available) {
+        workload.checks.push(Check::Available);
+    }
+}
