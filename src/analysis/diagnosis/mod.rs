@@ -15,7 +15,7 @@ use super::{CommandRun, Processes, RunData};
 use crate::store::exits::Exit;
 use crate::store::node_data::KeptData;
 use crate::store::node_logs::{Line, LogFile, Quote, Severity};
-use crate::store::{KEPT_DATA, MESSAGES, RunFolder};
+use crate::store::{KEPT_DATA, RunFolder};
 use excerpt::Collector;
 pub use excerpt::{Excerpt, RowKind};
 pub use leaders::LeaderSpan;
@@ -56,7 +56,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
     // Nodes that are stopped one by one complain about each other.
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(recovery.map(|it| it.ended));
     let teardown = last_events.fold(data.history.end, Time::max);
-    let leaders = leaders::spans(&folder.leaders().unwrap_or_default());
+    let leaders = leaders::spans(&data.measurements.leaders);
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
     let collector = |finding: &Finding| {
@@ -88,7 +88,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         kept: folder.read_json(KEPT_DATA).ok(),
         command,
         violations: Vec::new(),
-        messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, &data.history)),
+        messages: data.measurements.messages,
         leaders,
     }
 }
