@@ -1,10 +1,11 @@
 //! How much CPU time this process could get beyond what is in use.
+//!
+//! The time of niced processes is not spare: they give way only within their own autogroup or cgroup.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use nix::libc;
 use nix::sched::{CpuSet, sched_getaffinity};
 use nix::unistd::Pid;
 
@@ -16,8 +17,6 @@ pub(crate) const TICK: Duration = Duration::from_millis(10);
 pub(crate) struct Cpus {
     affinity: Vec<usize>,
     quota: Option<Quota>,
-    /// Whether niced processes give way to this one. They do not if it is niced too.
-    outranks_nice: bool,
 }
 
 /// The tightest CPU limit of the cgroup and its ancestors.
@@ -36,7 +35,7 @@ enum UsageFile {
 /// Counters that only grow. Two readings give the spare CPU between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Reading {
-    /// The idle and the niced time of all allowed CPUs.
+    /// The idle time of all allowed CPUs.
     pub spare: Duration,
     /// The CPU time of the cgroup that has the quota.
     pub used: Duration,
@@ -46,12 +45,9 @@ impl Cpus {
     pub fn here() -> Cpus {
         let set = sched_getaffinity(Pid::from_raw(0)).unwrap_or_default();
         let membership = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-        // SAFETY: a system call without pointers.
-        let nice = unsafe { libc::getpriority(libc::PRIO_PROCESS, 0) };
         Cpus {
             affinity: (0..CpuSet::count()).filter(|cpu| set.is_set(*cpu) == Ok(true)).collect(),
             quota: quota(&membership, Path::new("/sys/fs/cgroup")),
-            outranks_nice: nice <= 0,
         }
     }
 
@@ -81,8 +77,8 @@ impl Cpus {
             let cpu: usize = words.next()?.strip_prefix("cpu")?.parse().ok()?;
             self.affinity.binary_search(&cpu).ok()?;
             let ticks: Vec<u64> = words.take(5).filter_map(|word| word.parse().ok()).collect();
-            let [_user, nice, _system, idle, iowait] = ticks[..] else { return None };
-            Some(idle + iowait + if self.outranks_nice { nice } else { 0 })
+            let [_user, _nice, _system, idle, iowait] = ticks[..] else { return None };
+            Some(idle + iowait)
         };
         let ticks = stat.lines().filter_map(of_line).reduce(|sum, ticks| sum + ticks)?;
         Some(TICK.mul_f64(ticks as f64))
@@ -134,27 +130,26 @@ fn numbers(path: &Path) -> Vec<u64> {
 mod tests {
     use super::*;
 
-    fn two_cpus(quota: Option<f64>, outranks_nice: bool) -> Cpus {
+    fn two_cpus(quota: Option<f64>) -> Cpus {
         let quota = quota.map(|cpus| Quota { cpus, usage: UsageFile::V2(PathBuf::new()) });
-        Cpus { affinity: vec![0, 2], quota, outranks_nice }
+        Cpus { affinity: vec![0, 2], quota }
     }
 
     #[test]
-    fn niced_time_is_spare_unless_this_process_is_niced() {
+    fn only_the_idle_time_of_the_allowed_cpus_is_spare() {
         let stat =
             "cpu  9 9 9 9 9\ncpu0 7 100 7 20 5 7 7 7\ncpu1 7 7 7 7 7\ncpu2 7 0 7 75 0 7\nintr 7";
-        assert_eq!(two_cpus(None, true).spare_time(stat), Some(Duration::from_secs(2)));
-        assert_eq!(two_cpus(None, false).spare_time(stat), Some(Duration::from_secs(1)));
-        assert_eq!(two_cpus(None, true).spare_time(""), None);
+        assert_eq!(two_cpus(None).spare_time(stat), Some(Duration::from_secs(1)));
+        assert_eq!(two_cpus(None).spare_time(""), None);
     }
 
     #[test]
     fn a_quota_limits_the_spare_cpu_of_an_idle_host() {
         let seconds = Duration::from_secs;
         let to = Reading { spare: seconds(6), used: seconds(1) };
-        let spare = |quota| two_cpus(quota, true).spare(Reading::default(), to, seconds(4));
+        let spare = |quota| two_cpus(quota).spare(Reading::default(), to, seconds(4));
         assert_eq!([None, Some(8.0), Some(0.5), Some(0.2)].map(spare), [1.5, 1.5, 0.25, 0.0]);
-        assert_eq!(two_cpus(Some(0.5), true).count(), 0.5);
+        assert_eq!(two_cpus(Some(0.5)).count(), 0.5);
     }
 
     #[test]

@@ -7,6 +7,8 @@ use super::usage::Usage;
 
 /// The share of the available CPU that the clusters may need on average. The rest absorbs bursts.
 const UTILISATION: f64 = 0.9;
+/// With a smaller share of the CPUs spare, the clusters may get less than they need.
+const SATURATED_BELOW: f64 = 0.05;
 /// The least time between two starts.
 const STAGGER: Duration = Duration::from_millis(250);
 /// The cost is known once clusters have played their schedule for this many seconds.
@@ -78,6 +80,8 @@ pub struct Capacity {
     playing: Mean,
     /// The most resident bytes of a cluster.
     memory: u64,
+    /// At the last measurement.
+    is_saturated: bool,
 }
 
 impl Capacity {
@@ -90,6 +94,7 @@ impl Capacity {
             starting: Mean::over(60.0),
             playing: Mean::over(30.0),
             memory: 0,
+            is_saturated: false,
         }
     }
 
@@ -102,6 +107,10 @@ impl Capacity {
     ) {
         let seconds = elapsed.as_secs_f64();
         let mut available = spare * seconds;
+        self.is_saturated = spare < SATURATED_BELOW * self.cpus;
+        // A starved cluster uses less CPU than it needs, which must not make it look cheap.
+        let least = |cost: f64| if self.is_saturated { cost * seconds } else { 0.0 };
+        let (least_starting, least_playing) = (least(self.starting.get()), least(self.cost()));
         for (meter, usage) in clusters {
             // A scan misses a process that its parent reaps meanwhile, and the next scan has it again.
             let usage = Usage { cpu: usage.cpu.max(meter.usage.cpu), ..usage };
@@ -109,8 +118,8 @@ impl Capacity {
             meter.usage = usage;
             meter.load.add(cpu, seconds);
             match meter.stage {
-                Stage::Starting => self.starting.add(cpu, seconds),
-                Stage::Playing => self.playing.add(cpu, seconds),
+                Stage::Starting => self.starting.add(cpu.max(least_starting), seconds),
+                Stage::Playing => self.playing.add(cpu.max(least_playing), seconds),
                 Stage::Waiting => {}
             }
             available += cpu;
@@ -142,7 +151,7 @@ impl Capacity {
         // A cluster under a fault or before its first election is about to need more than it does now.
         let demand = |stage, each: f64| load(stage).max(count(stage) * each);
         let now = demand(Stage::Starting, start) + demand(Stage::Playing, cost) + waiting;
-        let can_start = now + start <= self.available();
+        let can_start = !self.is_saturated && now + start <= self.available();
         match self.at_once {
             AtOnce::Exactly(most) => {
                 running.len() < most && (can_start || in_stage(Stage::Starting).next().is_none())

@@ -40,7 +40,7 @@ fn machine(at_once: AtOnce) -> Machine {
 }
 
 impl Machine {
-    fn run(mut self, profile: Profile, seconds: usize) -> Vec<Step> {
+    fn run(&mut self, profile: Profile, seconds: usize) -> Vec<Step> {
         let (mut clusters, mut steps) = (Vec::<(f64, Meter)>::new(), Vec::new());
         for _ in 0..4 * seconds {
             let meters: Vec<&Meter> = clusters.iter().map(|(_, meter)| meter).collect();
@@ -63,7 +63,7 @@ impl Machine {
         steps
     }
 
-    fn most(self, profile: Profile) -> usize {
+    fn most(&mut self, profile: Profile) -> usize {
         self.run(profile, 120).iter().map(|step| step.running).max().unwrap()
     }
 }
@@ -92,6 +92,15 @@ fn other_processes_and_scarce_memory_leave_fewer_clusters_but_at_least_one() {
     assert_eq!(Machine { foreign: 1.9, ..machine(AtOnce::Auto) }.most(ETCD), 1);
     assert_eq!(Machine { memory: 3 * GIB, ..machine(AtOnce::Auto) }.most(ETCD), 2);
     assert_eq!(Machine { memory: 0, ..machine(AtOnce::Auto) }.most(ETCD), 1);
+}
+
+#[test]
+fn starved_clusters_neither_look_cheap_nor_make_room() {
+    let mut machine = machine(AtOnce::Auto);
+    assert_eq!(machine.most(ETCD), 4);
+    machine.foreign = 1.85;
+    assert_eq!(machine.most(ETCD), 1);
+    assert!(machine.capacity.cost() > 0.39, "{}", machine.capacity.cost());
 }
 
 #[test]
