@@ -1,5 +1,7 @@
 //! The ends of episodes in a hunt's run. The allowance for recovery is 32 s.
 
+use splitbrain_checkers::history::Kind;
+
 use super::Scene;
 use super::backend::seconds;
 use crate::run::recovery::Response;
@@ -20,6 +22,8 @@ fn two_episodes(for_hunt: bool) -> Scene {
 
 /// n1 serves reads before the kill, and again from this second on.
 async fn recover_at(scene: &Scene, recovered: u32) {
+    // The first fault waits for responses.
+    (0..100).for_each(|_| scene.operation("n1", "read", Kind::Ok));
     for second in [0].into_iter().chain(2..200) {
         let now = scene.at(f64::from(second) + 0.5).await.now();
         let response = match second == 0 || second >= recovered {
