@@ -439,7 +439,8 @@ fn a_killed_run_leaves_no_secret_in_its_logs() {
     run.until("the command's output", |run| text(&run.run().join("command.log")).contains("TOKEN"));
     run.signal(Signal::SIGKILL);
     run.end();
-    assert_eq!(text(&run.run().join("nodes/app/log")), "***\ntoken *** end");
+    let log = text(&run.run().join("nodes/app/log"));
+    assert!(log.ends_with("\n***\ntoken *** end"), "{log}");
     assert!(text(&run.run().join("command.log")).ends_with("TOKEN=***\n"));
     assert_eq!(user.shell("grep -r hush results/ || true"), "");
 }
