@@ -18,7 +18,7 @@ phases:                          # see `splitbrain list faults`
   - healthy: 2s
   # - { kill: one, for: 5s }
   # - { link: { delay: 100ms, loss: 1% }, for: 5s }
-  - settle: 10s                  # stops writing, and reads from every node
+  - settle: 30s                  # final reads, until all nodes agree
 
 check: [linearizable, convergent, available]   # see `splitbrain list checkers`
 
