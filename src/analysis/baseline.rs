@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
 use super::RunData;
 use super::error_counts::ErrorCounts;
+use crate::spec::request::load::RATE_MARK;
 use crate::support::text;
 
 /// A class of operations was not exercised if fewer than one in so many got a usable response.
@@ -113,11 +114,20 @@ impl Baseline<'_> {
     }
 }
 
-/// The baseline of a run; all of its client operations if it had no fault.
+/// The baseline of a run; all of its client operations if it had no fault. It begins once the rate has been
+/// lowered, and ends at a load spike, which may cause errors as a fault does.
 pub fn of(data: &RunData) -> Baseline<'_> {
     let faults = data.partitions.iter().map(|window| window.commanded);
     let settle = data.phases.iter().filter(|phase| phase.name == "settle").map(|phase| phase.from);
-    before(&data.history.operations, faults.chain(settle).min().unwrap_or(Time::MAX))
+    let (plan, operations) = (&data.plan, &data.history.operations);
+    let marks = || data.history.nemesis.iter().filter(|it| it.f.as_str() == RATE_MARK);
+    let lowered = plan.workload.load.lowered_from().and_then(|_| marks().next());
+    let start = lowered.map_or(0, |mark| operations.partition_point(|it| it.invoke < mark.time));
+    let usual =
+        plan.workload.rate_in(0).map_or(f64::INFINITY, |rate| plan.total_rate(rate).round());
+    let spikes = marks().filter(|it| matches!(it.value, Value::Int(rate) if rate as f64 > usual));
+    let end = faults.chain(settle).chain(spikes.map(|mark| mark.time)).min();
+    before(&operations[start..], end.unwrap_or(Time::MAX))
 }
 
 /// A warning if most reads or most writes still failed in the second half of the last healthy phase, unlike

@@ -8,7 +8,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::history::{History, Name, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::verdict::{Bypass, Context, Inputs, Verdict, verdict_in};
+use splitbrain_checkers::verdict::{Bypass, Context, Inputs, Kind, Verdict, verdict_in};
 
 use super::{Recorded, check, window};
 use crate::faults::NetworkRecord;
@@ -39,7 +39,13 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
     context.ending = ending;
     context.bypasses = &recorded.topology.bypasses;
     context.leaders = &recorded.topology.leaders;
-    verdict_in(inputs, &context)
+    let verdict = verdict_in(inputs, &context);
+    if !recorded.plan.workload.load.routing.moves() {
+        return verdict;
+    }
+    // A node may have to refuse a session that comes from the other side of a partition.
+    let sentence = "has no CAP verdict: it requires sticky clients".into();
+    Verdict { kind: Kind::Inconclusive, sentence, ..verdict }
 }
 
 /// The part of a run before its first fault other than a partition.

@@ -1,4 +1,4 @@
-//! Conditions that distorted a run's timing: an overloaded host, and links that were much slower than
+//! Conditions that distorted a run's timing: a lowered rate, an overloaded host, and links that were much slower than
 //! requested. They do not affect the outcome.
 
 use std::time::Duration;
@@ -18,8 +18,10 @@ const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
 
 /// One sentence each.
 pub(crate) fn conditions(data: &RunData) -> Vec<String> {
-    overload(data)
+    let lowered = data.plan.lowered_rate().map(|it| format!("the store fell behind, so {it}."));
+    lowered
         .into_iter()
+        .chain(overload(data))
         .chain(light_load(data))
         .chain(slow_link(data).or_else(|| slow_network(data)))
         .collect()

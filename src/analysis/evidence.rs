@@ -4,6 +4,7 @@
 //! Each [check](super::checks) lists the [`Evidence`] that it needs, and a run needs that of all its checks.
 //! A check can have further requirements of its own, and is unknown without them.
 
+use std::collections::HashMap;
 use std::fmt;
 
 use splitbrain_checkers::availability::Class;
@@ -184,6 +185,7 @@ pub(super) fn missing_work(
     required.find_map(|evidence| match evidence {
         Evidence::CompleteRun | Evidence::VerifiedFaults => None,
         Evidence::Responses => too_few_responses(&history.operations, faults)
+            .or_else(|| no_move(workload, history))
             .map(|summary| MissingWork { summary, details: None }),
         Evidence::AcknowledgedWrites => (workload.plainest(Class::Write))
             .and_then(|_| no_acknowledged_write(history))
@@ -206,6 +208,16 @@ fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option
     let last = faults.iter().max_by_key(|fault| fault.began)?;
     let later = |operation: &Operation| operation.complete.is_some_and(|at| at >= last.began);
     (!answers().any(later)).then(|| format!("no operation succeeded after \"{}\"", last.name))
+}
+
+/// Clients that were to move and did not have shown no more than sticky ones.
+fn no_move(workload: &WorkloadSpec, history: &History) -> Option<String> {
+    let routing = Some(workload.load.routing).filter(|it| it.moves())?;
+    let mut first_nodes = HashMap::new();
+    let has_moved =
+        |it: &Operation| *first_nodes.entry(it.process).or_insert(it.node.clone()) != it.node;
+    let moved = history.operations.iter().any(has_moved);
+    (!moved).then(|| format!("no client moved to another node with `routing: {}`", routing.word()))
 }
 
 /// The operations before the `settle` phase. No fault can reach later ones.

@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::{Partition, Proof};
 use crate::faults::SKIPPED;
 use crate::spec::fail_fast;
 use crate::spec::fail_fast::hunt;
+use crate::spec::request::load::RATE_MARK;
 use crate::support::text;
 
 /// Events of splitbrain that are no faults.
@@ -18,6 +19,7 @@ const MARKS: &[&str] = &[
     "settle",
     "end",
     "pace",
+    RATE_MARK,
     fail_fast::MARK,
     SKIPPED,
 ];

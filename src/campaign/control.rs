@@ -302,6 +302,7 @@ pub fn time_before_faults(workload: &WorkloadSpec) -> Duration {
 
 fn without_faults(workload: &WorkloadSpec, length: Duration) -> WorkloadSpec {
     let mut control = WorkloadSpec { expect: Vec::new(), ..workload.clone() };
+    control.load.phase_rates.clear();
     control.phases.retain(PhaseSpec::is_settle);
     let length = Duration::from_millis(length.as_millis() as u64);
     control.phases.insert(0, PhaseSpec::Healthy { length });

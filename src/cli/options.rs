@@ -10,6 +10,7 @@ use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource
 use crate::campaign::hunt::FAMILIES;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
+use crate::spec::request::load::LoadFlags;
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
 
@@ -44,6 +45,8 @@ pub struct RunOptions {
     /// milliseconds
     #[arg(long, value_name = "DURATION")]
     pub latency: Option<String>,
+    #[command(flatten)]
+    pub(crate) load: LoadOptions,
     /// Stop at the first violation of `linearizable` or when COMMAND fails, heal, and check the history
     /// so far. Requires a register workload or a command
     #[arg(long)]
@@ -58,6 +61,28 @@ pub struct RunOptions {
     /// in $SPLITBRAIN_ADDRESSES, and the file $SPLITBRAIN_DONE exists once the schedule is over
     #[arg(last = true, value_name = "COMMAND")]
     pub command: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct LoadOptions {
+    /// Operations per second of all clients together. It is not lowered if the store falls behind
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    rate: Option<String>,
+    /// Number of clients in total, or per node as in `2n`. Without --rate, each keeps the workload's
+    /// rate, which is then not lowered
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    concurrency: Option<String>,
+    /// Where clients send requests: sticky (to one node), failover (to the next node after an error)
+    /// or per-request (to a random node)
+    #[arg(long, value_name = "POLICY")]
+    routing: Option<String>,
+}
+
+impl LoadOptions {
+    pub fn flags(&self) -> LoadFlags {
+        let LoadOptions { rate, concurrency, routing } = self.clone();
+        LoadFlags { rate, concurrency, routing }
+    }
 }
 
 #[derive(Debug, Clone, Default, Args)]
@@ -103,6 +128,8 @@ pub(crate) struct HuntArgs {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct HuntOptions {
+    #[command(flatten)]
+    pub(crate) load: LoadOptions,
     /// Search for the whole time instead of stopping at the first failure, and group duplicates
     #[arg(long)]
     pub keep_going: bool,

@@ -62,6 +62,7 @@ impl NodeClients {
     ) -> std::io::Result<NodeClients> {
         let context = ClientContext {
             addresses: Default::default(),
+            sessions: Default::default(),
             driver: shared.driver.clone(),
             registers: shared.registers.clone(),
             cluster: shared.cluster.clone(),

@@ -52,6 +52,7 @@ impl Fault {
             links: links.map(|links| links as _),
             partition: None,
             admin: None,
+            clients: Vec::new(),
         })
         .await
     }

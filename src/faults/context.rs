@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::admin::AdminContext;
 use super::partition::{ActivePartitions, Cut};
-use super::{Impairer, Options, Server, Servers, Topology};
+use super::{Impairer, Options, Pausable, Server, Servers, Topology};
 
 /// The context in which a fault is injected.
 #[derive(Clone)]
@@ -28,6 +28,8 @@ pub(crate) struct FaultContext {
     pub partition: Option<(Cut, Arc<ActivePartitions>)>,
     /// The operations of the recipe. `None` outside a session.
     pub admin: Option<AdminContext>,
+    /// The clients of the affected nodes.
+    pub clients: Vec<Arc<dyn Pausable>>,
 }
 
 impl FaultContext {

@@ -46,6 +46,7 @@ pub(super) enum Unverified {
     NoAdminEffect { detail: String },
     NoPartition { detail: String },
     FinishedJob,
+    NoLockHolder,
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -137,6 +138,7 @@ impl Dropped {
 impl fmt::Display for Unverified {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Unverified::NoLockHolder => f.write_str("none of the paused clients held a lock"),
             Unverified::NothingWiped => f.write_str(
                 "the data directory had no data to wipe (keep the data in `{data}`, or omit `wipe` \
                  for an in-memory store)",

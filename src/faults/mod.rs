@@ -23,6 +23,7 @@ mod name;
 mod options;
 pub mod partition;
 mod pause;
+mod pause_clients;
 mod power_cut;
 pub(crate) mod process;
 pub(crate) mod recipe;
@@ -61,6 +62,7 @@ pub use load::keep_on;
 pub use member::Membership;
 pub(crate) use options::share;
 pub use options::{InvalidOption, Options};
+pub(crate) use pause_clients::Pausable;
 pub(crate) use process::SERVER;
 pub use record::FaultRecord;
 pub(crate) use resolve::{Resolved, Roles, is_role};
@@ -125,6 +127,7 @@ pub const KINDS: &[&Fault] = &[
     &stutter::STUTTER,
     &partition::PARTITION,
     &admin::ADMIN,
+    &pause_clients::PAUSE_CLIENTS,
 ];
 
 /// Looks up a fault by name.
@@ -195,7 +198,8 @@ impl Fault {
 
     /// Whether it needs the driver or the commands of a database's recipe.
     pub(crate) fn is_for_database(&self) -> bool {
-        [member::MEMBER.name, admin::ADMIN.name].contains(&self.name)
+        [member::MEMBER.name, admin::ADMIN.name, pause_clients::PAUSE_CLIENTS.name]
+            .contains(&self.name)
     }
 
     /// The default nodes.

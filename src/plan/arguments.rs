@@ -1,5 +1,6 @@
 //! The command line as a source of errors, with the position of every argument.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -19,6 +20,8 @@ pub struct Arguments {
     pub latency: Option<(String, Range<usize>)>,
     pub expect: Vec<(String, Range<usize>)>,
     pub fault: Vec<(String, Range<usize>)>,
+    /// `--rate`, `--concurrency` and `--routing`, by flag.
+    pub load: BTreeMap<&'static str, (String, Range<usize>)>,
 }
 
 impl Arguments {
@@ -45,6 +48,9 @@ impl Arguments {
         let expect = expect.map(|value| (value.clone(), push("--expect ", value))).collect();
         let fault = request.fault.iter();
         let fault = fault.map(|value| (value.clone(), push("--fault ", value))).collect();
+        let load = request.load.given();
+        let load =
+            load.map(|(flag, it)| (flag, (it.into(), push(&format!("{flag} "), it)))).collect();
         let source = Source::new("command line", text);
         Arguments {
             source,
@@ -56,6 +62,7 @@ impl Arguments {
             latency,
             expect,
             fault,
+            load,
         }
     }
 
@@ -89,6 +96,7 @@ mod tests {
             latency: None,
             expect: vec!["lost=0".to_string()],
             fault: vec!["kill: one".to_string()],
+            load: Default::default(),
         });
         let text = &arguments.source.text;
         assert_eq!(

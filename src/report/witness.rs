@@ -52,7 +52,8 @@ struct Drawing<'a> {
     /// The height of every bar.
     bar_height: f64,
     /// Processes by node, then in the order of their first operation.
-    lanes: Vec<u64>,
+    /// A process that moves has a lane at each of its nodes.
+    lanes: Vec<(Option<&'a str>, u64)>,
     /// Every instant that matters, with its place.
     places: BTreeMap<Time, f64>,
     right: f64,
@@ -64,10 +65,11 @@ impl<'a> Drawing<'a> {
     fn new(data: &'a Recording<'a>, witness: &'a Witness) -> Drawing<'a> {
         let mut by_node: Vec<&Operation> = witness.operations.iter().collect();
         by_node.sort_by_key(|operation| &operation.node);
-        let mut lanes: Vec<u64> = Vec::new();
+        let mut lanes = Vec::new();
         for operation in by_node {
-            if !lanes.contains(&operation.process) {
-                lanes.push(operation.process);
+            let lane = (operation.node.as_deref(), operation.process);
+            if !lanes.contains(&lane) {
+                lanes.push(lane);
             }
         }
         let labels = words::labels(witness);
@@ -141,10 +143,8 @@ impl<'a> Drawing<'a> {
     }
 
     fn write_lanes(&self, out: &mut String) -> std::fmt::Result {
-        for (lane, &process) in self.lanes.iter().enumerate() {
+        for (lane, &(node, process)) in self.lanes.iter().enumerate() {
             let middle = self.middle(lane);
-            let mut own = self.witness.operations.iter().filter(|o| o.process == process);
-            let node = own.next().and_then(|operation| operation.node.as_deref());
             write!(
                 out,
                 r#"<text class="lane" x="0" y="{y:.1}">{place}</text><text class="lane-process" x="0" y="{below:.1}">process {process}</text><line class="lane" x1="{GUTTER}" x2="{right:.1}" y1="{middle:.1}" y2="{middle:.1}"/>"#,
@@ -302,7 +302,10 @@ impl<'a> Drawing<'a> {
     }
 
     fn lane(&self, operation: &Operation) -> usize {
-        self.lanes.iter().position(|&process| process == operation.process).unwrap_or(0)
+        self.lanes
+            .iter()
+            .position(|&lane| lane == (operation.node.as_deref(), operation.process))
+            .unwrap_or(0)
     }
 
     /// Where the first lane begins.

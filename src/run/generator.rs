@@ -26,6 +26,10 @@ pub struct Generator {
     pause: Duration,
 }
 
+fn mean_pause(rate: Option<f64>) -> Duration {
+    rate.map_or(Duration::ZERO, |rate| Duration::from_secs_f64(1.0 / rate))
+}
+
 impl Generator {
     /// The stream of client number `client` (over all nodes, from 0).
     pub(crate) fn for_client(workload: &WorkloadSpec, seed: u64, client: u64) -> Generator {
@@ -37,8 +41,15 @@ impl Generator {
             weights: WeightedIndex::new(workload.operations.values())
                 .expect("the plan has refused weights that are all zero"),
             slots: workload.keys,
-            pause: workload.rate.map_or(Duration::ZERO, |rate| Duration::from_secs_f64(1.0 / rate)),
+            pause: mean_pause(workload.rate),
         }
+    }
+
+    /// Starts or continues at this rate. Returns the time to the first intended instant, which is less than
+    /// the mean pause, so that a short period has its share of operations.
+    pub(crate) fn start(&mut self, rate: Option<f64>) -> Duration {
+        self.pause = mean_pause(rate);
+        self.next_pause().saturating_sub(self.pause / 2)
     }
 
     /// The next operation.
@@ -81,6 +92,7 @@ mod tests {
             checks: Vec::new(),
             expect: Vec::new(),
             data: Default::default(),
+            load: Default::default(),
             await_recovery: false,
             network: Default::default(),
             sql: None,

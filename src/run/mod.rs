@@ -17,6 +17,7 @@ mod live;
 mod log_follower;
 mod network;
 mod pace;
+mod rate_search;
 pub mod record;
 pub(crate) mod recording;
 mod recovery;
@@ -235,7 +236,10 @@ impl Run<'_> {
             .map_err(no_thread)?;
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
-            let mut timeline = Timeline::new(self.plan, &session);
+            // The warm-up may have lowered the rate, which lengthens partitions.
+            let adapted = self.adapts_in_warm_up().then(|| self.folder.spec());
+            let adapted = adapted.transpose().map_err(HarnessFault::unwritten)?;
+            let mut timeline = Timeline::new(adapted.as_ref().unwrap_or(self.plan), &session);
             timeline.command = RunningCommand::start(
                 self.plan,
                 &session,

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
-use super::{Run, no_thread};
+use super::{Run, no_thread, rate_search};
 use crate::backend::Backend;
 use crate::backend::sweeper::Sweeper;
 use crate::drivers;
@@ -75,6 +75,7 @@ impl Run<'_> {
             warm_up_objects: warm_up_objects.into(),
             recorder: recorder.into(),
             tally: Default::default(),
+            sessions: Default::default(),
             faults,
             next_process: Default::default(),
         });
@@ -137,15 +138,23 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Runs unrecorded operations on separate keys. A store with a single object has no such keys.
+    /// A session of `up` keeps its rate.
+    pub(super) fn adapts_in_warm_up(&self) -> bool {
+        self.console.is_none() && self.plan.adapts_rate() && self.plan.has_warm_up()
+    }
+
+    /// Runs unrecorded operations on separate keys.
     async fn warm_up(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
-        let RunSpec { workload, target, .. } = self.plan;
-        let is_keyless = target.types.is_keyless(workload.data_type);
-        if target.warm_up.is_zero() || is_keyless || workload.clients == 0 {
+        let (plan, length) = (self.plan, self.plan.target.warm_up);
+        if !plan.has_warm_up() {
             return Ok(());
         }
-        clients.iter().for_each(NodeClients::warm_up);
-        tokio::time::sleep(target.warm_up).await;
+        if self.adapts_in_warm_up() {
+            rate_search::adapt(plan, self.folder, clients, NodeClients::warm_up, length).await?;
+        } else {
+            clients.iter().for_each(NodeClients::warm_up);
+            tokio::time::sleep(length).await;
+        }
         clients.iter().for_each(NodeClients::pause);
         for node in clients {
             node.drained().await;

@@ -1,6 +1,7 @@
 //! The clients of one node against drivers that misbehave in one way each.
 
 mod scripted;
+mod sessions;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -103,6 +104,7 @@ impl Stage {
         let driver: Arc<dyn Driver> = Arc::new(behaviour(&history));
         let shared = ClientContext {
             addresses: Default::default(),
+            sessions: Default::default(),
             registers: driver.clone(),
             driver,
             cluster,
@@ -181,6 +183,7 @@ fn closed_loop() -> WorkloadSpec {
         checks: Vec::new(),
         expect: Vec::new(),
         data: Default::default(),
+        load: Default::default(),
         await_recovery: false,
         network: Default::default(),
         sql: None,

@@ -1,6 +1,7 @@
 //! Plays the phases of a workload on a session, and sets the pace of the clients.
 
 mod episodes;
+mod rate;
 mod status;
 
 use std::cell::RefCell;
@@ -111,6 +112,7 @@ impl<'a> Timeline<'a> {
         let phases = self.phases.clone();
         let first_cut = phases.iter().position(PhaseSpec::is_fault);
         for (number, phase) in phases.iter().enumerate() {
+            self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
                 PhaseSpec::Healthy { length } if is_after_fault && self.for_hunt => {
@@ -122,6 +124,7 @@ impl<'a> Timeline<'a> {
                 PhaseSpec::Healthy { length } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
+                    let length = &self.adapt_rate(number, *length, &stop).await?;
                     if is_after_fault {
                         self.await_readiness(progress, &stop).await;
                     }
@@ -282,8 +285,9 @@ impl<'a> Timeline<'a> {
         let is_judged = phase.has_only_plain_partitions();
         let is_enough =
             |seen: &Seen, now| !is_judged || seen.is_enough(session.topology.database(), now);
-        let stretch =
-            Stretch { name: "between faults", least: phase.length(), most: phase.longest() };
+        // A lowered rate may have raised the limit.
+        let most = self.phases[number].longest();
+        let stretch = Stretch { name: "between faults", least: phase.length(), most };
         let duration = async {
             schedule.opened().await;
             let limit = Instant::now() + stretch.least;
@@ -362,17 +366,12 @@ impl<'a> Timeline<'a> {
         let idle_percent = self.session.heart.between(since, now).idle_percent;
         let next = pace.next(idle_percent, self.session.shared.tally.seen.take_slowness());
         self.pace = (next, now);
-        if next == pace || is_light(&self.session.shared.workload) {
+        let keeps_pace = self.whole.is_some_and(|it| it.tests_load() || is_light(&it.workload));
+        if next == pace || keeps_pace || is_light(&self.session.shared.workload) {
             return Ok(());
         }
         self.session.clients.iter().for_each(|clients| clients.set_pace(next));
         self.session.mark("pace", Value::Int(next.percent().into()))
-    }
-
-    fn set_light_load(&self, is_light: bool) {
-        let slowest = self.pace.0.next(Some(0), true).next(Some(0), true);
-        let pace = if is_light { slowest } else { self.pace.0 };
-        self.session.clients.iter().for_each(|clients| clients.set_pace(pace));
     }
 
     fn report(&self, phase: &str, progress: &Progress) {

@@ -1,7 +1,11 @@
 //! What the user asked for, and the command line that asks for it again.
 
+pub(crate) mod load;
+
 use std::fmt;
 use std::path::Path;
+
+use crate::spec::request::load::LoadFlags;
 
 use crate::variables::words;
 
@@ -26,6 +30,7 @@ pub(crate) struct RunRequest {
     pub expect: Vec<String>,
     /// Each `--fault`. Together they replace the faults of the workload.
     pub fault: Vec<String>,
+    pub load: LoadFlags,
 }
 
 impl RunRequest {
@@ -45,6 +50,7 @@ impl RunRequest {
         self.fault.iter().for_each(|fault| option("--fault", fault));
         self.time.iter().for_each(|time| option("--time", time));
         self.latency.iter().for_each(|latency| option("--latency", latency));
+        self.load.given().for_each(|(flag, value)| option(flag, value));
         self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
         self.expect.iter().for_each(|expected| option("--expect", expected));
         words

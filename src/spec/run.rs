@@ -63,13 +63,14 @@ impl RunSpec {
     }
 
     /// The command line that repeats the run from any directory. Files may change, so a run that used
-    /// one is repeated from its `directory`.
+    /// one is repeated from its `directory`. So is a run that lowered its rate.
     pub fn again(&self, directory: &Path) -> String {
         let is_built_in = built_in::text(&self.request.workload).is_some();
-        let again = match is_built_in && self.target.folder.is_none() {
-            true => self.request.command(self.seed),
-            false => format!("splitbrain run {}", quoted(&directory.to_string_lossy())),
-        };
+        let again =
+            match is_built_in && self.target.folder.is_none() && self.lowered_rate().is_none() {
+                true => self.request.command(self.seed),
+                false => format!("splitbrain run {}", quoted(&directory.to_string_lossy())),
+            };
         match &self.command {
             Some(command) => format!("{again} {}", command.as_options()),
             None => again,

@@ -10,6 +10,7 @@ use super::data::Data;
 use super::expect::{self, Expectation, Quantity};
 use super::{Check, Partition, PhaseSpec};
 use crate::faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
+use crate::spec::request::load::Load;
 use crate::workload::sql::Script;
 use crate::workload::{Transaction, WorkloadType};
 
@@ -36,6 +37,8 @@ pub(crate) struct WorkloadSpec {
     pub clients: usize,
     /// Operations per second of each client. `None`: a closed loop.
     pub rate: Option<f64>,
+    /// Whether the rate adapts, the rates of single phases, and `routing`.
+    pub load: Load,
     /// How long a client waits for a response before it records the operation as indeterminate.
     pub timeout: Duration,
     /// The delays between the nodes throughout the run.

@@ -13,6 +13,7 @@ mod built_in_recipes;
 mod check;
 mod check_isolation;
 mod ci;
+mod clients;
 mod clocks;
 mod command;
 mod compose;

@@ -39,7 +39,9 @@ pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
     let (result, measured) = match measured {
         Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
         Ok(Measured { amount, place, open }) => {
-            let open = open.or_else(|| doubt(run));
+            let lowered =
+                || run.plan.lowered_rate().filter(|_| limit.figure.quantity.depends_on_load());
+            let open = open.or_else(|| doubt(run)).or_else(lowered);
             let result = held(limit, amount.cmp(&limit.bound), open.is_some());
             let measured = format!("{} ({place})", amount.show(limit.figure.unit));
             let more = open.filter(|_| result == Held::Unknown);
@@ -139,6 +141,16 @@ mod tests {
             let (held, measured) = judged(limit, &run);
             assert!(held == result && measured.contains(place), "{limit}: {measured}");
         }
+    }
+
+    #[test]
+    fn a_lowered_rate_lets_no_limit_pass_that_depends_on_the_load() {
+        let mut run = synthetic::with_a_retired_key(synthetic::stale_reads());
+        run.plan.workload.load.policy = crate::spec::request::load::RatePolicy::LoweredFrom(500.0);
+        let (held, measured) = judged("p99(n3)<10ms", &run);
+        assert!(held == Held::Unknown && measured.contains("rate was lowered"), "{measured}");
+        assert_eq!(judged("p99(n3)<1ms", &run).0, Held::Invalid);
+        assert_eq!(judged("lost=0", &run).0, Held::Valid);
     }
 
     #[test]

@@ -134,6 +134,7 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
     let noun = match first {
         "power-cut" => "power cut".into(),
         "kill" | "pause" | "restart" => first.into(),
+        "pause-clients" => "client pause".into(),
         "admin" => "maintenance operation".into(),
         "member" => "membership change".into(),
         other => format!("{other} fault"),

@@ -163,6 +163,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             checks: vec![Check::Linearizable, Check::Convergent, Check::Available],
             expect: Vec::new(),
             data: Default::default(),
+            load: Default::default(),
             await_recovery: false,
             network: Default::default(),
             sql: None,

@@ -106,7 +106,7 @@ impl<'a> Explorer<'a> {
         self.scale.observe(&run.triggers);
         // Points that cannot be read only guide no later run.
         self.crash_points.observe(&folder.crash_points().unwrap_or_default(), &run.triggers);
-        self.was_overloaded = was_overloaded;
+        self.was_overloaded = was_overloaded || run.plan.workload.load.lowered_from().is_some();
     }
 
     #[cfg(test)]

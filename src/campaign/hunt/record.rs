@@ -16,6 +16,7 @@ use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
 use crate::spec::command::{UserCommand, with_command};
+use crate::spec::request::load::LoadFlags;
 use crate::spec::{RunRequest, TargetRef};
 use crate::support::duration;
 use crate::support::text::count;
@@ -47,6 +48,8 @@ pub struct Asked {
     pub no_shrink: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_once: Option<u16>,
+    #[serde(default, skip_serializing_if = "LoadFlags::is_empty")]
+    pub(crate) load: LoadFlags,
     /// It is stored only to be printed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command: Option<UserCommand>,
@@ -223,7 +226,8 @@ impl Asked {
     pub(crate) fn request(&self, seed: u64) -> RunRequest {
         let (workload, target, set) =
             (self.workload.clone(), self.target.clone(), self.set.clone());
-        RunRequest { workload, target, set, seed: Some(seed), ..RunRequest::default() }
+        let load = self.load.clone();
+        RunRequest { workload, target, set, load, seed: Some(seed), ..RunRequest::default() }
     }
 
     /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.
@@ -237,6 +241,7 @@ impl Asked {
         if part != Part::WHOLE {
             option("--part", part.to_string());
         }
+        self.load.given().for_each(|(flag, value)| option(flag, value.into()));
         self.exclude.iter().for_each(|fault| option("--exclude", fault.clone()));
         self.at_once.iter().for_each(|count| option("--at-once", count.to_string()));
         option("--results", results.to_string());

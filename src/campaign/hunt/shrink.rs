@@ -183,19 +183,21 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     candidates
 }
 
-/// Removes these phases. Of the healthy phases that become adjacent, the longest stays.
+/// Removes these phases. Of the healthy phases with the same rate that become adjacent, the longest stays.
 pub fn without(workload: &mut WorkloadSpec, faults: &[usize]) {
-    let phases = std::mem::take(&mut workload.phases).into_iter().enumerate();
-    let kept = phases.filter(|(number, _)| !faults.contains(number));
-    workload.phases = kept.map(|(_, phase)| phase).collect();
-    let is_rest = |phase: &PhaseSpec| matches!(phase, PhaseSpec::Healthy { .. });
-    workload.phases.dedup_by(|later, earlier| {
-        let are_adjacent = is_rest(later) && is_rest(earlier);
-        if are_adjacent && later.length() > earlier.length() {
-            std::mem::swap(later, earlier);
+    let phases = &workload.phases;
+    let mut kept: Vec<usize> = (0..phases.len()).filter(|at| !faults.contains(at)).collect();
+    let is_rest = |at: usize| matches!(phases[at], PhaseSpec::Healthy { .. });
+    kept.dedup_by(|later, earlier| {
+        let are_alike = is_rest(*later)
+            && is_rest(*earlier)
+            && workload.rate_in(*later) == workload.rate_in(*earlier);
+        if are_alike && phases[*later].length() > phases[*earlier].length() {
+            *earlier = *later;
         }
-        are_adjacent
+        are_alike
     });
+    workload.retain_phases(|at| kept.contains(&at));
 }
 
 fn without_some(phase: &mut PhaseSpec, positions: Range<usize>) {

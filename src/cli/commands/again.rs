@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use super::loading::{Planned, with_registry};
 use super::refuse;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
+use crate::spec::request::load::RatePolicy;
 use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
@@ -56,6 +57,9 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     }
     let mut plan = with_registry(|_| plan_file::parse(&shown.to_string(), &text))?;
     refuse_changes(&plan, request)?;
+    if plan.adapts_rate() {
+        plan.workload.load.policy = RatePolicy::Kept;
+    }
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     repeat_recorded(&mut plan, &cuts);
     with_registry(|_| add_expectations(&mut plan, &request.expect))?;
@@ -82,6 +86,7 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ("--latency", request.latency.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
+    given.extend(request.load.given().map(|(flag, _)| flag));
     if !(target.is_empty()
         || *target == plan.request.target
         || target.to_string() == plan.target.name)

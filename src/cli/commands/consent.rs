@@ -105,7 +105,7 @@ fn announcement(
     let processes = per_phase(plan, |fault| on_nodes(fault).then(|| fault.to_string()));
     let signalled =
         (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
-    let rate = match workload.rate {
+    let rate = match workload.rate.and(workload.peak_rate()) {
         _ if workload.clients == 0 => "none after the readiness checks".to_string(),
         Some(rate) => {
             format!(

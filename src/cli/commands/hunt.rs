@@ -73,6 +73,7 @@ fn hunted(
         no_shrink: options.no_shrink,
         at_once: options.at_once,
         command: options.command.given(),
+        load: options.load.flags(),
         project: None,
     };
     let input = loaded(&asked, is_planned)?;

@@ -49,6 +49,7 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
         latency: None,
         expect: arguments.expect.clone(),
         fault: arguments.fault.clone(),
+        load: Default::default(),
     })
 }
 
@@ -56,6 +57,7 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
 pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planned, Exit> {
     let request = &mut request.clone();
     options.set_topology(request);
+    request.load = options.load.flags();
     if let Some(file) = again::recorded(&request.workload) {
         let mut planned = again::planned(&file, request)?;
         command::replace(&mut planned.plan, options);

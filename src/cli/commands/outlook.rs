@@ -67,6 +67,9 @@ fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     if !checks.contains(&Check::Linearizable) {
         reasons.push(": the workload does not check `linearizable`".into());
     }
+    if plan.workload.load.routing.moves() {
+        return vec![": it requires sticky clients".into()];
+    }
     let needed = partition_length::shortest(&plan.workload, plan.target.failover_allowance);
     // If `available` is checked, there is a warning already.
     if !checks.contains(&Check::Available)

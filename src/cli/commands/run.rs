@@ -145,8 +145,9 @@ pub(super) fn play(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
-    // The console has rewritten the plan with the faults that were injected.
-    let plan = console.map_or(Ok(plan), |_| folder.spec().map_err(fault))?;
+    // The run has rewritten the plan with the faults that were injected, or with the rate that it used.
+    let is_rewritten = console.is_some() || plan.adapts_rate();
+    let plan = if is_rewritten { folder.spec().map_err(fault)? } else { plan };
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
         screen::say(format!("splitbrain: {why}"));
         return Err(without_verdict(settings, &folder, exit, &why));

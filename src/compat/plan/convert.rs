@@ -20,6 +20,8 @@ impl From<&Plan> for RunSpec {
             await_recovery,
             command,
             data,
+            load,
+            load_flags,
             sql,
             network,
             latency,
@@ -32,9 +34,9 @@ impl From<&Plan> for RunSpec {
             hooks: _,
         } = Extras::of(target).unwrap_or_default();
         RunSpec {
-            request: RunRequest { latency, ..request.into() },
+            request: RunRequest { latency, load: load_flags, ..request.into() },
             seed: *seed,
-            workload: WorkloadSpec { data, network, await_recovery, sql, ..workload.into() },
+            workload: WorkloadSpec { data, load, network, await_recovery, sql, ..workload.into() },
             target: target.into(),
             command,
             fail_fast,
@@ -49,6 +51,7 @@ impl From<&RunSpec> for Plan {
         let (workload, extras) = split_workload(workload);
         let extras = Extras {
             command: command.clone(),
+            load_flags: request.load.clone(),
             latency: request.latency.clone(),
             fail_fast: *fail_fast,
             for_hunt: *for_hunt,
@@ -92,6 +95,7 @@ impl From<&Workload> for WorkloadSpec {
             phases: to_specs(&phases),
             expect: expect.iter().map(Into::into).collect(),
             data: Default::default(),
+            load: Default::default(),
             await_recovery: false,
             network: Default::default(),
             sql: None,
@@ -123,6 +127,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         phases,
         expect,
         data,
+        load,
         await_recovery,
         sql,
         network,
@@ -145,7 +150,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
             phases,
             expect,
         },
-        Extras { data, network, await_recovery, sql, ..Extras::default() },
+        Extras { data, load, network, await_recovery, sql, ..Extras::default() },
     )
 }
 

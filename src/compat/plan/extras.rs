@@ -14,6 +14,7 @@ use crate::spec::admin::Commands;
 use crate::spec::admin::hooks::Hooks;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
+use crate::spec::request::load::{Load, LoadFlags};
 use crate::spec::{ContainerSpec, LogErrors, NodeRole, Service, Stack};
 use crate::workload::sql::Script;
 
@@ -35,6 +36,10 @@ pub(super) struct Extras {
     pub command: Option<UserCommand>,
     #[serde(skip_serializing_if = "is_default")]
     pub data: Data,
+    #[serde(skip_serializing_if = "is_default")]
+    pub load: Load,
+    #[serde(skip_serializing_if = "is_default")]
+    pub load_flags: LoadFlags,
     #[serde(skip_serializing_if = "is_default")]
     pub network: BaselineNetwork,
     /// The request's `--latency`.

@@ -51,6 +51,7 @@ impl From<&Request> for RunRequest {
         let Request { workload, target, set, control, seed, time, expect, fault } = request.clone();
         RunRequest {
             latency: None,
+            load: Default::default(),
             workload,
             target: target.into(),
             set,
@@ -65,8 +66,18 @@ impl From<&Request> for RunRequest {
 
 impl From<&RunRequest> for Request {
     fn from(spec: &RunRequest) -> Request {
-        let RunRequest { latency: _, workload, target, set, control, seed, time, expect, fault } =
-            spec.clone();
+        let RunRequest {
+            latency: _,
+            load: _,
+            workload,
+            target,
+            set,
+            control,
+            seed,
+            time,
+            expect,
+            fault,
+        } = spec.clone();
         Request { workload, target: target.to_string(), set, control, seed, time, expect, fault }
     }
 }

@@ -1,14 +1,19 @@
-//! The second stage: adapts the workload to the cluster, and applies `--fault` and `--time`.
+//! The second stage: adapts the workload to the cluster, and applies the flags that change it.
 
 use super::Context;
 use crate::plan::rules::{Cluster, Subject, admin};
 use crate::plan::workload::adapt::{self, audit, default_rate, partition_length, scale, services};
 use crate::plan::workload::services::{fit_clients, name_nodes};
-use crate::plan::workload::{Draft, fault_flag, network};
+use crate::plan::workload::{Draft, fault_flag, load, network};
 use crate::spec::built_in::{AUDIT_PREFIX, is_for_services};
 
-/// Returns where on the command line the faults of `--fault` stand.
-pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_flag::Places {
+/// Returns where on the command line the faults of `--fault` stand. `is_drawn`: a hunt draws the schedule.
+pub fn adapt(
+    context: &Context,
+    draft: &mut Draft,
+    cluster: &Cluster,
+    is_drawn: bool,
+) -> fault_flag::Places {
     let &Context { ref arguments, ref line, is_built_in, .. } = context;
     let leaderless = is_built_in && cluster.no_primary;
     let is_audit = is_built_in && context.request.workload.starts_with(AUDIT_PREFIX);
@@ -23,6 +28,8 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     }
     fit_clients(draft, cluster, is_built_in);
     adapt::to_target(draft, cluster, is_built_in);
+    load::apply_flags(line, arguments, draft, cluster);
+    load::complete(draft, is_built_in, is_drawn);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
     network::adapt(line, arguments, draft, cluster);
     name_nodes(draft, cluster, is_built_in);

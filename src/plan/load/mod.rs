@@ -110,7 +110,8 @@ pub(crate) fn load_for(
     configured.cluster.no_primary |= built_in::base_name(&request.workload) != request.workload;
     match &mut inputs.workload {
         Some(workload) => {
-            let fault_flags = adapt::adapt(&context, &mut workload.value, &configured.cluster);
+            let (cluster, is_drawn) = (&configured.cluster, inputs.written.is_some());
+            let fault_flags = adapt::adapt(&context, &mut workload.value, cluster, is_drawn);
             let recipe = inputs.recipe.as_ref().map(|read| &read.value.1);
             validate::validate(&context, workload, recipe, &mut configured, &fault_flags);
         }

@@ -16,6 +16,7 @@ use crate::plan::rules::{Cluster, Subject};
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
+use crate::spec::request::load::LoadFlags;
 use crate::spec::{RunRequest, TargetRef, TargetSpec, built_in};
 
 /// The two files, as far as they could be read.
@@ -86,7 +87,12 @@ pub fn files<'a>(
             return workload::read(reader, root, name, seed);
         }
         let draft = search_space::read(reader, root, name, seed);
-        written = Some(search_space::written(&draft, is_built_in));
+        let mut chosen = search_space::written(&draft, is_built_in);
+        // `--rate` is a total, so the number of clients must stay too.
+        let LoadFlags { rate, concurrency, .. } = &request.load;
+        chosen.extend(rate.as_ref().map(|_| Subject::Rate));
+        chosen.extend(rate.as_ref().or(concurrency.as_ref()).map(|_| Subject::Clients));
+        written = Some(chosen);
         draft
     };
     let workload = workload.map(|file| file.read(read));

@@ -111,7 +111,7 @@ fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
         Subject::Keys => vec!["keys".to_string()],
         Subject::WritesPerKey => vec!["writes_per_key".to_string()],
         Subject::Hold => vec!["hold".to_string()],
-        Subject::Clients => vec!["clients".to_string()],
+        Subject::Clients | Subject::Routing => vec!["clients".to_string()],
         Subject::Rate => vec!["rate".to_string()],
         Subject::Timeout => vec!["timeout".to_string()],
         Subject::Network => return ["target", "driver_config"].map(str::to_string).to_vec(),

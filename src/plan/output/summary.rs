@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
+use crate::spec::request::load::Routing;
 use crate::spec::{
     Awaited, Clients, ContainerSpec, Deployment, Mount, MountSource, NodeRole, NodeSpec, PhaseSpec,
     ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology, WorkloadSpec, quoted,
@@ -68,7 +69,7 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     }
     match workload.clients {
         0 => line(&mut page, "clients", "none"),
-        _ => clients(&mut page, workload, target),
+        _ => clients(&mut page, plan),
     }
     page.gap();
     cluster(&mut page, target);
@@ -90,7 +91,7 @@ fn phases(
 ) {
     let mut start = Duration::ZERO;
     page.put(&format!("{:>8}  {:>9}  phase", "start", "length"));
-    for phase in &workload.phases {
+    for (number, phase) in workload.phases.iter().enumerate() {
         let length = match phase {
             PhaseSpec::Settle { limit } => format!("<= {}", time(*limit)),
             _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
@@ -116,6 +117,9 @@ fn phases(
         };
         if phase.has_fixed_roles() {
             what += ", with the roles fixed at the start of the phase";
+        }
+        if let Some(rate) = workload.load.phase_rates.get(&number) {
+            what += &format!(", at {rate}/s per client");
         }
         let head = format!("{:>8}  {length:>9}  ", time(start));
         page.wrapped(&head, PHASE_INDENT, &topology.labelled(&what));
@@ -147,7 +151,8 @@ fn may_end_early(phase: &PhaseSpec) -> bool {
 }
 
 /// Clients, rates, operations, keys and checks.
-fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
+fn clients(page: &mut Page, plan: &RunSpec) {
+    let RunSpec { workload, target, .. } = plan;
     let nodes = target.nodes.database().len();
     let all = workload.clients * nodes;
     let number = workload.clients;
@@ -165,14 +170,26 @@ fn clients(page: &mut Page, workload: &WorkloadSpec, target: &TargetSpec) {
         }
     };
     line(page, "clients", &where_they_are);
+    match workload.load.routing {
+        Routing::Sticky => {}
+        Routing::Failover => {
+            line(page, "routing", "a client moves to the next node after an error")
+        }
+        Routing::PerRequest => {
+            line(page, "routing", "a client picks a random node for each request")
+        }
+    }
     let rate = match workload.rate {
         Some(rate) => {
-            let all = (rate * all as f64 * 1e3).round() / 1e3;
+            let [rate, all] = [rate, plan.total_rate(rate)].map(|it| (it * 1e5).round() / 1e5);
             format!("{rate}/s per client, {all}/s in total (open loop)")
         }
         None => "unlimited (closed loop)".to_string(),
     };
     line(page, "rate", &rate);
+    if plan.adapts_rate() {
+        line(page, "", "lowered at the start if the store falls behind");
+    }
     let sum: u64 = workload.operations.values().map(|weight| u64::from(*weight)).sum();
     let shares: Vec<String> = workload
         .operations

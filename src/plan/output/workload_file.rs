@@ -5,9 +5,11 @@ use splitbrain_checkers::history::Name;
 use crate::faults::partition::shape::dealt;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent};
 use crate::plan::workload::AUTO;
+use crate::plan::workload::load::UP_TO;
 use crate::plan::workload::sql;
 use crate::plan::workload::timing::EVENTS;
 use crate::spec::TargetRef;
+use crate::spec::request::load::RatePolicy;
 use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
@@ -85,10 +87,16 @@ pub fn workload_yaml(
     }
     text += &format!("\nclients: {}\n", workload.clients);
     if let Some(rate) = workload.rate {
-        text += &format!("rate: {rate}/s\n");
+        let up_to = if workload.load.policy == RatePolicy::UpTo { UP_TO } else { "" };
+        text += &format!("rate: {up_to}{rate}/s\n");
+    }
+    if workload.load.routing.moves() {
+        text += &format!("routing: {}\n", workload.load.routing.word());
     }
     text += &format!("timeout: {}\n\nphases:\n", time(workload.timeout));
-    workload.phases.iter().for_each(|phase| text += &written_phase(phase));
+    for (number, phase) in workload.phases.iter().enumerate() {
+        text += &written_phase(phase, workload.load.phase_rates.get(&number));
+    }
     // A minimised schedule may have lost the faults that a check requires.
     let applies = |check: &&Check| match check {
         Check::Durable => workload.is_durable_by_default(),
@@ -121,20 +129,21 @@ fn optional_fields(workload: &WorkloadSpec) -> String {
     text + &workload.sql.as_ref().map(sql::written).unwrap_or_default()
 }
 
-fn written_phase(phase: &PhaseSpec) -> String {
+fn written_phase(phase: &PhaseSpec, rate: Option<&f64>) -> String {
+    let rate = rate.map(|rate| format!("    rate: {rate}/s\n")).unwrap_or_default();
     let faults: Vec<String> = match phase {
-        PhaseSpec::Healthy { length } => return format!("  - healthy: {}\n", time(*length)),
+        PhaseSpec::Healthy { length } => return format!("  - healthy: {}\n{rate}", time(*length)),
         PhaseSpec::Settle { limit } => return format!("  - settle: {}\n", time(*limit)),
         PhaseSpec::Faults { .. } => phase.faults().iter().map(written_fault).collect(),
     };
     let length = time(phase.length());
     let has_own_times = phase.faults().iter().any(|fault| !fault.timing.lasts.is_zero());
     let roles = if phase.has_fixed_roles() { "    roles: fixed\n" } else { "" };
-    if let ([fault], false, "") = (&faults[..], has_own_times, roles) {
+    if let ([fault], false, "", "") = (&faults[..], has_own_times, roles, &*rate) {
         return format!("  - {{ {fault}, for: {length} }}\n");
     }
     let faults = faults.iter().map(|fault| format!("{{ {fault} }}"));
-    format!("  - faults: [{}]\n    for: {length}\n{roles}", joined(faults))
+    format!("  - faults: [{}]\n    for: {length}\n{roles}{rate}", joined(faults))
 }
 
 fn written_cut(cut: &Partition) -> String {

@@ -127,6 +127,9 @@ fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
     let is_unjudged = workload.faults().next().is_some() && cap_phases(&workload.phases).is_empty();
     let (why, accepted) = match (is_unjudged, workload.is_of_promise()) {
         _ if kind == Kind::Inconclusive => return Vec::new(),
+        _ if workload.load.routing.moves() => {
+            ("the CAP verdict requires sticky clients", format!("remove `routing`, or use {LIMIT}"))
+        }
         (false, false) => return Vec::new(),
         (_, true) => (
             "this workload checks an invariant and gets no CAP verdict",

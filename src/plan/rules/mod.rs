@@ -7,6 +7,7 @@ pub mod admin;
 pub mod command;
 pub mod expectations;
 mod faults;
+mod load;
 mod nodes;
 pub mod partitions;
 mod timing;
@@ -39,6 +40,7 @@ pub enum Subject {
     Hold,
     Clients,
     Rate,
+    Routing,
     Timeout,
     Network,
     Phases,
@@ -159,6 +161,7 @@ impl Problems {
 pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) -> Vec<Problem> {
     let mut problems = Problems::default();
     numbers(workload, &mut problems);
+    load::check(workload, cluster, &mut problems);
     operations(workload, unclear, cluster, &mut problems);
     if !unclear.phases {
         sequence(workload, &mut problems);

@@ -262,7 +262,7 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
     });
     assert_eq!(
         accepted.map(|fault| fault.name).collect::<Vec<_>>(),
-        ["kill", "link", "pause", "restart", "stop", "partition"]
+        ["kill", "link", "pause", "restart", "stop", "partition", "pause-clients"]
     );
 }
 

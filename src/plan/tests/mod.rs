@@ -10,6 +10,7 @@ mod enough;
 mod extends;
 mod flags;
 mod good;
+mod load;
 mod network;
 mod newcomer;
 mod node_options;

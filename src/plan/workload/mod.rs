@@ -9,6 +9,7 @@ pub mod draw;
 pub mod expectations;
 mod fault;
 pub mod fault_flag;
+pub mod load;
 pub mod maelstrom;
 pub mod network;
 pub mod own_target;
@@ -35,15 +36,11 @@ use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::{Shape, names};
 use crate::plan::yaml::values;
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, built_in, cap_phases};
-use crate::support::duration;
 use crate::support::names::instead_of;
 use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
 use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
 
-/// Operations per second of a client: less is none in a day, more is none that could be kept.
-const LEAST_RATE: f64 = 1e-5;
-const MOST_RATE: f64 = 1e6;
 /// No transaction has more steps.
 const MOST_STEPS: usize = 1000;
 /// No operation has a larger weight.
@@ -57,7 +54,7 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 pub const AUTO: &str = "auto";
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 23] = [
+pub const FIELDS: [Field; 24] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
     ("keys", "10", Shape::Count),
@@ -68,6 +65,7 @@ pub const FIELDS: [Field; 23] = [
     ("hold", "3s", Shape::Text),
     ("clients", "5", Shape::Count),
     ("rate", "50/s", Shape::Text),
+    load::ROUTING,
     ("timeout", "1s", Shape::Text),
     (
         "phases",
@@ -158,6 +156,7 @@ impl Draft {
                 checks: Vec::new(),
                 expect: Vec::new(),
                 data: Default::default(),
+                load: Default::default(),
                 await_recovery: false,
                 network: Default::default(),
                 sql: None,
@@ -329,17 +328,15 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     match fields.get("clients") {
         Some(entry) => {
             draft.put(Subject::Clients, &entry.value.bytes);
-            let clients = reader.count(&entry.value, "the number of clients", 10_000, "5");
+            let clients =
+                reader.count(&entry.value, "the number of clients", load::MOST_CLIENTS, "5");
             if let Some(clients) = clients {
                 draft.workload.clients = clients as usize;
             }
         }
         None => draft.workload.rate = Some(DEFAULT_CLIENTS.1),
     }
-    if let Some(entry) = fields.get("rate") {
-        draft.put(Subject::Rate, &entry.value.bytes);
-        draft.workload.rate = rate(reader, &entry.value);
-    }
+    load::read(reader, fields, draft);
     if let Some(entry) = fields.get("hold") {
         draft.put(Subject::Hold, &entry.value.bytes);
         if let Some(hold) = reader.duration(&entry.value, "hold", "3s") {
@@ -352,32 +349,6 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             draft.workload.timeout = timeout;
         }
     }
-}
-
-/// Operations per second: `50/s`, `0.5/s`, `3000/min`.
-fn rate(reader: &Reader, node: &Node) -> Option<f64> {
-    let written = reader.text(node, "rate", "50/s")?;
-    let (number, unit) = match written.split_once('/').or_else(|| written.split_once(" per ")) {
-        Some((number, unit)) => (number.trim(), unit.trim()),
-        None => (written.trim(), ""),
-    };
-    let of_a_unit = duration::unit(unit).map(|unit| unit.as_secs_f64()).filter(|unit| *unit >= 1.0);
-    let (message, number) = match number.parse::<f64>().map(|rate| rate / of_a_unit.unwrap_or(1.0))
-    {
-        Ok(rate) if rate.abs() < LEAST_RATE => {
-            ("the rate must be greater than zero".to_string(), "50")
-        }
-        Ok(rate) if rate.abs() > MOST_RATE => (format!("rate `{written}` is too large"), "1000"),
-        Ok(rate) if rate < 0.0 => (format!("rate `{written}` is negative"), &number[1..]),
-        Ok(rate) if of_a_unit.is_some() && rate.is_finite() => return Some(rate),
-        Ok(rate) if unit.is_empty() && rate.is_finite() => {
-            (format!("rate `{written}` has no unit"), number)
-        }
-        _ => (format!("invalid rate `{written}`"), "50"),
-    };
-    let accepted = format!("use a rate per client such as `{number}/s`");
-    reader.refuse(&node.bytes, message, accepted);
-    None
 }
 
 /// `{ length: 1..4, reads: 50%, appends: alone }`.

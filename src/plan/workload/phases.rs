@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::fault::{self, Read};
 use super::random::{self, RANDOM};
-use super::{Draft, partition, repeat, timing};
+use super::{Draft, load, partition, repeat, timing};
 use crate::document::{Entry, Kind, Node};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
@@ -103,12 +103,17 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
         reader.refuse(&shape.key_bytes, message, accepted);
         return None;
     }
+    let (item, rate) = &load::split_phase(item);
     let fields = reader.fields(item, &item.bytes, &PHASE)?;
     let kind = kind(reader, item, &fields, "phase")?;
     if crate::faults::fault(&kind.key).is_none() {
         alone(reader, &fields, kind)?;
     }
-    repeat::each(reader, fields.get("repeat"), draft, |draft| append(reader, &fields, kind, draft))
+    let first = draft.workload.phases.len();
+    repeat::each(reader, fields.get("repeat"), draft, |draft| {
+        append(reader, &fields, kind, draft)
+    })?;
+    rate.as_ref().map_or(Some(()), |rate| load::read_phase_rate(reader, rate, first, draft))
 }
 
 /// Appends the phases of one repetition to the draft.

@@ -13,7 +13,8 @@ pub fn name_nodes(draft: &mut Draft, cluster: &Cluster, is_built_in: bool) {
     let Some(topology) = &cluster.nodes else { return };
     let count = |fault: &FaultSpec| fault.shape().map_or(0, |shape| shape.names().len());
     for (number, phase) in draft.workload.phases.iter_mut().enumerate() {
-        let named: Vec<_> = phase.faults().iter().map(|it| it.with_services(topology)).collect();
+        let name = |it: &FaultSpec| it.with_services(topology).with_client_pause(topology.all());
+        let named: Vec<_> = phase.faults().iter().map(name).collect();
         for (position, (old, new)) in phase.faults().iter().zip(&named).enumerate() {
             // Replicas shift the positions of the names, so an error points at the whole fault.
             for name in (0..count(old)).filter(|_| count(old) != count(new)) {

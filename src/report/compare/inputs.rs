@@ -111,6 +111,7 @@ impl Inputs {
             hold,
             clients,
             rate,
+            load,
             timeout,
             phases: _,
             checks,
@@ -129,6 +130,9 @@ impl Inputs {
             "hold": (*hold != HOLD).then(|| duration::format(*hold)),
             "clients": clients,
             "rate": rate,
+            // The rate has the effect of the policy.
+            "phase-rates": Some(&load.phase_rates).filter(|it| !it.is_empty()),
+            "routing": load.routing.moves().then_some(load.routing),
             "timeout": duration::format(*timeout),
             "phases": workload.as_written().phases,
             "checks": checks,

@@ -35,8 +35,9 @@ impl Background {
     }
 
     /// Waits for the operation in flight.
-    pub async fn idle(&self) {
-        drop(self.0.lock().await);
+    /// No other begins until the result is dropped.
+    pub async fn hold(&self) -> impl Sized {
+        self.0.lock().await
     }
 }
 

@@ -21,9 +21,11 @@ use tokio::time::Instant;
 
 use super::background::Background;
 use super::process::{LogicalProcess, Task};
-use super::{ClientContext, Command, Mode, Told};
+use super::suspension::{Pausing, Suspension};
+use super::{ClientContext, Command, Mode, Rate, Told};
 use crate::run::generator::Generator;
 use crate::run::pace::Pace;
+use crate::run::rate_search::NodeCounts;
 use crate::support::error::HarnessFault;
 
 /// After a failed operation in a closed loop: what refuses at once is not asked in a busy loop.
@@ -54,7 +56,7 @@ pub(super) fn serve(
     let mut wanted = told.mode.clone();
     runtime.block_on(async {
         tokio::select! {
-            () = Beside::new(shared, node, told.pace).serve(told.mode, told.commands) => {}
+            () = Beside::new(shared, node, &told).serve(told.mode, told.commands) => {}
             // Never the mode, so this waits until the handle is dropped.
             _ = wanted.wait_for(|_| false) => {}
         }
@@ -72,14 +74,19 @@ pub(super) struct Beside {
     /// Whether the connection limit allows fewer operations in flight than the workload may need.
     is_capped: bool,
     pace: watch::Receiver<Pace>,
+    rate: watch::Receiver<Rate>,
+    pub counts: RefCell<NodeCounts>,
+    pub suspension: Arc<Suspension>,
+    pub pausing: Pausing,
+    /// Notified when an operation or a pause ends, and when a lock is acquired.
     pub ended: Notify,
     pub background: Vec<Background>,
 }
 
 impl Beside {
-    fn new(shared: Arc<ClientContext>, node: Node, pace: watch::Receiver<Pace>) -> Rc<Beside> {
+    fn new(shared: Arc<ClientContext>, node: Node, told: &Told) -> Rc<Beside> {
         let workload = &shared.workload;
-        let by_rate = workload.rate.map_or(0.0, |rate| {
+        let by_rate = workload.peak_rate().map_or(0.0, |rate| {
             // Little's law: what the rate needs if every operation takes the whole time-out; and
             // half of that again, or a delay would never be made up for.
             (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
@@ -97,7 +104,11 @@ impl Beside {
             in_flight: Cell::new(0),
             limit,
             is_capped: limit < wanted,
-            pace,
+            pace: told.pace.clone(),
+            rate: told.rate.clone(),
+            counts: RefCell::default(),
+            suspension: Arc::clone(&told.suspension),
+            pausing: Pausing::default(),
             ended: Notify::new(),
             background,
         })
@@ -116,6 +127,7 @@ impl Beside {
         for number in 0..self.background.len() {
             tokio::task::spawn_local(self.clone().run_background(number, mode.clone()));
         }
+        tokio::task::spawn_local(self.clone().serve_pauses(mode.clone()));
         while let Some(command) = commands.recv().await {
             match command {
                 Command::FirstAnswer(within, reply) => {
@@ -133,9 +145,12 @@ impl Beside {
                         self.ended.notified().await;
                     }
                     for process in &self.background {
-                        process.idle().await;
+                        process.hold().await;
                     }
                     let _ = reply.send(());
+                }
+                Command::TakeCounts(reply) => {
+                    let _ = reply.send(self.counts.take());
                 }
                 Command::FinishBackground(deadline, reply) => {
                     self.finish_background(deadline).await;
@@ -170,18 +185,20 @@ impl Beside {
         }
     }
 
-    /// Begins operations until the mode changes.
+    /// Begins operations until the mode is sent again.
     async fn begin(
         self: &Rc<Self>,
         generator: &mut Generator,
         now: Mode,
         mode: &mut watch::Receiver<Mode>,
     ) {
-        let open_loop = self.shared.workload.rate.is_some();
+        let Rate { usual, most } = *self.rate.borrow();
+        let rate = usual.into_iter().chain(most).reduce(f64::min);
+        let open_loop = rate.is_some();
         let recorded = now == Mode::Recorded;
         let objects = self.shared.objects(recorded);
-        let mut due = self.shared.clock.now() + generator.next_pause();
-        while *mode.borrow() == now {
+        let mut due = self.shared.clock.now() + generator.start(rate);
+        while mode.has_changed().is_ok_and(|is_sent| !is_sent) {
             if open_loop {
                 tokio::select! {
                     () = tokio::time::sleep_until(self.instant(due)) => {}
@@ -196,7 +213,7 @@ impl Beside {
             }
             // A pause may have come at the instant when this was due. From here on the operation
             // is in flight, so whoever waits for the end of all waits for it, too.
-            if *mode.borrow() != now {
+            if *mode.borrow() != now || open_loop && due < self.pausing.resumed.get() {
                 return self.give_back(process);
             }
             let task = Task { request: generator.next_request(objects), due: None, recorded };
@@ -220,7 +237,7 @@ impl Beside {
     /// An idle process, or a new one, or, where there are as many as there may be, the next
     /// that becomes idle.
     async fn take(&self) -> LogicalProcess {
-        while self.in_flight.get() >= self.limit {
+        while self.in_flight.get() >= self.limit || self.is_pausing() {
             self.ended.notified().await;
         }
         self.in_flight.set(self.in_flight.get() + 1);

@@ -2,12 +2,13 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use splitbrain_targets::driver::{Cluster, Driver};
 use tokio::sync::mpsc;
 
 use super::Tally;
+use super::routing::WaitingSessions;
 use crate::run::record::Recorder;
 use crate::spec::WorkloadSpec;
 use crate::support::clock::Clock;
@@ -33,9 +34,15 @@ pub(crate) struct ClientContext {
     /// Receives the errors that end the run without a verdict.
     pub faults: mpsc::UnboundedSender<HarnessFault>,
     pub next_process: MaybeOwned<AtomicU64>,
+    /// Empty if clients are sticky.
+    pub sessions: WaitingSessions,
 }
 
 impl ClientContext {
+    pub(super) fn new_process_number(&self) -> u64 {
+        self.next_process.fetch_add(1, Ordering::Relaxed)
+    }
+
     /// The objects for recorded operations, or for unrecorded ones.
     pub(super) fn objects(&self, recorded: bool) -> &Objects {
         if recorded { &self.objects } else { &self.warm_up_objects }

@@ -7,6 +7,8 @@
 //! - `shared_keys`: whether the store ignores keys
 //! - `process`: one logical process, from its invocation to its completion
 //! - `background`: the data type's background processes
+//! - `routing`: sessions that move between nodes
+//! - `suspension`: the fault `pause-clients`
 //! - `service`: probes for recovery after the workload
 
 mod background;
@@ -14,8 +16,10 @@ mod beside;
 mod context;
 mod probe;
 mod process;
+mod routing;
 mod service;
 mod shared_keys;
+mod suspension;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -30,10 +34,13 @@ use tokio::time::Instant;
 
 pub(crate) use self::context::{ClientContext, MaybeOwned};
 pub(super) use self::service::{Probe, ServiceProbe};
+use self::suspension::Suspension;
 use super::enough::Seen;
 use super::pace::Pace;
+use super::rate_search::NodeCounts;
 use super::recovery::Response;
 pub use crate::compat::clients::Shared;
+use crate::faults::Pausable;
 use crate::workload::DataType;
 use crate::workload::final_reads::SettleClient;
 pub use crate::workload::final_reads::replicas::Copy;
@@ -57,6 +64,13 @@ enum Mode {
     Recorded,
 }
 
+/// Operations per second of each client. With neither, clients run in a closed loop.
+#[derive(Clone, Copy)]
+struct Rate {
+    usual: Option<f64>,
+    most: Option<f64>,
+}
+
 /// What the timeline tells the clients of a node.
 enum Command {
     /// Read, unrecorded, until there is an answer or the time is up.
@@ -65,6 +79,8 @@ enum Command {
     FirstWrite(Duration, oneshot::Sender<Result<(), String>>),
     /// Wait until no operation is in flight.
     Drain(oneshot::Sender<()>),
+    /// Count the operations since the last time.
+    TakeCounts(oneshot::Sender<NodeCounts>),
     /// Look for warm-up data under a key that was never written.
     KeepsKeysApart(oneshot::Sender<Result<(), String>>),
     /// Send these at once, unrecorded.
@@ -79,6 +95,8 @@ enum Command {
 struct Told {
     mode: watch::Receiver<Mode>,
     pace: watch::Receiver<Pace>,
+    rate: watch::Receiver<Rate>,
+    suspension: Arc<Suspension>,
     commands: mpsc::UnboundedReceiver<Command>,
 }
 
@@ -88,6 +106,8 @@ pub struct NodeClients {
     pub(crate) data_type: &'static DataType,
     mode: watch::Sender<Mode>,
     pace: watch::Sender<Pace>,
+    rate: watch::Sender<Rate>,
+    suspension: Arc<Suspension>,
     commands: mpsc::UnboundedSender<Command>,
     thread: Option<JoinHandle<()>>,
 }
@@ -101,13 +121,31 @@ impl NodeClients {
     ) -> std::io::Result<NodeClients> {
         let (mode, mode_receiver) = watch::channel(Mode::Paused);
         let (pace, pace_receiver) = watch::channel(Pace::default());
+        let (rate, rate_receiver) =
+            watch::channel(Rate { usual: shared.workload.rate, most: None });
+        let suspension = Arc::<Suspension>::default();
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let (name, data_type) = (node.name.clone(), shared.workload.data_type.info());
-        let told = Told { mode: mode_receiver, pace: pace_receiver, commands: command_receiver };
+        let told = Told {
+            mode: mode_receiver,
+            pace: pace_receiver,
+            rate: rate_receiver,
+            suspension: Arc::clone(&suspension),
+            commands: command_receiver,
+        };
         let thread = std::thread::Builder::new()
             .name(format!("clients-{name}"))
             .spawn(move || beside::serve(shared, node, enter, told))?;
-        Ok(NodeClients { node: name, data_type, mode, pace, commands, thread: Some(thread) })
+        Ok(NodeClients {
+            node: name,
+            data_type,
+            mode,
+            pace,
+            rate,
+            suspension,
+            commands,
+            thread: Some(thread),
+        })
     }
 
     /// Waits until a client here gets a response, to the data type's own read if possible. The error is
@@ -157,6 +195,31 @@ impl NodeClients {
     /// Sets how fast the clients begin operations, where the workload has a rate.
     pub fn set_pace(&self, pace: Pace) {
         self.pace.send_replace(pace);
+    }
+
+    /// Sets the operations per second of each client, from now on. `None`: a closed loop.
+    pub(super) fn set_rate(&self, rate: Option<f64>) {
+        self.change_rate(|it| it.usual = rate);
+    }
+
+    /// Limits the rate of each client, also in a closed loop. `None` lifts the limit.
+    pub(super) fn limit_rate(&self, most: Option<f64>) {
+        self.change_rate(|it| it.most = most);
+    }
+
+    fn change_rate(&self, change: impl FnOnce(&mut Rate)) {
+        self.rate.send_modify(change);
+        // Clients restart their schedule whenever the mode is sent.
+        self.mode.send_modify(|_| {});
+    }
+
+    /// The workload's operations since the last call.
+    pub(super) async fn take_counts(&self) -> NodeCounts {
+        self.call(Command::TakeCounts).await.unwrap_or_default()
+    }
+
+    pub(super) fn pausable(&self) -> Arc<dyn Pausable> {
+        Arc::clone(&self.suspension) as _
     }
 
     /// Lets no further operation begin; those in flight go on.

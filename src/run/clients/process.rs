@@ -12,7 +12,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{
     Function, Kind, MISMATCH, Name, Operation, Outcome, Process, Time, Value,
 };
-use splitbrain_targets::driver::{Client, Driver, Reply, Request};
+use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
 use tokio::time::{Instant, timeout_at};
 
 use super::ClientContext;
@@ -38,15 +38,27 @@ pub(super) struct Task {
 pub(super) struct LogicalProcess {
     pub number: u64,
     pub client: Option<Box<dyn Client>>,
+    /// The driver's session while no client has it.
+    pub token: Option<SessionToken>,
+    pub has_succeeded: bool,
     /// The version of the address book at its creation.
     pub addresses: u64,
 }
 
 impl LogicalProcess {
     pub fn new(shared: &ClientContext) -> LogicalProcess {
-        let number = shared.next_process.fetch_add(1, Ordering::Relaxed);
-        LogicalProcess { number, client: None, addresses: shared.addresses.version() }
+        let (number, addresses) = (shared.new_process_number(), shared.addresses.version());
+        LogicalProcess { number, addresses, ..LogicalProcess::default() }
     }
+}
+
+/// How an operation ended.
+struct Ended {
+    kind: Kind,
+    /// With an error that the data does not explain.
+    has_failed: bool,
+    /// What the process does next, and after which pause.
+    next: Option<(Duration, Request)>,
 }
 
 impl Beside {
@@ -56,34 +68,50 @@ impl Beside {
         mut process: LogicalProcess,
         Task { request, due, recorded }: Task,
     ) -> Kind {
-        let (kind, mut next) = self.carry_out(&mut process, &request, due, recorded).await;
+        let own = self.arrive(&mut process);
+        let Ended { kind, has_failed, mut next } =
+            self.carry_out(&mut process, &request, due, recorded).await;
+        // A lock is released where it was acquired.
         while let Some((pause, request)) = next {
-            tokio::time::sleep(pause).await;
-            next = self.carry_out(&mut process, &request, None, recorded).await.1;
+            self.hold(pause).await;
+            next = self.carry_out(&mut process, &request, None, recorded).await.next;
+        }
+        if let Some(own) = own {
+            self.depart(&mut process, own, has_failed);
         }
         self.give_back(process);
         kind
     }
 
-    /// Carries out one operation and records it. How it ended, and what the process does next.
+    /// Carries out one operation and records it.
     async fn carry_out(
         &self,
         process: &mut LogicalProcess,
         request: &Request,
         due: Option<Time>,
         recorded: bool,
-    ) -> (Kind, Option<(Duration, Request)>) {
+    ) -> Ended {
         let mut entry = self.invocation(process.number, request, due);
         let due = due.unwrap_or_else(|| self.shared.clock.now());
         if recorded {
             self.record(entry.clone());
         }
         let start = self.shared.clock.now();
+        let service = service_of(request);
+        let class = usize::from(service == Some(Service::Writes));
+        self.counts.borrow_mut()[class].begun += 1;
         let reply = self.ask(&self.shared.driver, process, request).await;
         let (mut kind, value, error) = completion(request, reply);
-        if let Some(service) = service_of(request) {
-            let (services, end) = (&self.shared.tally.seen.services, self.shared.clock.now());
-            let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
+        let end = self.shared.clock.now();
+        let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
+        let has_failed = matches!(response, Response::Failed(_));
+        self.counts.borrow_mut()[class].end(
+            &response,
+            end.since(start),
+            self.shared.workload.timeout,
+        );
+        if let Some(service) = service {
+            let services = &self.shared.tally.seen.services;
             let (node, workload) = (&self.node.name, &self.shared.workload);
             if recorded && service == Service::Writes {
                 let completion = Completion { kind, error: error.as_deref(), time: end };
@@ -106,10 +134,11 @@ impl Beside {
             self.shared.tally.seen.ended(&entry, due, self.shared.clock.now());
             self.record(entry);
         }
+        process.has_succeeded |= kind == Kind::Ok;
         if kind == Kind::Info {
             *process = self.fresh();
         }
-        (kind, next)
+        Ended { kind, has_failed, next }
     }
 
     /// Connects if need be and sends the request, both within the workload's time-out.
@@ -134,8 +163,17 @@ impl Beside {
         }) else {
             return Reply::Fail("the driver panicked".into());
         };
-        let answer = self.guarded(request, client.request(request));
-        match timeout_at(deadline, answer).await {
+        if let Some(token) = process.token.take() {
+            client.resume_session(token);
+        }
+        let response = timeout_at(deadline, self.guarded(request, client.request(request))).await;
+        let is_reusable = match &response {
+            Ok(Some(Reply::Ok(_) | Reply::Mismatch)) => true,
+            // After a move, a client that has failed may be connecting to an old address.
+            Ok(Some(Reply::Fail(_))) => process.addresses == self.shared.addresses.version(),
+            _ => false,
+        };
+        let reply = match response {
             Err(_) if client.changed_nothing() => {
                 Reply::Fail("timed out before anything could change".into())
             }
@@ -151,15 +189,14 @@ impl Beside {
                 Reply::Info(why)
             }
             Ok(Some(Reply::Info(why))) if client.changed_nothing() => Reply::Fail(why),
-            Ok(Some(reply @ Reply::Info(_))) => reply,
-            Ok(Some(reply)) => {
-                // After a move, a client that has failed may be connecting to an old address.
-                let is_stale = matches!(reply, Reply::Fail(_))
-                    && process.addresses != self.shared.addresses.version();
-                process.client = (!is_stale).then_some(client);
-                reply
-            }
+            Ok(Some(reply)) => reply,
+        };
+        match is_reusable {
+            true => process.client = Some(client),
+            // A process outlives a read that has timed out, and so must its session.
+            false => process.token = client.take_session(),
         }
+        reply
     }
 
     /// Awaits the driver; `None` if it panicked, which ends the run.

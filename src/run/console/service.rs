@@ -211,6 +211,7 @@ impl<'a> Service<'a> {
         let mut plan = self.plan.clone();
         let settle = self.plan.workload.phases.iter().filter(|phase| phase.is_settle()).cloned();
         let workload = &mut plan.workload;
+        workload.load.phase_rates.clear();
         workload.phases = replay::phases(&faults, self.start, now + RECOVERY);
         workload.phases.extend(settle);
         workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));

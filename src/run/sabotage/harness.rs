@@ -232,6 +232,7 @@ async fn shared(
     let clock = Clock::start();
     Arc::new(ClientContext {
         addresses: Default::default(),
+        sessions: Default::default(),
         driver: data_type.driver(registers.clone(), &plan.target.operations),
         registers,
         cluster,

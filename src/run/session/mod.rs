@@ -163,6 +163,9 @@ impl Session {
                 operator: Arc::clone(&self.operator),
                 leader: roles.primary.clone().filter(|_| turn == 0 && !spec.timing.fixed_roles),
             }),
+            clients: (self.clients.iter().filter(|it| nodes.contains(&it.node)))
+                .map(NodeClients::pausable)
+                .collect(),
             partition: cut.map(|cut| (cut, Arc::clone(&self.partitions))),
         };
         let injection = self.monitor.injecting(kind.name, &options, &nodes, self.topology.all());

@@ -72,6 +72,7 @@ impl Nodes {
             |prefix| Objects::new(data_type, Keys::new(prefix, 1, None, None), &Default::default());
         let shared = Arc::new(ClientContext {
             addresses: Default::default(),
+            sessions: Default::default(),
             driver: data_type.driver(registers.clone(), &[]),
             registers,
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),

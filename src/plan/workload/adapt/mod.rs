@@ -5,6 +5,7 @@ pub mod audit;
 pub mod default_rate;
 pub mod partition_length;
 pub mod scale;
+pub mod served_rate;
 pub mod services;
 
 use splitbrain_checkers::history::{Function, Name};

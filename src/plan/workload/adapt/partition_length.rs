@@ -34,7 +34,9 @@ const FEW: f64 = 50.0;
 /// How long a cut has to last so that each node surely gets enough operations of each class; `None`
 /// if no length suffices. In a closed loop, whose rate nobody knows, the least that it takes.
 pub fn needed(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<Duration> {
-    let judged = match (workload.rate, workload.data_type.rarer_share(&workload.operations)) {
+    let rates = cap_phases(&workload.phases).into_iter().filter_map(|at| workload.rate_in(at));
+    let rate = rates.reduce(f64::min).or(workload.rate);
+    let judged = match (rate, workload.data_type.rarer_share(&workload.operations)) {
         (_, 0.0) => return None,
         (None, _) => 0.0,
         (Some(rate), share) => expected() / (rate * workload.clients as f64 * share),
@@ -74,14 +76,25 @@ fn judges_availability(workload: &WorkloadSpec) -> bool {
     workload.checks.contains(&Check::Available) || has_limit(workload)
 }
 
-/// As [`lengthen`], after the command line has added its limits. With `may_exceed`, a partition can grow
-/// beyond three times its length: a built-in workload cannot be edited, and few are sized for such a limit.
+/// As [`lengthen_as_needed`], after the command line has added its limits. Few built-in workloads are sized
+/// for a limit on availability.
 pub(crate) fn lengthen_for_limit(
     workload: &mut WorkloadSpec,
     allowance: Duration,
     may_exceed: bool,
 ) {
-    if !has_limit(workload) {
+    if has_limit(workload) {
+        lengthen_as_needed(workload, allowance, may_exceed);
+    }
+}
+
+/// As [`lengthen`]. With `may_exceed`, a partition can grow beyond three times its length.
+pub(super) fn lengthen_as_needed(
+    workload: &mut WorkloadSpec,
+    allowance: Duration,
+    may_exceed: bool,
+) {
+    if !judges_availability(workload) {
         return;
     }
     lengthen(workload, allowance);

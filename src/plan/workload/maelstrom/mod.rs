@@ -108,13 +108,13 @@ impl MaelstromRun<'_> {
     pub fn select_episode(&self, workload: &mut WorkloadSpec) {
         let episode = chosen(&self.request.set, EPISODE).and_then(|it| it.parse::<usize>().ok());
         let Some(episode) = episode else { return };
-        let faults: Vec<&PhaseSpec> = workload.phases.iter().filter(|it| it.is_fault()).collect();
+        let count = workload.phases.len();
+        let faults: Vec<usize> = (0..count).filter(|at| workload.phases[*at].is_fault()).collect();
         let Some(&fault) = episode.checked_sub(1).and_then(|position| faults.get(position)) else {
             let phases = text::count(faults.len(), "fault phase", "fault phases");
             return self.refuse(EPISODE, &format!("the workload has {phases}"));
         };
-        let before = workload.phases.iter().take_while(|phase| !phase.is_fault());
-        workload.phases = before.chain([fault]).chain(workload.phases.last()).cloned().collect();
+        workload.retain_phases(|at| at < faults[0] || at == fault || at + 1 == count);
     }
 
     /// The Maelstrom workload of this name, else the one for this data type. Other types are built on

@@ -61,11 +61,11 @@ function visibleItems({ key, operation, showsAll }, related, width) {
 }
 
 /**
- * One operation of each process, by node and then by process.
+ * One operation of each process at each of its nodes, by node and then by process.
  * @param {Bar[]} bars
  */
 function lanesOf(bars) {
-  const lanes = [...new Map(bars.map(({ operation }) => [operation.process, operation])).values()];
+  const lanes = [...new Map(bars.map(({ operation }) => [`${operation.node} ${operation.process}`, operation])).values()];
   return lanes.sort((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }) || a.process - b.process);
 }
 
@@ -128,7 +128,8 @@ export function drawDiagram(container, view, related) {
   const top = (Number(hasFaults) + leaders.length) * BAND_ROW;
   const height = top + lanes.length * LANE + 40;
   /** @param {Operation} operation */
-  const topOf = ({ process }) => top + lanes.findIndex((lane) => lane.process === process) * LANE;
+  const topOf = ({ node, process }) =>
+    top + lanes.findIndex((lane) => lane.node === node && lane.process === process) * LANE;
 
   const faults = bands(recorded.faults, layout, (name, style) =>
     [html("div", { class: "band", style, title: `fault ${name}` }, html("span", {}, `fault ${name}`))]);

@@ -1,0 +1,35 @@
+//! Validates the rates of phases, moving clients and paused clients.
+
+use super::{Cluster, Problems, Subject};
+use crate::spec::{Check, WorkloadSpec};
+
+pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Problems) {
+    for (&phase, rate) in &workload.load.phase_rates {
+        if *rate <= 0.0 || !rate.is_finite() {
+            let accepted = "use a rate per client such as `50/s`";
+            problems.add(Subject::Phase(phase), "the rate must be greater than zero", accepted);
+        }
+    }
+    for (number, phase) in workload.phases.iter().enumerate().filter(|_| workload.clients == 0) {
+        for (position, fault) in phase.faults().iter().enumerate() {
+            if fault.pauses_clients() {
+                let message = "there are no clients to pause with `clients: 0`";
+                problems.add(Subject::Fault(number, position), message, "add clients");
+            }
+        }
+    }
+    let routing = workload.load.routing;
+    if !routing.moves() {
+        return;
+    }
+    let routing = format!("`routing: {}`", routing.word());
+    if cluster.database().is_some_and(|nodes| nodes.len() < 2) {
+        let message = format!("{routing} requires several nodes");
+        problems.add(Subject::Routing, message, "remove it, or use a larger cluster");
+    }
+    if workload.checks.contains(&Check::Available) {
+        let message = format!("`available` requires sticky clients, but the run has {routing}");
+        let accepted = "remove the check, or use a limit such as `uptime>=99%`";
+        problems.add(Subject::Check(Check::Available), message, accepted);
+    }
+}

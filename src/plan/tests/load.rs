@@ -1,0 +1,144 @@
+//! The rate, the rates of phases, `routing` and `pause: clients`, in files and on the command line.
+
+use std::time::Duration;
+
+use super::super::{Mistakes, load_spec, plan_file, with_served_rate, workload_yaml};
+use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
+use crate::faults::{Choice, FaultTarget};
+use crate::spec::request::load::{LoadFlags, RatePolicy, Routing};
+use crate::spec::{Check, RunRequest, RunSpec};
+
+/// `flags` are such as `--rate 60 --expect lost=0`.
+fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {
+    let words: Vec<&str> = flags.split(' ').collect();
+    let value = |flag| words.windows(2).find(|pair| pair[0] == flag).map(|it| it[1].to_string());
+    let (rate, concurrency, routing) =
+        (value("--rate"), value("--concurrency"), value("--routing"));
+    let request = RunRequest {
+        workload: workload.into(),
+        target: "store".into(),
+        time: value("--time"),
+        expect: value("--expect").into_iter().collect(),
+        load: LoadFlags { rate, concurrency, routing },
+        ..RunRequest::default()
+    };
+    load_spec(&request, &registry(&[("store", TARGET)]))
+}
+
+fn file(workload: &str) -> RunSpec {
+    good(workload, TARGET, &[], None)
+}
+
+#[track_caller]
+fn assert_rejected(plan: Result<RunSpec, Mistakes>, part: &str) {
+    let said = plan.expect_err(part).to_string();
+    assert!(said.split_whitespace().collect::<Vec<_>>().join(" ").contains(part), "{said}");
+}
+
+#[test]
+fn only_a_rate_that_the_user_left_open_adapts() {
+    for (flags, adapts) in [
+        ("", true),
+        ("--expect lost=0", true),
+        ("--expect CP", true),
+        ("--expect p99<50ms", false),
+        ("--expect uptime>=99%", false),
+        ("--rate 60", false),
+        ("--concurrency 6", false),
+    ] {
+        assert_eq!(built_in("register", flags).unwrap().adapts_rate(), adapts, "{flags}");
+    }
+    assert!(!built_in("load-spike", "").unwrap().adapts_rate());
+    let mut finding = built_in("register", "").unwrap();
+    finding.request.workload = "findings/rqlite-snapshot".into();
+    assert!(!finding.adapts_rate());
+
+    assert!(!file(WORKLOAD).adapts_rate());
+    assert!(file(&with(WORKLOAD, "50/s", "up to 50/s")).adapts_rate());
+    assert!(file(&with(WORKLOAD, "clients: 3\nrate: 50/s\n", "")).adapts_rate());
+    assert!(!file(&with(WORKLOAD, "rate: 50/s\n", "")).adapts_rate(), "a closed loop");
+}
+
+#[test]
+fn a_lowered_rate_is_stored_with_partitions_that_can_still_be_judged() {
+    let lowered = with_served_rate(&built_in("register", "").unwrap(), Some(2.0));
+    let expected = "the rate was lowered from 750 to 30 operations per second";
+    assert_eq!(lowered.lowered_rate().as_deref(), Some(expected));
+    assert!(lowered.workload.phases[1].longest() > Duration::from_secs(90));
+    assert_eq!(super::super::partition_length::warning(&lowered), None);
+    let stored = plan_file::parse("plan.yaml", &plan_file::to_yaml(&lowered).unwrap()).unwrap();
+    assert!(stored == lowered && !stored.adapts_rate());
+
+    let timed = with_served_rate(&built_in("register", "--time 35s").unwrap(), Some(2.0));
+    assert!(timed.workload.phases[1].longest() <= Duration::from_secs(36));
+    let served = with_served_rate(&file(&with(WORKLOAD, "50/s", "up to 50/s")), None);
+    assert_eq!((served.workload.rate, served.workload.load.policy), (Some(50.0), RatePolicy::Kept));
+}
+
+#[test]
+fn the_flags_are_totals() {
+    for (flags, clients, rate) in [
+        ("--rate 60", 5, 4.0),
+        ("--rate 60/s --concurrency 6", 2, 10.0),
+        ("--rate 3600/min --concurrency 2n", 2, 10.0),
+        ("--concurrency 3", 1, 50.0),
+    ] {
+        let plan = built_in("register", flags).unwrap();
+        assert_eq!((plan.workload.clients, plan.workload.rate), (clients, Some(rate)), "{flags}");
+        assert!(plan.request.command(1).contains(flags), "{}", plan.request.command(1));
+    }
+    for (flags, message) in [
+        ("--rate 0", "the rate must be greater than zero"),
+        ("--rate fast", "invalid rate `fast`"),
+        ("--concurrency 10", "use `12`, or `4n` for 4 per node"),
+        ("--concurrency 0", "is out of range"),
+        ("--concurrency -3", "invalid concurrency `-3`"),
+        ("--routing stiky", "sticky"),
+    ] {
+        assert_rejected(built_in("register", flags), message);
+    }
+}
+
+#[test]
+fn phases_have_their_own_rates_in_every_form_and_keep_them() {
+    let phases = "type: register\nrate: 10/s\nrouting: failover\nphases:\n\
+        - healthy: 1s\n\
+        - { healthy: 1s, rate: 500/s }\n\
+        - { link: { delay: 5ms }, rate: 60/min, for: 1s }\n\
+        - { link: { delay: 5ms }, rate: 10Mbit/s, for: 1s }\n\
+        - { repeat: 2, rate: 7/s, phases: [{ kill: one, for: 1s, rate: 8/s }, { healthy: 1s }] }\n\
+        - settle: 1s\n";
+    let mut plan = file(phases);
+    let rates = |plan: &RunSpec| -> Vec<f64> {
+        (0..plan.workload.phases.len()).filter_map(|at| plan.workload.rate_in(at)).collect()
+    };
+    assert_eq!(rates(&plan), [10.0, 500.0, 1.0, 10.0, 8.0, 7.0, 8.0, 7.0, 10.0]);
+    assert!(plan.tests_load() && plan.workload.phases[3].faults_in_words().contains("10Mbit/s"));
+    let written = workload_yaml(&plan.workload, &"store".into(), &[], "");
+    assert_eq!(file(&written).workload.load, plan.workload.load, "{written}");
+    plan.workload.retain_phases(|at| at != 1 && at < 5);
+    assert_eq!(rates(&plan), [10.0, 1.0, 10.0, 8.0]);
+
+    let load = |from, to| load_texts(&with(phases, from, to), TARGET, &[], None);
+    assert_rejected(load("settle: 1s", "{ settle: 1s, rate: 5/s }"), "does not support `rate`");
+    assert_rejected(load("500/s", "500"), "rate `500` has no unit");
+}
+
+#[test]
+fn moving_clients_get_no_cap_verdict() {
+    let plan = built_in("register", "--routing per-request").unwrap();
+    assert_eq!(plan.workload.load.routing, Routing::PerRequest);
+    assert!(!plan.workload.checks.contains(&Check::Available));
+    assert_rejected(built_in("register", "--routing failover --expect CP"), "sticky clients");
+    let moving = format!("{WORKLOAD}routing: failover\n");
+    assert_rejected(load_texts(&moving, TARGET, &[], None), "`available` requires sticky clients");
+    let alone = "type: register\nrouting: failover\nphases: [{ healthy: 1s }]";
+    assert_rejected(load_texts(alone, TARGET, &["mode=single"], None), "requires several nodes");
+}
+
+#[test]
+fn pausing_clients_selects_those_of_one_node() {
+    let plan = built_in("paused-holder", "").unwrap();
+    let [fault] = plan.workload.phases[1].faults() else { panic!("one fault") };
+    assert!(fault.pauses_clients() && fault.target == FaultTarget::Nodes(Choice::One));
+}

@@ -1,0 +1,188 @@
+//! The rate, the rate of a phase, and `routing`: in a workload file and on the command line.
+
+use std::ops::Range;
+
+use super::Draft;
+use crate::document::{Entry, Kind, Node};
+use crate::plan::arguments::Arguments;
+use crate::plan::rules::{Cluster, Subject};
+use crate::plan::yaml::fields::{Field, Fields, Reader};
+use crate::plan::yaml::shape::{Shape, names};
+use crate::spec::Check;
+use crate::spec::request::load::{RatePolicy, Routing};
+use crate::support::duration;
+use crate::support::names::instead_of;
+
+/// Operations per second of a client: less is none in a day, more is none that could be kept.
+const LEAST_RATE: f64 = 1e-5;
+const MOST_RATE: f64 = 1e6;
+/// Per node.
+pub(super) const MOST_CLIENTS: u64 = 10_000;
+/// Precedes a rate that the run may lower.
+pub const UP_TO: &str = "up to ";
+
+pub(super) const ROUTING: Field = ("routing", "per-request", Shape::Word(|| names(&Routing::ALL)));
+
+/// Reads `rate` and `routing`.
+pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
+    if let Some(Entry { value, .. }) = fields.get("rate") {
+        draft.put(Subject::Rate, &value.bytes);
+        let written = reader.text(value, "rate", "50/s");
+        let most = written.as_deref().and_then(|it| it.strip_prefix(UP_TO));
+        if most.is_some() {
+            draft.workload.load.policy = RatePolicy::UpTo;
+        }
+        draft.workload.rate =
+            most.or(written.as_deref()).and_then(|it| per_client(reader, it, &value.bytes));
+    }
+    if let Some(Entry { value, .. }) = fields.get("routing") {
+        draft.put(Subject::Routing, &value.bytes);
+        let routing = reader.word(value, "routing", &Routing::ALL);
+        draft.workload.load.routing = routing.unwrap_or_default();
+    }
+}
+
+/// Splits a phase into its own `rate` and the rest. Beside `link`, `rate` can also be the bandwidth.
+pub(super) fn split_phase(phase: &Node) -> (Node, Option<Entry>) {
+    let mut rest = phase.clone();
+    let is_link = phase.entry("link").is_some();
+    let is_own = |entry: &Entry| {
+        let counts_operations = matches!(&entry.value.kind, Kind::Text(it) if parse(it).is_ok());
+        entry.key == "rate" && (!is_link || counts_operations)
+    };
+    let rate = match &mut rest.kind {
+        Kind::Map(entries) => entries.iter().position(is_own).map(|at| entries.remove(at)),
+        _ => None,
+    };
+    (rest, rate)
+}
+
+/// Gives the rate to the phases from index `first` on, unless they have their own.
+pub(super) fn read_phase_rate(
+    reader: &Reader,
+    entry: &Entry,
+    first: usize,
+    draft: &mut Draft,
+) -> Option<()> {
+    let workload = &mut draft.workload;
+    let phases = (first..workload.phases.len()).filter(|at| !workload.phases[*at].is_settle());
+    if phases.clone().next().is_none() {
+        let accepted = "remove it: clients stop before the final reads";
+        reader.refuse(&entry.key_bytes, "`settle` does not support `rate`", accepted);
+        return None;
+    }
+    let written = reader.text(&entry.value, "rate", "500/s")?;
+    let rate = per_client(reader, &written, &entry.value.bytes)?;
+    for index in phases {
+        workload.load.phase_rates.entry(index).or_insert(rate);
+    }
+    Some(())
+}
+
+fn per_client(reader: &Reader, written: &str, bytes: &Range<usize>) -> Option<f64> {
+    let refuse = |(message, number): (String, &str)| {
+        reader.refuse(bytes, message, format!("use a rate per client such as `{number}/s`"));
+    };
+    parse(written).map_err(refuse).ok()
+}
+
+/// Operations per second: `50/s`, `0.5/s`, `3000/min`. An error has a message and a number to suggest.
+fn parse(written: &str) -> Result<f64, (String, &str)> {
+    let (number, unit) = match written.split_once('/').or_else(|| written.split_once(" per ")) {
+        Some((number, unit)) => (number.trim(), unit.trim()),
+        None => (written.trim(), ""),
+    };
+    let seconds = duration::unit(unit).map(|unit| unit.as_secs_f64()).filter(|unit| *unit >= 1.0);
+    Err(match number.parse::<f64>().map(|rate| rate / seconds.unwrap_or(1.0)) {
+        Ok(rate) if rate.abs() < LEAST_RATE => ("the rate must be greater than zero".into(), "50"),
+        Ok(rate) if rate.abs() > MOST_RATE => (format!("rate `{written}` is too large"), "1000"),
+        Ok(rate) if rate < 0.0 => (format!("rate `{written}` is negative"), &number[1..]),
+        Ok(rate) if seconds.is_some() && rate.is_finite() => return Ok(rate),
+        Ok(rate) if unit.is_empty() && rate.is_finite() => {
+            (format!("rate `{written}` has no unit"), number)
+        }
+        _ => (format!("invalid rate `{written}`"), "50"),
+    })
+}
+
+/// Applies `--concurrency`, `--rate` and `--routing`.
+pub fn apply_flags(line: &Reader, arguments: &Arguments, draft: &mut Draft, cluster: &Cluster) {
+    let Some(nodes) = cluster.database().map(<[_]>::len) else { return };
+    let workload = &mut draft.workload;
+    if workload.clients == 0 || nodes == 0 {
+        for (flag, (_, bytes)) in &arguments.load {
+            let message = format!("`{flag}` has no effect on a run without clients");
+            line.refuse(bytes, message, "remove it, or use a `type` and a target with a driver");
+        }
+        return;
+    }
+    if let Some((written, bytes)) = arguments.load.get("--concurrency") {
+        match clients_per_node(written, nodes) {
+            Ok(clients) => (workload.clients, workload.load.policy) = (clients, RatePolicy::Kept),
+            Err((message, accepted)) => line.refuse(bytes, message, accepted),
+        }
+    }
+    if let Some((written, bytes)) = arguments.load.get("--rate") {
+        let has_unit = written.trim().parse::<f64>().is_err();
+        let text = if has_unit { written.clone() } else { format!("{written}/s") };
+        match parse(&text) {
+            Ok(total) => {
+                workload.rate = Some(total / (workload.clients * nodes) as f64);
+                workload.load.policy = RatePolicy::Kept;
+            }
+            Err((message, number)) => {
+                let accepted = format!("use operations per second in total, such as `{number}`");
+                line.refuse(bytes, message, accepted);
+            }
+        }
+    }
+    if let Some((written, bytes)) = arguments.load.get("--routing") {
+        match Routing::ALL.into_iter().find(|(word, _)| word == written) {
+            Some((_, routing)) => workload.load.routing = routing,
+            None => {
+                let accepted = instead_of(written, Routing::ALL.map(|(word, _)| word));
+                line.refuse(bytes, format!("unknown routing `{written}`"), accepted);
+            }
+        }
+    }
+}
+
+/// Reads a total such as `6`, or Jepsen's `2n`. An error has a message and advice.
+fn clients_per_node(written: &str, nodes: usize) -> Result<usize, (String, String)> {
+    let (number, factor) = written.strip_suffix('n').map_or((written, 1), |it| (it, nodes));
+    let number = if number.is_empty() && written == "n" { Ok(1) } else { number.parse::<usize>() };
+    let most = MOST_CLIENTS as usize * nodes;
+    match number.map(|number| number.saturating_mul(factor)) {
+        Ok(total) if !(1..=most).contains(&total) => Err((
+            format!("`--concurrency {written}` is out of range"),
+            format!("from {nodes} to {most} clients in total"),
+        )),
+        Ok(total) if total.is_multiple_of(nodes) => Ok(total / nodes),
+        Ok(total) => {
+            let each = total.div_ceil(nodes);
+            Err((
+                format!("`--concurrency {total}` is not a multiple of the {nodes} nodes"),
+                format!("use `{}`, or `{each}n` for {each} per node", each * nodes),
+            ))
+        }
+        Err(_) => Err((
+            format!("invalid concurrency `{written}`"),
+            format!("use the clients in total, such as `{}`, or per node: `2n`", 2 * nodes),
+        )),
+    }
+}
+
+/// Decides what the workload leaves open. `is_drawn`: a hunt draws its schedule and load.
+pub fn complete(draft: &mut Draft, is_built_in: bool, is_drawn: bool) {
+    let is_open = |subject| is_built_in || !draft.places.contains_key(&subject);
+    let load = &mut draft.workload.load;
+    // A hunt writes each case to a file, which has to say what a built-in name implies.
+    let is_implied = is_built_in && !is_drawn;
+    if load.policy == RatePolicy::IfBuiltIn && is_open(Subject::Rate) && !is_implied {
+        let has_rate = draft.workload.rate.is_some() || is_drawn && is_open(Subject::Clients);
+        load.policy = if has_rate { RatePolicy::UpTo } else { RatePolicy::IfBuiltIn };
+    }
+    if load.routing.moves() && is_open(Subject::Checks) {
+        draft.workload.checks.retain(|check| *check != Check::Available);
+    }
+}

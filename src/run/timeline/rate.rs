@@ -1,0 +1,66 @@
+//! Sets the rate of the clients as the phases begin.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+use tokio::sync::watch;
+
+use super::Timeline;
+use crate::run::clients::NodeClients;
+use crate::run::{rate_search, stopped};
+use crate::spec::request::load::RATE_MARK;
+use crate::spec::{PhaseSpec, RunSpec};
+use crate::support::error::HarnessFault;
+
+/// The most operations per second per node while a hunt confirms a stall.
+const LIGHT_LOAD: f64 = 10.0;
+
+impl Timeline<'_> {
+    /// Applies the rate of the phase with this index, if it differs from the last.
+    pub(super) fn set_phase_rate(&self, number: usize) -> Result<(), HarnessFault> {
+        let Some(plan) = self.whole else { return Ok(()) };
+        let (workload, rate) = (&plan.workload, plan.workload.rate_in(number));
+        if rate == number.checked_sub(1).map_or(workload.rate, |last| workload.rate_in(last)) {
+            return Ok(());
+        }
+        self.session.clients.iter().for_each(|clients| clients.set_rate(rate));
+        self.mark_rate(plan, rate)
+    }
+
+    /// Without a warm-up, the first healthy phase serves to adapt the rate. Returns how much of the phase
+    /// is left: all of it if the store fell behind.
+    pub(super) async fn adapt_rate(
+        &mut self,
+        number: usize,
+        length: Duration,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Duration, HarnessFault> {
+        let is_due = |plan: &&RunSpec| number == 0 && plan.adapts_rate() && !plan.has_warm_up();
+        let Some(plan) = self.whole.filter(is_due) else { return Ok(length) };
+        let (session, observed) = (self.session, length.min(Duration::from_secs(1)));
+        let (folder, clients) = (&session.folder, &session.clients);
+        let adapted = tokio::select! {
+            it = rate_search::adapt(plan, folder, clients, NodeClients::resume, observed) => it?,
+            () = stopped(stop) => return Ok(Duration::ZERO),
+        };
+        if adapted.workload.rate == plan.workload.rate {
+            return Ok(length - observed);
+        }
+        self.mark_rate(plan, adapted.workload.rate)?;
+        self.phases = adapted.workload.phases;
+        self.total =
+            self.began.elapsed() + self.phases.iter().map(PhaseSpec::length).sum::<Duration>();
+        Ok(length)
+    }
+
+    pub(super) fn set_light_load(&self, is_light: bool) {
+        let most =
+            is_light.then(|| LIGHT_LOAD / self.session.shared.workload.clients.max(1) as f64);
+        self.session.clients.iter().for_each(|clients| clients.limit_rate(most));
+    }
+
+    fn mark_rate(&self, plan: &RunSpec, rate: Option<f64>) -> Result<(), HarnessFault> {
+        let total = |rate| Value::Int(plan.total_rate(rate).round() as i64);
+        self.session.mark(RATE_MARK, rate.map_or(Value::Nil, total))
+    }
+}

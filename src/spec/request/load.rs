@@ -1,0 +1,173 @@
+//! How the load varies during a run, and which nodes a client uses.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::spec::expect::{self, Quantity};
+use crate::spec::{RunSpec, WorkloadSpec, built_in};
+
+/// What the names of the published findings begin with. They depend on their rate.
+const FINDINGS_PREFIX: &str = "findings/";
+
+/// The nemesis event for a change of the rate. Its value is the operations per second of all clients, or nil
+/// for a closed loop.
+pub(crate) const RATE_MARK: &str = "rate";
+
+/// The default is one rate for the whole run, and sticky clients.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Load {
+    pub policy: RatePolicy,
+    /// Operations per second per client, by the index of each phase that has its own rate.
+    pub phase_rates: BTreeMap<usize, f64>,
+    pub routing: Routing,
+}
+
+/// Whether a run may lower the workload's rate to what the store serves.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RatePolicy {
+    /// Only if the workload is built in, and no finding.
+    #[default]
+    IfBuiltIn,
+    UpTo,
+    Kept,
+    /// The run has lowered it from this rate per client.
+    LoweredFrom(f64),
+}
+
+/// Where a client sends its next operation.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Routing {
+    /// Always to the same node.
+    #[default]
+    Sticky,
+    /// To the next node after an error.
+    Failover,
+    /// To a random node.
+    PerRequest,
+}
+
+/// The values of `--rate`, `--concurrency` and `--routing`, as written.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct LoadFlags {
+    pub rate: Option<String>,
+    pub concurrency: Option<String>,
+    pub routing: Option<String>,
+}
+
+impl LoadFlags {
+    pub fn is_empty(&self) -> bool {
+        self.given().next().is_none()
+    }
+
+    /// The flags that are given, with their values.
+    pub fn given(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let LoadFlags { rate, concurrency, routing } = self;
+        let all = [("--rate", rate), ("--concurrency", concurrency), ("--routing", routing)];
+        all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)))
+    }
+}
+
+impl Routing {
+    pub const ALL: [(&'static str, Routing); 3] = [
+        ("sticky", Routing::Sticky),
+        ("failover", Routing::Failover),
+        ("per-request", Routing::PerRequest),
+    ];
+
+    pub fn word(self) -> &'static str {
+        Routing::ALL[self as usize].0
+    }
+
+    pub fn moves(self) -> bool {
+        self != Routing::Sticky
+    }
+}
+
+impl Load {
+    /// The planned rate per client, if the run has lowered it.
+    pub fn lowered_from(&self) -> Option<f64> {
+        match self.policy {
+            RatePolicy::LoweredFrom(rate) => Some(rate),
+            _ => None,
+        }
+    }
+}
+
+impl WorkloadSpec {
+    /// The rate per client in the phase with this index. `None`: a closed loop.
+    pub fn rate_in(&self, phase: usize) -> Option<f64> {
+        self.load.phase_rates.get(&phase).copied().or(self.rate)
+    }
+
+    /// The highest rate per client of any open loop.
+    pub fn peak_rate(&self) -> Option<f64> {
+        self.load.phase_rates.values().copied().chain(self.rate).reduce(f64::max)
+    }
+
+    /// Keeps the phases whose index `keep` accepts, each with its rate.
+    pub fn retain_phases(&mut self, keep: impl Fn(usize) -> bool) {
+        let rates = std::mem::take(&mut self.load.phase_rates);
+        let phases = std::mem::take(&mut self.phases).into_iter().enumerate();
+        for (index, phase) in phases.filter(|(index, _)| keep(*index)) {
+            self.load.phase_rates.extend(rates.get(&index).map(|rate| (self.phases.len(), *rate)));
+            self.phases.push(phase);
+        }
+    }
+}
+
+impl Quantity {
+    /// Whether a lighter load could make a limit on it hold.
+    pub(crate) fn depends_on_load(self) -> bool {
+        !matches!(self, Quantity::Lost | Quantity::MadeUp)
+    }
+}
+
+impl RunSpec {
+    /// The operations per second of all clients at this rate per client.
+    pub fn total_rate(&self, rate: f64) -> f64 {
+        rate * (self.workload.clients * self.target.nodes.database().len()) as f64
+    }
+
+    /// Whether clients run unrecorded operations first. A store with a single object has no keys for them.
+    pub fn has_warm_up(&self) -> bool {
+        let RunSpec { workload, target, .. } = self;
+        let is_keyless = target.types.is_keyless(workload.data_type);
+        !target.warm_up.is_zero() && !is_keyless && workload.clients > 0
+    }
+
+    /// Whether the run starts by searching for a rate that the store serves.
+    pub fn adapts_rate(&self) -> bool {
+        let (workload, name) = (&self.workload, &self.request.workload);
+        let is_allowed = match workload.load.policy {
+            RatePolicy::IfBuiltIn => {
+                built_in::text(name).is_some() && !name.starts_with(FINDINGS_PREFIX)
+            }
+            RatePolicy::UpTo => true,
+            RatePolicy::Kept | RatePolicy::LoweredFrom(_) => false,
+        };
+        is_allowed
+            && workload.rate.is_some()
+            && workload.clients > 0
+            && workload.load.phase_rates.is_empty()
+            && !expect::limits(&workload.expect).any(|it| it.figure.quantity.depends_on_load())
+    }
+
+    /// Whether the load is what the run tests, so that clients keep their rate even on a saturated host.
+    pub fn tests_load(&self) -> bool {
+        self.request.load.rate.is_some()
+            || !self.workload.load.phase_rates.is_empty()
+            || expect::limits(&self.workload.expect).any(|limit| limit.figure.is_latency())
+    }
+
+    /// `the rate was lowered from 750 to 90 operations per second`, if it was.
+    pub fn lowered_rate(&self) -> Option<String> {
+        let (planned, used) = self.workload.load.lowered_from().zip(self.workload.rate)?;
+        let (planned, used) = (self.total_rate(planned), self.total_rate(used));
+        Some(format!("the rate was lowered from {planned:.0} to {used:.0} operations per second"))
+    }
+}
