@@ -80,6 +80,8 @@ async fn await_recovery_extends_a_healthy_phase_until_the_node_serves_again() {
              {{ healthy: 1s }}, {{ pause: n2, for: 1s }}, {{ healthy: 5s }}]"
         ));
         let script = async {
+            // The first fault waits for responses.
+            (0..100).for_each(|_| scene.operation("n1", "read", Kind::Ok));
             for second in [0.5].into_iter().chain((6..60).map(f64::from)) {
                 let now = scene.at(second).await.now();
                 let services = &scene.session.shared.tally.seen.services;
