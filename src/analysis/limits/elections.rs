@@ -42,14 +42,15 @@ struct Series<'a> {
 
 /// The first leader must be known at `start`. `samples` are in the order of their responses.
 fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, Time)) -> Answer {
-    let samples = || samples.iter().filter(|sample| sample.asked <= end);
-    let first = samples().find(|it| it.leader.is_some()).ok_or("no leader was observed")?;
+    let samples: Vec<&LeaderSample> = samples.iter().filter(|sample| sample.asked <= end).collect();
+    let first = samples.iter().find(|it| it.leader.is_some()).ok_or("no leader was observed")?;
     let mut doubts = Vec::new();
     if first.responded > start {
         doubts.push(format!("no leader was observed before {}", first.responded));
     }
     let (mut all, mut elected, mut latest) = (BTreeMap::new(), Vec::new(), None);
-    for sample @ LeaderSample { asked, responded, node, leader } in samples() {
+    for (index, sample) in samples.iter().copied().enumerate() {
+        let LeaderSample { asked, responded, node, leader } = sample;
         let series: &mut Series = all.entry(node).or_default();
         if let Some(since) = series.responded.filter(|it| asked.since(*it) > LONGEST_GAP) {
             doubts.push(format!("the leader was not sampled from {since} to {asked}"));
@@ -57,13 +58,19 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
         series.responded = Some(*responded);
         match leader {
             None if responded.since(*asked) < SLOW => series.denials += 1,
-            None if is_silenced(sample, faults) => {}
+            None if is_silenced(sample, faults, Duration::ZERO) => {}
             None => {
                 let who = node.as_deref().unwrap_or("the cluster");
                 doubts.push(format!("{who} did not report its leader at {asked}"));
             }
             Some(leader) => {
-                if series.leader != Some(leader) || series.denials >= DENIALS {
+                let is_new = series.leader != Some(leader) || series.denials >= DENIALS;
+                if is_new && latest.is_some_and(|it| outlasts(it, leader, &samples[index..])) {
+                    // A restarted node may claim its old role until it hears from the others.
+                    if !is_silenced(sample, faults, MARGIN) {
+                        doubts.push(format!("{leader} may have been elected at {responded}"));
+                    }
+                } else if is_new {
                     elected.extend(latest.map(|_| format!("{leader} at {responded}")));
                     latest = Some(leader);
                 } else if series.denials > 0 {
@@ -86,12 +93,21 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
     Ok(Measured { amount: Amount::count(elected.len()), place, open: doubts.into_iter().next() })
 }
 
-/// Whether a fault had paused or stopped the node that was asked, which therefore won no election.
-fn is_silenced(sample: &LeaderSample, faults: &[FaultRecord]) -> bool {
+/// Whether the incumbent keeps its claim beyond that of the rival, with which `samples` begin.
+fn outlasts(incumbent: &Name, rival: &Name, samples: &[&LeaderSample]) -> bool {
+    let is_of = |sample: &LeaderSample, node: &Name| sample.node.as_ref() == Some(node);
+    let end = samples.iter().position(|it| is_of(it, rival) && it.leader.is_none());
+    let Some((during, after)) = end.map(|end| samples.split_at(end)) else { return false };
+    let Some(next) = after.iter().find(|it| is_of(it, incumbent)) else { return false };
+    during.iter().filter(|it| is_of(it, incumbent)).chain([next]).all(|it| it.leader.is_some())
+}
+
+/// Whether a fault had paused or stopped the node that was asked, at most `within` earlier.
+fn is_silenced(sample: &LeaderSample, faults: &[FaultRecord], within: Duration) -> bool {
     faults.iter().any(|fault| {
         sample.node.as_ref().is_some_and(|node| fault.silences(node))
             && fault.commanded <= sample.responded
-            && sample.asked <= fault.healed
+            && sample.asked.since(fault.healed) <= within
     })
 }
 
@@ -139,6 +155,7 @@ mod tests {
         for (nodes, reason) in [
             (["---LLLLL", "--------"], "no leader was observed before"),
             (["LLL-LLLL", "--------"], "may have been elected again"),
+            (["LLLLLLLL", "---LL---"], "n2 may have been elected at"),
             (["LL    LL", "--------"], "was not sampled"),
             (["LLLLLLLL", "-?     -"], "n2 did not report"),
             (["LLLLL---", "--------"], "at the end"),
@@ -154,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_paused_leader_that_resumes_was_not_elected_again() {
+    fn a_leader_that_resumes_or_restarts_with_its_old_role_was_not_elected_again() {
         let (fault, nodes) = ("pause".into(), vec!["n1".into()]);
         let pause = FaultRecord {
             fault,
@@ -163,6 +180,8 @@ mod tests {
             healed: Time::MAX,
             ..cost::tests::slow(0, 5)
         };
-        assert_eq!(counted(&["L?     L-", "---LLLLLL"], &[pause]), (1, None));
+        for nodes in [["L?     L-", "---LLLLLL"], ["L-----L--", "---LLLLLL"]] {
+            assert_eq!(counted(&nodes, std::slice::from_ref(&pause)), (1, None), "{nodes:?}");
+        }
     }
 }

@@ -60,6 +60,9 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
         line(&mut page, "", &format!("--set {name}={value}"));
     }
     line(&mut page, "seed", &plan.seed.to_string());
+    if !workload.network.is_empty() {
+        line(&mut page, "network", &format!("{}, for the whole run", workload.network));
+    }
     page.gap();
     phases(&mut page, workload, &topology, rules);
     page.gap();

@@ -91,13 +91,13 @@ fn a_limit_that_cannot_be_measured_is_rejected() {
     assert!(with_flags("register", None, &["elections<=1"]).is_ok());
     assert!(with_flags("broadcast", None, &["propagation-max<1s"]).is_ok());
     for (workload, limit, expected) in [
-        ("register", "messages-per-op<2.5", "Maelstrom program"),
-        ("register", "propagation-p50<1s", "grow-only set"),
-        ("set", "propagation-max<1s", "grow-only set"),
+        ("register", "messages-per-op<2.5", "--node PROGRAM"),
+        ("register", "propagation-p50<1s", "use `broadcast`"),
+        ("set", "propagation-max<1s", "use `broadcast`"),
     ] {
         assert!(with_flags(workload, None, &[limit]).unwrap_err().contains(expected), "{limit}");
     }
     let workload = "type: register\nphases: [{ healthy: 3s }]\nexpect: [elections=0]";
     let errors = load_texts(workload, &format!("primary: false\n{TARGET}"), &[], None).unwrap_err();
-    assert!(errors.to_string().contains("has no known leader"), "{errors}");
+    assert!(errors.to_string().contains("reports its leader"), "{errors}");
 }
