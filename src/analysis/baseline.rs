@@ -8,7 +8,7 @@ use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
 use super::RunData;
 use super::error_counts::ErrorCounts;
-use crate::spec::request::load::RATE_MARK;
+use crate::spec::RATE_MARK;
 use crate::support::text;
 
 /// A class of operations was not exercised if fewer than one in so many got a usable response.

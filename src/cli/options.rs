@@ -8,9 +8,9 @@ use clap::builder::PossibleValuesParser;
 
 use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource};
 use crate::campaign::hunt::FAMILIES;
+use crate::spec::LoadFlags;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
-use crate::spec::request::load::LoadFlags;
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
 

@@ -12,6 +12,7 @@ pub(crate) mod command;
 pub(crate) mod data;
 pub(crate) mod expect;
 pub(crate) mod fail_fast;
+mod load;
 mod native_types;
 mod needs;
 mod nodes;
@@ -31,6 +32,7 @@ pub(crate) use crate::image::spec::{ContainerSpec, ImageRef, ImageSource, Mount,
 pub(crate) use crate::support::healthcheck::Healthcheck;
 pub use behaviour::{Behaviour, word};
 pub use check::{CHECKS, Check};
+pub(crate) use load::{Load, LoadFlags, RATE_MARK, RatePolicy, Routing};
 pub(crate) use native_types::{NativeType, NativeTypes};
 pub use needs::{CondaPackage, GoModule, MavenArtifacts, NpmPackage};
 pub(crate) use needs::{Need, Origin, PypiPackage};

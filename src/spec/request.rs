@@ -1,11 +1,9 @@
 //! What the user asked for, and the command line that asks for it again.
 
-pub(crate) mod load;
-
 use std::fmt;
 use std::path::Path;
 
-use crate::spec::request::load::LoadFlags;
+use super::LoadFlags;
 
 use crate::variables::words;
 

@@ -8,9 +8,8 @@ use splitbrain_checkers::history::Function;
 
 use super::data::Data;
 use super::expect::{self, Expectation, Quantity};
-use super::{Check, Partition, PhaseSpec};
+use super::{Check, Load, Partition, PhaseSpec};
 use crate::faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
-use crate::spec::request::load::Load;
 use crate::workload::sql::Script;
 use crate::workload::{Transaction, WorkloadType};
 

@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn a_lowered_rate_lets_no_limit_pass_that_depends_on_the_load() {
         let mut run = synthetic::with_a_retired_key(synthetic::stale_reads());
-        run.plan.workload.load.policy = crate::spec::request::load::RatePolicy::LoweredFrom(500.0);
+        run.plan.workload.load.policy = crate::spec::RatePolicy::LoweredFrom(500.0);
         let (held, measured) = judged("p99(n3)<10ms", &run);
         assert!(held == Held::Unknown && measured.contains("rate was lowered"), "{measured}");
         assert_eq!(judged("p99(n3)<1ms", &run).0, Held::Invalid);

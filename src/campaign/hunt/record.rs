@@ -16,8 +16,7 @@ use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
 use crate::spec::command::{UserCommand, with_command};
-use crate::spec::request::load::LoadFlags;
-use crate::spec::{RunRequest, TargetRef};
+use crate::spec::{LoadFlags, RunRequest, TargetRef};
 use crate::support::duration;
 use crate::support::text::count;
 

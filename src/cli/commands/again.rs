@@ -8,8 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use super::loading::{Planned, with_registry};
 use super::refuse;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
-use crate::spec::request::load::RatePolicy;
-use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
+use crate::spec::{NodeRole, NodeSpec, RatePolicy, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 

@@ -14,8 +14,7 @@ use crate::spec::admin::Commands;
 use crate::spec::admin::hooks::Hooks;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
-use crate::spec::request::load::{Load, LoadFlags};
-use crate::spec::{ContainerSpec, LogErrors, NodeRole, Service, Stack};
+use crate::spec::{ContainerSpec, Load, LoadFlags, LogErrors, NodeRole, Service, Stack};
 use crate::workload::sql::Script;
 
 const KEY: &str = "$splitbrain";

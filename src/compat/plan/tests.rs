@@ -60,10 +60,10 @@ fn every_field_that_a_plan_encodes_survives() {
     spec.command = UserCommand::new(&["pytest".into(), "a b".into()], Some(spec.workload.timeout));
     fail_fast::enable(&mut spec).unwrap();
     spec.workload.await_recovery = true;
-    spec.workload.load = crate::spec::request::load::Load {
-        policy: crate::spec::request::load::RatePolicy::LoweredFrom(50.0),
+    spec.workload.load = crate::spec::Load {
+        policy: crate::spec::RatePolicy::LoweredFrom(50.0),
         phase_rates: [(1, 0.5)].into(),
-        routing: crate::spec::request::load::Routing::Failover,
+        routing: crate::spec::Routing::Failover,
     };
     spec.request.load.concurrency = Some("2n".into());
     spec.workload.data.value_size = Some(100);

@@ -16,8 +16,7 @@ use crate::plan::rules::{Cluster, Subject};
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::request::load::LoadFlags;
-use crate::spec::{RunRequest, TargetRef, TargetSpec, built_in};
+use crate::spec::{LoadFlags, RunRequest, TargetRef, TargetSpec, built_in};
 
 /// The two files, as far as they could be read.
 pub struct Inputs {

@@ -6,10 +6,10 @@ use std::time::Duration;
 use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
-use crate::spec::request::load::Routing;
 use crate::spec::{
     Awaited, Clients, ContainerSpec, Deployment, Mount, MountSource, NodeRole, NodeSpec, PhaseSpec,
-    ReadyProbe, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology, WorkloadSpec, quoted,
+    ReadyProbe, Routing, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology, WorkloadSpec,
+    quoted,
 };
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;

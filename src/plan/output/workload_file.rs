@@ -8,9 +8,8 @@ use crate::plan::workload::AUTO;
 use crate::plan::workload::load::UP_TO;
 use crate::plan::workload::sql;
 use crate::plan::workload::timing::EVENTS;
-use crate::spec::TargetRef;
-use crate::spec::request::load::RatePolicy;
 use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
+use crate::spec::{RatePolicy, TargetRef};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 

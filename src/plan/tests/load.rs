@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::super::{Mistakes, load_spec, plan_file, with_served_rate, workload_yaml};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
 use crate::faults::{Choice, FaultTarget};
-use crate::spec::request::load::{LoadFlags, RatePolicy, Routing};
-use crate::spec::{Check, RunRequest, RunSpec};
+use crate::spec::{Check, LoadFlags, RatePolicy, Routing, RunRequest, RunSpec};
 
 /// `flags` are such as `--rate 60 --expect lost=0`.
 fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {

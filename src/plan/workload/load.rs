@@ -8,8 +8,7 @@ use crate::plan::arguments::Arguments;
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::{Shape, names};
-use crate::spec::Check;
-use crate::spec::request::load::{RatePolicy, Routing};
+use crate::spec::{Check, RatePolicy, Routing};
 use crate::support::duration;
 use crate::support::names::instead_of;
 

@@ -12,7 +12,7 @@ use splitbrain_targets::driver::{Node, SessionToken};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use crate::spec::request::load::Routing;
+use crate::spec::Routing;
 
 /// The most sessions that wait at one node. The last in line ends.
 const WAITING: usize = 16;

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::{History, Outcome};
 use splitbrain_targets::driver::SessionToken;
 
 use super::*;
-use crate::spec::request::load::{Load, Routing};
+use crate::spec::{Load, Routing};
 use crate::workload;
 
 /// A read returns how many reads its session has made before. Every lock is granted.

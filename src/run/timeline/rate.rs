@@ -8,8 +8,7 @@ use tokio::sync::watch;
 use super::Timeline;
 use crate::run::clients::NodeClients;
 use crate::run::{rate_search, stopped};
-use crate::spec::request::load::RATE_MARK;
-use crate::spec::{PhaseSpec, RunSpec};
+use crate::spec::{PhaseSpec, RATE_MARK, RunSpec};
 use crate::support::error::HarnessFault;
 
 /// The most operations per second per node while a hunt confirms a stall.

@@ -1,8 +1,7 @@
 //! The plan of a run that has found out which rate the store serves.
 
 use super::partition_length;
-use crate::spec::RunSpec;
-use crate::spec::request::load::RatePolicy;
+use crate::spec::{RatePolicy, RunSpec};
 
 /// Fixes the rate, so that a replay uses the same. `lowered` is the new rate per client, if there is one.
 pub(crate) fn with_served_rate(plan: &RunSpec, lowered: Option<f64>) -> RunSpec {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::spec::expect::{self, Quantity};
-use crate::spec::{RunSpec, WorkloadSpec, built_in};
+use super::expect::{self, Quantity};
+use super::{RunSpec, WorkloadSpec, built_in};
 
 /// What the names of the published findings begin with. They depend on their rate.
 const FINDINGS_PREFIX: &str = "findings/";
