@@ -103,8 +103,12 @@ fn a_paused_holder_loses_its_lock_only_if_its_lease_expires() {
 fn mongodb_keeps_read_your_writes_at_secondaries_only_in_causal_sessions() {
     let results = tempfile::tempdir().unwrap();
     let settings = ["--set", "read-concern=majority", "--set", "read-preference=nearest"];
+    let lag = "link: { node: replica, delay: 500ms, spare-clients: true }";
+    let schedule = ["--fault", lag, "--time", "40s", "--rate", "45"];
     for (session, exit) in [("session=none", 1), ("session=causal", 0)] {
-        let arguments = ["moving-clients", "-t", "mongodb", "--rate", "150", "--set", session];
-        assert_exit(results.path(), &[&arguments[..], &settings].concat(), exit);
+        let arguments = ["moving-clients", "-t", "mongodb", "--set", session];
+        let run =
+            assert_exit(results.path(), &[&arguments[..], &settings, &schedule].concat(), exit);
+        assert_eq!(run.finding("read-your-writes"), ["valid", "invalid"][exit as usize]);
     }
 }
