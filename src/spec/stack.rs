@@ -17,7 +17,7 @@ pub(crate) struct Stack {
     /// The Compose files that were read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub compose_files: Vec<PathBuf>,
-    /// Where the run differs from `docker compose up`.
+    /// Likely mistakes in the target file, and where the run differs from `docker compose up`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -29,6 +29,7 @@ pub mod wiring;
 use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
@@ -36,6 +37,7 @@ use crate::faults::{self, Needs};
 use crate::sandbox::{HostPath, Network};
 use crate::spec::{Configuration, NodeSpec, Site, TargetSpec};
 use crate::support::error::HarnessFault;
+use crate::support::screen;
 use crate::support::secrets::Secrets;
 
 pub use node::RunningNode;
@@ -47,6 +49,8 @@ use storage::Storage;
 
 /// What `prepare` said, beside the folder of the nodes.
 const PREPARE_LOG: &str = "prepare.log";
+/// `prepare` has no time limit, so after this long the user is told where its output is.
+const PREPARE_NOTICE: Duration = Duration::from_secs(30);
 
 /// Every node of a run.
 pub struct RunningCluster {
@@ -121,7 +125,15 @@ impl RunningCluster {
         secrets: &Arc<Secrets>,
     ) -> Result<(), HarnessFault> {
         let failed = |error| HarnessFault::Sandbox(format!("cannot run sh: {error}"));
-        let status = bootstrap::run_logged(command, log, secrets).await.map_err(failed)?;
+        let mut running = std::pin::pin!(bootstrap::run_logged(command, log, secrets));
+        let status = match tokio::time::timeout(PREPARE_NOTICE, &mut running).await {
+            Ok(status) => status,
+            Err(_) => {
+                screen::say(format!("splitbrain: waiting for `prepare`; see {}", log.display()));
+                running.await
+            }
+        };
+        let status = status.map_err(failed)?;
         if status.success() {
             return Ok(());
         }

@@ -384,6 +384,13 @@ impl Launch {
             .stderr(output)
             .process_group(0)
             .spawn()
+            .map_err(|error| match program.environment.contains_key("PATH") {
+                true if error.kind() == io::ErrorKind::NotFound => io::Error::new(
+                    error.kind(),
+                    "`sh` is not on the `PATH` of `environment`, where `$PATH` is not expanded",
+                ),
+                _ => error,
+            })
     }
 
     fn note(&self, ending: &str) {

@@ -53,7 +53,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     lines
 }
 
-/// Where the run differs from what its Compose file asks for.
+/// Likely mistakes in the target file, and where the run differs from its Compose file.
 pub fn target_warnings(target: &TargetSpec) -> Vec<String> {
     target.stack.warnings.iter().map(|warning| format!("warning: {warning}")).collect()
 }

@@ -97,7 +97,9 @@ fn name_of(path: &Path) -> String {
 
 /// A file or a built-in name near to what was written, or else the built-in names.
 fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
-    if let Some(file) = similar_file(path) {
+    let inside =
+        path.join(if kind == Kind::Target.as_str() { "cluster.yaml" } else { "workload.yaml" });
+    if let Some(file) = Some(inside).filter(|file| file.is_file()).or_else(|| similar_file(path)) {
         return format!("did you mean `{}`?", file.display());
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -131,6 +133,14 @@ fn similar_file(path: &Path) -> Option<PathBuf> {
 mod tests {
     use super::*;
     use crate::plan::tests::registry;
+
+    #[test]
+    fn a_directory_leads_to_its_target_file() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("cluster.yaml"), "").unwrap();
+        assert!(accepted(directory.path(), "target", &[]).ends_with("/cluster.yaml`?"));
+        assert!(!accepted(directory.path(), "workload", &[]).contains("cluster.yaml"));
+    }
 
     #[test]
     fn a_file_that_is_not_utf8_is_refused_where_it_begins_not_to_be() {

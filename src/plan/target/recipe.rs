@@ -9,6 +9,7 @@ mod hunt;
 mod lists;
 mod programs;
 mod settings;
+mod warnings;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -118,6 +119,8 @@ pub struct Recipe {
     pub attached: Option<Attached>,
     /// Settings of the target that count only when a cluster is started.
     pub decided_at_start: Vec<String>,
+    /// About what is valid, but probably a mistake.
+    pub warnings: Vec<String>,
 }
 
 /// An entry of `when`.
@@ -142,6 +145,14 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 
 /// Reads a target; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+    let mut recipe = read_fields(reader, root, registry);
+    if !compose::is_compose(&reader.source.name, root) {
+        recipe.warnings.extend(warnings::of_file(root));
+    }
+    recipe
+}
+
+fn read_fields(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     if attached::is_attached(root) {
         return attached::read(reader, root, registry);
     }

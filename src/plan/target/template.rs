@@ -141,8 +141,7 @@ impl Template {
                 reader.refuse(
                     &find(reader, node, &format!("{{{name}}}")),
                     format!("unknown placeholder `{{{name}}}` in {what}"),
-                    instead_of(name, known.iter().copied())
-                        + &format!(". Use `{{{{{name}}}}}` for literal braces"),
+                    unknown_hint(name, &text, scope, &known),
                 );
                 complete = false;
             }
@@ -227,6 +226,21 @@ impl Template {
     }
 }
 
+/// The hint for an unknown placeholder in `text`.
+fn unknown_hint(name: &str, text: &str, scope: Scope, known: &[&str]) -> String {
+    if scope == Scope::Cluster && OF_A_NODE.contains(&name) {
+        return "use `{first-ip}`, `{first-node}` or `lists`, because this field applies to the \
+                whole cluster. `after-start` runs on each node"
+            .into();
+    }
+    if text.contains(&format!("${{{name}}}")) {
+        return format!("use `${name}` or `${{{{{name}}}}}` for a shell variable");
+    }
+    let hint = instead_of(name, known.iter().copied());
+    let stop = if hint.ends_with('?') { "" } else { "." };
+    format!("{hint}{stop} Use `{{{{{name}}}}}` for literal braces")
+}
+
 /// Where a part of a text was written; the whole text if the file writes it in another way.
 fn find(reader: &Reader, node: &Node, part: &str) -> Range<usize> {
     match reader.source.text[node.bytes.clone()].find(part) {
@@ -288,6 +302,15 @@ mod tests {
         assert_eq!(fill("{{{ip}}}"), "{10.77.0.1}");
         assert_eq!(fill("{self} --data {data}"), "{self} --data {data}");
         assert_eq!(fill("no braces"), "no braces");
+    }
+
+    #[test]
+    fn an_unknown_placeholder_gets_a_hint_for_its_context() {
+        let known = [Scope::Node.built_in(), Scope::Node.derived()].concat();
+        let hint = |name, text, scope| unknown_hint(name, text, scope, &known);
+        assert!(hint("ip", "{ip}", Scope::Cluster).contains("`{first-ip}`"));
+        assert!(hint("HOME", "${HOME}", Scope::Node).starts_with("use `$HOME` or `${{HOME}}`"));
+        assert!(hint("host", "{host}", Scope::Node).starts_with("did you mean `ip`? Use"));
     }
 
     #[test]

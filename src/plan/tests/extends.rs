@@ -139,10 +139,31 @@ fn an_extension_also_describes_an_existing_cluster() {
 }
 
 #[test]
+fn doubtful_changes_get_a_warning() {
+    for (text, expected) in [
+        ("extends: redis\nnodes: 5", "values of `n` are 6, 8, 10"),
+        ("extends: etcd\nsettings: { colour: red }", "`colour` is neither inherited nor used"),
+        ("extends: etcd\nerrors: ['a|b']", "not a regular expression"),
+    ] {
+        let warnings = extended(text, &[]).stack.warnings;
+        assert!(warnings.len() == 1 && warnings[0].contains(expected), "{text}: {warnings:?}");
+    }
+    let text = "extends: redis\nnodes: 8\nsettings: { reads: a, aof-rewrite-size: 64kb }\n\
+                flags: '--a {reads}'\nversion: echo 7";
+    assert_eq!(extended(text, &[]).stack.warnings, [""; 0]);
+}
+
+#[test]
 fn errors_say_what_to_do() {
     for (text, expected) in [
         ("driver: etcd\nenvironment: { A: b }", "use `extends: etcd` instead"),
         ("extends: etdc", "`etdc` is not a built-in target"),
+        ("extends: real.yaml", "A file cannot be extended"),
+        ("extends: etcd\nversion: 3.5.17", "use `programs` or `image`"),
+        ("extends: etcd\nversion: 3.5", "use `programs` or `image`"),
+        ("extends: redis\nsettings: { reads: replica }", "did you mean `read`?"),
+        ("extends: etcd\nsettings: { raed: serializable }", "did you mean `read`?"),
+        ("extends: etcd\nsettings: { read: serialisable }", "did you mean `serializable`?"),
         ("extends: riak", "use `driver: riak`"),
         ("extends: etcd\nservices: { a: { start: b } }", "cannot be combined with `extends`"),
         ("extends: etcd\nredis: {}", "does not match `driver: http`"),

@@ -182,10 +182,20 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
         [first, second, ..] => {
             // A key that is written twice has been refused as that.
             if first.key != second.key {
+                let is_fault =
+                    |entry: &Entry| !["healthy", "settle", "faults"].contains(&&*entry.key);
+                let together = match fields.accepts("faults") && is_fault(first) && is_fault(second)
+                {
+                    true => ", or list both under `faults` to inject them at once",
+                    false => "",
+                };
                 reader.refuse(
                     &second.key_bytes,
                     format!("a {what} cannot have both `{}` and `{}`", first.key, second.key),
-                    format!("move it to a separate {what} that starts with `- {}:`", second.key),
+                    format!(
+                        "move it to a separate {what} that starts with `- {}:`{together}",
+                        second.key
+                    ),
                 );
             }
             None

@@ -257,6 +257,12 @@
     - { words: error failure, means: fail info }
     - { words: result response extract json-path pointer, means: value }
 
+# Fields of `ready`
+- has: [http, command, within]
+  entries:
+    - words: tcp port tcp-socket
+      advice: "use `command: nc -z {ip} PORT`, or `listens` beside `ready` if only `prepare` must wait for the port"
+
 # Commands
 - has: [demo, run]
   entries:
@@ -349,6 +355,7 @@
     - { words: leader master primaries, means: primary }
     - { words: follower secondary slave standby, means: replica }
     - { words: any random random-node, means: one }
+    - { words: host, means: ip }
     - { words: target selector host service pod on, means: node }
     # Operations
     - { words: get, means: read }
@@ -384,11 +391,13 @@
     - { words: timeout, means: within }
     - { words: url http-get, means: http }
     - { words: test cmd exec, means: command }
+    - { words: regex regexp, means: matches }
+    - { words: matches regex regexp, means: contains }
     - { words: separator sep delimiter, means: join }
     - { words: username login, means: user }
     - { words: ssl, means: tls }
     # Placeholders
-    - { words: host address addr hostname, means: ip }
+    - { words: address addr hostname, means: ip }
     - { words: name hostname, means: node }
     - { words: id i number, means: index node }
     - { words: dir data-dir workdir, means: data }

@@ -71,18 +71,26 @@ fn init(arguments: &InitArgs) -> Result<String, Exit> {
     let existing: Vec<String> =
         existing.map(|file| directory.join(&file.name).display().to_string()).collect();
     if !existing.is_empty() {
+        let template = arguments.template.and_then(|it| it.to_possible_value());
+        let template = template.as_ref().map_or("http", |it| it.get_name());
         return Err(refuse(format!(
             "nothing was written, because `init` never overwrites a file: {}\nUse another \
-             directory, as in `splitbrain init http my-store`",
+             directory, as in `splitbrain init {template} my-store`",
             existing.join(", ")
         )));
     }
-    files.extend(schemas().filter(|schema| !exists(schema)));
+    let (kept, missing): (Vec<NewFile>, Vec<NewFile>) = schemas().partition(exists);
+    files.extend(missing);
     write(directory, &files).map_err(refuse)?;
 
     let mut text = String::new();
     for NewFile { name, about, .. } in &files {
         text += &format!("wrote {name:22}{about}\n");
+    }
+    for NewFile { name, text: current, .. } in &kept {
+        if fs::read_to_string(directory.join(name)).ok().as_ref() != Some(current) {
+            text += &format!("kept  {name:22}differs from `splitbrain schema`\n");
+        }
     }
     text += "\nNext:\n";
     if let Some(directory) = &arguments.directory {

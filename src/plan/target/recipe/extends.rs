@@ -1,7 +1,7 @@
 //! A target file with `extends`: a built-in recipe, and the file's changes to it.
 
 use super::programs::{self, calls, without_version};
-use super::{Recipe, When, driver, lists, settings};
+use super::{Recipe, When, driver, lists, settings, warnings};
 use crate::document::source::Source;
 use crate::document::{self, Entry, Kind, Node};
 use crate::plan::registry::Registry;
@@ -10,7 +10,7 @@ use crate::plan::target::template::{Template, Values};
 use crate::plan::target::{attached, container, login, services};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
-use crate::support::names::instead_of;
+use crate::support::names::{hint, instead_of, misspelt};
 
 pub const FIELD: Field = ("extends", "etcd", Shape::Text);
 
@@ -24,6 +24,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
         let accepted = "remove it, or use `driver` instead of `extends`";
         reader.refuse(&entry.key_bytes, message, accepted);
     }
+    reject_version_number(reader, fields);
     merge_settings(reader, fields, &mut recipe);
     merge_driver(reader, fields, registry, &mut recipe);
     login::join(reader, fields, registry, &mut recipe);
@@ -44,7 +45,13 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
         (&own.nodes, &recipe.base.nodes)
     {
         // Through the setting, on which `when` entries and the driver may depend.
-        recipe.settings.insert(name.clone(), vec![count.to_string()]);
+        let known = recipe.settings.insert(name.clone(), vec![count.to_string()]);
+        if let Some(known) = known.filter(|known| !known.contains(&count.to_string())) {
+            recipe.warnings.push(format!(
+                "the inherited recipe may not work with {count} nodes. Its values of `{name}` are {}",
+                known.join(", ")
+            ));
+        }
         own.nodes = None;
     }
     let merged = own.clone().extend(recipe.base.clone());
@@ -80,7 +87,10 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
 fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) -> Option<Recipe> {
     let (name, bytes) = (reader.text(&entry.value, FIELD.0, FIELD.1)?, &entry.value.bytes);
     let Some((_, text)) = registry.targets.iter().find(|(target, _)| *target == name) else {
-        let accepted = instead_of(&name, registry.targets.iter().map(|(name, _)| *name));
+        let accepted = match name.ends_with(".yaml") || name.ends_with(".yml") {
+            true => "use a name from `splitbrain list targets`. A file cannot be extended".into(),
+            false => instead_of(&name, registry.targets.iter().map(|(name, _)| *name)),
+        };
         reader.refuse(bytes, format!("`{name}` is not a built-in target"), accepted);
         return None;
     };
@@ -99,9 +109,60 @@ fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) 
     Some(recipe)
 }
 
+/// `version` is a command, so a number would label the installed server with another version.
+fn reject_version_number(reader: &Reader, fields: &Fields) {
+    let Some(Entry { value, .. }) = fields.get("version") else { return };
+    let is_number = |text: &str| {
+        text.trim_start_matches('v').starts_with(|c: char| c.is_ascii_digit())
+            && !text.contains(' ')
+    };
+    if matches!(value.kind, Kind::Number(_)) || value.as_text().is_some_and(is_number) {
+        let message = "`version` is a command that prints the version, and does not select one";
+        reader.refuse(&value.bytes, message, "use `programs` or `image` to run another version");
+    }
+}
+
+/// Rejects a misspelling of an inherited setting, whose default would otherwise be tested. Any other
+/// setting that the file does not use gets a warning, because the driver may read it.
+fn check_new_setting(reader: &Reader, fields: &Fields, setting: &Entry, recipe: &mut Recipe) {
+    let name = &setting.key;
+    let mut others = fields.all().iter().filter(|field| field.key != "settings");
+    if others.any(|field| field.key == "driver" || warnings::mentions(&field.value, name)) {
+        return;
+    }
+    let known: Vec<&str> = recipe.settings.keys().map(String::as_str).collect();
+    let message = format!("the setting `{name}` is neither inherited nor used in this file");
+    match hint(name, &known) {
+        Some(hint) => reader.refuse(&setting.key_bytes, message, hint),
+        None => recipe.warnings.push(message),
+    }
+}
+
+/// Rejects misspellings of inherited values, and corrects them to avoid consequent errors.
+fn correct_values(reader: &Reader, setting: &Entry, values: &mut [String], known: &[String]) {
+    // `64kb` is no misspelling of `64mb`.
+    let is_new_word =
+        |it: &String| !known.contains(it) && !it.contains(|c: char| c.is_ascii_digit());
+    for value in values.iter_mut().filter(|value| is_new_word(value)) {
+        if let Some(meant) = misspelt(value, known.iter().map(String::as_str)) {
+            let message = format!("unknown value `{value}` for the setting `{}`", setting.key);
+            reader.refuse(&setting.value.bytes, message, format!("did you mean `{meant}`?"));
+            *value = meant.to_string();
+        }
+    }
+}
+
 fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
     let Some(entry) = fields.get("settings") else { return };
-    for (name, values) in settings::read(reader, entry) {
+    let mut own = settings::read(reader, entry);
+    for (name, values) in &mut own {
+        let Some(setting) = entry.value.entry(name) else { continue };
+        match recipe.settings.get(name) {
+            Some(known) => correct_values(reader, setting, values, known),
+            None => check_new_setting(reader, fields, setting, recipe),
+        }
+    }
+    for (name, values) in own {
         let bytes = entry.value.entry(&name).map_or(&entry.key_bytes, |it| &it.key_bytes);
         if recipe.lists.contains_key(&name) {
             let message = format!("`{name}` is already the name of an inherited list");
@@ -172,7 +233,7 @@ fn reject_in(reader: &Reader, node: &Node) {
     match &node.kind {
         Kind::Text(text) if Template::parse(text, &[]).is_some_and(|it| it.uses(INHERITED)) => {
             let message = format!("`{{{INHERITED}}}` has no value here");
-            let accepted = "write the whole text. It is available in `start`, `setup`, \
+            let accepted = "replace it with the whole text. It is available in `start`, `setup`, \
                             `after-start`, `prepare`, `recover` and entries of `files`, \
                             `environment`, `sysctl` and `beside` that the built-in recipe has";
             reader.refuse(&node.bytes, message, accepted);

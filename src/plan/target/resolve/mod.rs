@@ -117,7 +117,7 @@ impl Recipe {
             admin: Commands::new(),
             hooks: Hooks::default(),
             nodes: Nodes::new(Vec::new()),
-            stack: Stack::default(),
+            stack: Stack { warnings: self.warnings.clone(), ..Stack::default() },
             second_ip: false,
             clients: Clients::Beside,
             operations: layer.operations.clone()?,

@@ -63,8 +63,8 @@ impl Recipe {
         settings: &Settings,
         members: &[Member],
     ) -> Option<(Vec<NodeSpec>, Stack)> {
-        let (compose_files, warnings) =
-            (self.services.compose_files.clone(), self.services.warnings.clone());
+        let compose_files = self.services.compose_files.clone();
+        let warnings = [&self.warnings[..], &self.services.warnings[..]].concat();
         let (mut nodes, mut stack) =
             (Vec::new(), Stack { compose_files, warnings, ..Stack::default() });
         for (member, values) in members.iter().zip(self.node_values(settings, members)) {
