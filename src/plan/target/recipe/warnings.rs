@@ -104,6 +104,9 @@ fn check_field(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) {
 
 /// Checks the entry and all maps inside it.
 fn check_requests(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) {
+    if ["body", "headers"].contains(&key.as_str()) {
+        return;
+    }
     let text_of = |name: &str| value.entry(name).and_then(|entry| entry.value.as_text());
     let authority =
         text_of("url").and_then(|url| url.split_once("://")?.1.split(['/', '?']).next());
@@ -135,9 +138,6 @@ fn check_requests(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) 
         warnings.push(format!(
             "the slashes in `matches: {pattern}` are literal. Remove them, and use `(?i)` to ignore case"
         ));
-    }
-    if ["body", "headers"].contains(&key.as_str()) {
-        return;
     }
     let items = match &value.kind {
         Kind::List(items) => &items[..],
