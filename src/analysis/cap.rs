@@ -12,33 +12,35 @@ use splitbrain_checkers::verdict::{Bypass, Context, Inputs, Kind, Verdict, verdi
 
 use super::{Recorded, check, window};
 use crate::faults::NetworkRecord;
-use crate::store::{NETWORK, RunFolder};
+use crate::store::{LeaderSample, NETWORK, RunFolder};
 
 /// What a run recorded of its leaders, its baseline network, and containers that are not nodes.
 #[derive(Default)]
 pub struct Topology {
     bypasses: Vec<Bypass>,
-    leaders: Vec<(Time, Name)>,
+    pub(super) leaders: Vec<LeaderSample>,
     pub(super) network: Option<NetworkRecord>,
 }
 
 impl Topology {
     pub fn read(folder: &RunFolder) -> anyhow::Result<Topology> {
-        let samples = folder.leaders().context("leaders.jsonl")?.into_iter();
         Ok(Topology {
             network: folder.read_json(NETWORK).ok(),
             bypasses: folder.bypasses().context("bypasses.jsonl")?,
-            leaders: samples.filter_map(|it| Some((it.responded, it.leader?))).collect(),
+            leaders: folder.leaders().context("leaders.jsonl")?,
         })
     }
 }
 
 /// `ending` says why the run ended early, if it did.
 pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Verdict {
+    let samples = recorded.topology.leaders.iter();
+    let leaders: Vec<(Time, Name)> =
+        samples.filter_map(|it| Some((it.responded, it.leader.clone()?))).collect();
     let mut context = Context::default();
     context.ending = ending;
     context.bypasses = &recorded.topology.bypasses;
-    context.leaders = &recorded.topology.leaders;
+    context.leaders = &leaders;
     let verdict = verdict_in(inputs, &context);
     if !recorded.plan.workload.load.routing.moves() {
         return verdict;

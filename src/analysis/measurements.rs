@@ -3,10 +3,11 @@
 use splitbrain_checkers::history::History;
 
 use super::Messages;
+use super::cap::Topology;
 use crate::faults::NetworkRecord;
-use crate::store::{LeaderSample, MESSAGES, NETWORK, RunFolder};
+use crate::store::{LeaderSample, MESSAGES, RunFolder};
 
-/// Empty where a run did not record the source, or the file cannot be read.
+/// Empty where a run did not record the source.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Measurements {
     pub leaders: Vec<LeaderSample>,
@@ -15,10 +16,10 @@ pub(crate) struct Measurements {
 }
 
 impl Measurements {
-    pub fn read(folder: &RunFolder, history: &History) -> Measurements {
+    pub fn read(folder: &RunFolder, history: &History, topology: Topology) -> Measurements {
         Measurements {
-            network: folder.read_json(NETWORK).ok(),
-            leaders: folder.leaders().unwrap_or_default(),
+            network: topology.network,
+            leaders: topology.leaders,
             messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, history)),
         }
     }

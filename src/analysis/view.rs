@@ -28,7 +28,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         scope,
         plan: recorded.plan,
         phases: phases(&history),
-        measurements: Measurements::read(folder, &history),
+        measurements: Measurements::read(folder, &history, recorded.topology),
         history,
         partitions: judged.windows,
         triggers: triggers::notes(&recorded.triggers),
