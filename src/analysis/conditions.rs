@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::{Partition, Pulse};
 
 use super::{RunData, faults_of};
 use crate::faults::{FaultRecord, FaultSpec};
-use crate::spec::fail_fast::hunt;
+use crate::spec::hunt;
 use crate::support::{duration, text};
 
 /// A link is much slower if its p99 delay exceeds twice the requested delay by this margin.

@@ -86,7 +86,7 @@ impl Description {
         let parts = shortened(steps(operation).iter().map(Step::text), STEPS);
         let request = match (f, input.as_pair()) {
             _ if !parts.is_empty() => format!("{name}({})", parts.join(", ")),
-            (Function::ReplicaRead, _) => format!("final read{key}"),
+            (Function::ReplicaRead, _) => format!("replica read{key}"),
             (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
             _ if *input == Value::Nil => format!("{f}{key}"),
             _ => format!("{f}{key} {input:#}"),

@@ -6,9 +6,7 @@ use splitbrain_checkers::history::{Event, History, Time, Value};
 use splitbrain_checkers::partition::{Partition, Proof};
 
 use crate::faults::SKIPPED;
-use crate::spec::RATE_MARK;
-use crate::spec::fail_fast;
-use crate::spec::fail_fast::hunt;
+use crate::spec::{RATE_MARK, fail_fast, hunt};
 use crate::support::text;
 
 /// Events of splitbrain that are no faults.

@@ -20,7 +20,7 @@ use super::pace::Pace;
 use super::schedule::Schedule;
 use super::session::{Session, is_missing_leader};
 use super::{recovery, stopped};
-use crate::spec::fail_fast::hunt;
+use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec, WorkloadSpec};
 use crate::store::{Ending, MESSAGES};
 use crate::support::duration;

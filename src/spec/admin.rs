@@ -1,7 +1,5 @@
 //! The admin operations of a target.
 
-pub(crate) mod hooks;
-
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::Name;

@@ -1,7 +1,5 @@
 //! Where `--fail-fast` applies.
 
-pub(crate) mod hunt;
-
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Check, RunSpec, WorkloadSpec, expect};

@@ -12,6 +12,8 @@ pub(crate) mod command;
 pub(crate) mod data;
 pub(crate) mod expect;
 pub(crate) mod fail_fast;
+pub(crate) mod hooks;
+pub(crate) mod hunt;
 mod load;
 mod native_types;
 mod needs;

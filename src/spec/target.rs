@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
+use super::hooks::Hooks;
 use super::{
     Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site, Stack, admin,
 };
@@ -46,7 +47,7 @@ pub(crate) struct TargetSpec {
     pub types: NativeTypes,
     /// The admin operations that the workload uses.
     pub admin: admin::Commands,
-    pub hooks: admin::hooks::Hooks,
+    pub hooks: Hooks,
     /// A shell command that prints the version, run once.
     pub version: Option<String>,
     /// Whether each node starts only when the previous one is ready.

@@ -8,7 +8,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{History, Time};
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
-use crate::spec::fail_fast::hunt;
+use crate::spec::hunt;
 use crate::spec::{Check, RunSpec};
 use crate::workload::final_reads::settle_start;
 

@@ -86,6 +86,9 @@ enum Message {
     Closed(Box<Outcome>),
 }
 
+/// With the number of its run.
+type Numbered = (usize, Message);
+
 struct Running {
     number: usize,
     /// `None` if it could not be started.
@@ -101,7 +104,7 @@ pub struct Pool<'a> {
     interrupt: &'a Interrupt,
     bars: MultiProgress,
     running: Vec<Running>,
-    channel: (Sender<(usize, Message)>, Receiver<(usize, Message)>),
+    channel: (Sender<Numbered>, Receiver<Numbered>),
     capacity: Capacity,
     cpus: Cpus,
     scanner: Scanner,

@@ -11,9 +11,9 @@ use super::Target;
 use super::model::is_default;
 use crate::faults::BaselineNetwork;
 use crate::spec::admin::Commands;
-use crate::spec::admin::hooks::Hooks;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
+use crate::spec::hooks::Hooks;
 use crate::spec::{ContainerSpec, Load, LoadFlags, LogErrors, NodeRole, Service, Stack};
 use crate::workload::sql::Script;
 

@@ -12,7 +12,7 @@ use crate::run::clients::NodeClients;
 use crate::run::enough::Seen;
 use crate::run::{recovery, stopped};
 use crate::spec::PhaseSpec;
-use crate::spec::fail_fast::hunt::LIGHT_LOAD_MARK;
+use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress};

@@ -14,7 +14,7 @@ use crate::campaign::hunt::{
     minimise, phase_times,
 };
 use crate::campaign::pool::{Event, Pool};
-use crate::spec::fail_fast::hunt;
+use crate::spec::hunt;
 use crate::spec::{RunRequest, RunSpec, fail_fast};
 use crate::store::RunFolder;
 use crate::support::text;

@@ -24,7 +24,7 @@ use crate::cli::commands::fault;
 use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
-use crate::spec::fail_fast::hunt;
+use crate::spec::hunt;
 use crate::store::{CrashPoint, RunFolder};
 use crate::support::exit::Exit;
 use crate::support::screen::say;

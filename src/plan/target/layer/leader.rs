@@ -5,7 +5,7 @@ use crate::plan::target::template::{Scope, Template, Values};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::boolean;
-use crate::spec::admin::hooks::LeaderProbe;
+use crate::spec::hooks::LeaderProbe;
 
 pub const PRIMARY: Field =
     ("primary", "false", Shape::Either(&[Shape::Boolean, Shape::Fields(&COMMAND)]));

@@ -12,7 +12,7 @@ use crate::plan::target::recipe::Recipe;
 use crate::plan::target::services::Launch;
 use crate::plan::target::template::{ADDED, Values};
 use crate::sandbox::data_paths::SHARED;
-use crate::spec::admin::hooks::{Hooks, LeaderProbe};
+use crate::spec::hooks::{Hooks, LeaderProbe};
 use crate::spec::{NodeRole, NodeSpec};
 
 /// The shell variable behind `{added}`.

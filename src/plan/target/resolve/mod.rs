@@ -18,7 +18,7 @@ use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
 use crate::sandbox::HostPath;
 use crate::spec::admin::Commands;
-use crate::spec::admin::hooks::Hooks;
+use crate::spec::hooks::Hooks;
 use crate::spec::{Clients, LogErrors, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
 use crate::support::text::assignments;
 pub use choice::holds;

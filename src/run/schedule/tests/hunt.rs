@@ -5,7 +5,7 @@ use splitbrain_checkers::history::Kind;
 use super::Scene;
 use super::backend::seconds;
 use crate::run::recovery::Response;
-use crate::spec::fail_fast::hunt::LIGHT_LOAD_MARK;
+use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
 use crate::store::exits::{Cause, Exit};
 use crate::store::recovery::Service;
