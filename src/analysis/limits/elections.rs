@@ -18,6 +18,8 @@ const LONGEST_GAP: Duration = Duration::from_millis(500);
 const SLOW: Duration = Duration::from_millis(900);
 /// The most time at the start and at the end of a run that may be without a known leader.
 const MARGIN: Duration = Duration::from_secs(2);
+/// How long after a fault its node may still be starting.
+const STARTUP: Duration = Duration::from_secs(10);
 /// This many responses in a row without a leader show that it lost its role. One may be a network error.
 const DENIALS: usize = 2;
 /// The elections that the result names.
@@ -59,6 +61,8 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
         match leader {
             None if responded.since(*asked) < SLOW => series.denials += 1,
             None if is_silenced(sample, faults, Duration::ZERO) => {}
+            None if is_silenced(sample, faults, STARTUP)
+                && latest.is_some_and(|it| leads_throughout(it, sample, &samples)) => {}
             None => {
                 let who = node.as_deref().unwrap_or("the cluster");
                 doubts.push(format!("{who} did not report its leader at {asked}"));
@@ -100,6 +104,26 @@ fn outlasts(incumbent: &Name, rival: &Name, samples: &[&LeaderSample]) -> bool {
     let Some((during, after)) = end.map(|end| samples.split_at(end)) else { return false };
     let Some(next) = after.iter().find(|it| is_of(it, incumbent)) else { return false };
     during.iter().filter(|it| is_of(it, incumbent)).chain([next]).all(|it| it.leader.is_some())
+}
+
+/// Whether only the incumbent claimed to lead, in each of its samples, from before the `unanswered` request
+/// until after that node's next response. The node would have deposed it by winning an election.
+fn leads_throughout(
+    incumbent: &Name,
+    unanswered: &LeaderSample,
+    samples: &[&LeaderSample],
+) -> bool {
+    let of_node = samples.iter().filter(|it| it.node == unanswered.node);
+    let mut later = of_node.filter(|it| it.asked >= unanswered.responded);
+    let Some(back) = later.find(|it| it.responded.since(it.asked) < SLOW) else { return false };
+    let is_incumbent = |sample: &LeaderSample| sample.node.as_ref() == Some(incumbent);
+    let before =
+        samples.iter().rposition(|it| is_incumbent(it) && it.responded <= unanswered.asked);
+    let after = samples.iter().position(|it| is_incumbent(it) && it.asked >= back.responded);
+    let Some(during) = before.zip(after).and_then(|(from, to)| samples.get(from..=to)) else {
+        return false;
+    };
+    during.iter().all(|it| it.leader.is_some() == is_incumbent(it))
 }
 
 /// Whether a fault had paused or stopped the node that was asked, at most `within` earlier.
@@ -168,6 +192,29 @@ mod tests {
             );
         }
         assert!(count(&[], &[], (Time(0), Time(1))).is_err());
+    }
+
+    #[test]
+    fn a_restarting_node_may_time_out_only_while_another_keeps_leading() {
+        let kill = [FaultRecord {
+            fault: "kill".into(),
+            nodes: vec!["n1".into()],
+            commanded: Time(0),
+            healed: Time(0) + STEP * 4,
+            ..cost::tests::slow(0, 5)
+        }];
+        let failover = ["LL----?     ---", "---LLLLLLLLLLLL"];
+        assert_eq!(counted(&failover, &kill), (1, None));
+        assert!(counted(&failover, &[]).1.is_some());
+        for nodes in [
+            ["LL----?     ---", "---LLLL---LLLLL"],
+            ["LL----?     ---", "--------LLLLLLL"],
+            ["LL----?     LLL", "---LLLLLLLLLLLL"],
+            ["LL----?     ?  ", "---LLLLLLLLLLLL"],
+        ] {
+            let open = counted(&nodes, &kill).1;
+            assert!(open.is_some_and(|it| it.contains("n1 did not report")), "{nodes:?}");
+        }
     }
 
     #[test]
