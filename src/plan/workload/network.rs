@@ -98,7 +98,16 @@ fn lift_regions(draft: &mut Draft, expects_verdict: bool) {
     (workload.network, workload.phases) = (network, phases);
     // The check extends the partition until the verdict can be decided.
     let has_default_checks = !draft.places.contains_key(&Subject::Checks);
-    if expects_verdict && has_default_checks && !workload.checks.contains(&Check::Available) {
+    let data_type = workload.data_type;
+    let applicable = Check::applicable(data_type, data_type.properties());
+    let faults = workload.phases.iter().filter(|phase| phase.is_fault()).count();
+    let is_default = cap_phases(&workload.phases).len() == faults
+        && !workload.load.routing.moves()
+        && applicable.into_iter().any(|(_, check)| check == Check::Available);
+    if (expects_verdict || is_default)
+        && has_default_checks
+        && !workload.checks.contains(&Check::Available)
+    {
         workload.checks.push(Check::Available);
     }
 }
