@@ -90,10 +90,15 @@ fn slow_link(data: &RunData) -> Option<String> {
         is_much_slower(measured, requested).then_some((fault, measured, requested))
     });
     let (fault, measured, requested) = slow.max_by_key(|(_, measured, it)| *measured - *it)?;
+    let (began, measured) = (fault.began.as_secs_f64(), text::duration(measured));
+    if requested.is_zero() {
+        return Some(format!(
+            "links had a p99 delay of {measured} at {began:.1} s, although no delay was requested."
+        ));
+    }
     Some(format!(
-        "links were much slower than requested at {:.1} s: the p99 delay was {} instead of {}.",
-        fault.began.as_secs_f64(),
-        text::duration(measured),
+        "links were much slower than requested at {began:.1} s: the p99 delay was {measured} \
+         instead of {}.",
         text::duration(requested),
     ))
 }
@@ -139,7 +144,6 @@ mod tests {
     fn only_a_delay_far_above_all_requests_is_reported() {
         let millis = Duration::from_millis;
         let mut fault = cost::tests::slow(0, 5);
-        fault.options.set("delay", "20ms".into());
         let reported = |faults: &[&FaultRecord], measured| {
             let mut data = synthetic::consistent();
             let measure = |it: &&FaultRecord| FaultRecord {
@@ -149,6 +153,9 @@ mod tests {
             data.faults = faults.iter().map(measure).collect();
             slow_link(&data)
         };
+        fault.options.set("delay", "0s".into());
+        assert!(reported(&[&fault], millis(120)).unwrap().contains("no delay was requested"));
+        fault.options.set("delay", "20ms".into());
         assert_eq!(reported(&[&fault], millis(30)), None);
         assert!(reported(&[&fault], millis(120)).unwrap().contains("120 ms instead of 20.0 ms"));
         assert_eq!(reported(&[&fault, &fault], millis(120)), None);

@@ -43,8 +43,17 @@ pub fn time(value: &Value, most: Duration) -> Result<Duration, Refusal> {
 /// `1%`, as a part of one.
 pub fn share(value: &Value) -> Result<f64, Refusal> {
     let text = scalar(value, "`1%`")?;
-    let refusal =
-        || (format!("`{text}` is not a valid percentage"), "above 0% and up to 100%: `1%`".into());
+    let refusal = || {
+        let example = match text.parse::<f64>() {
+            Ok(number) if 0.0 < number && number <= 1.0 => {
+                format!("`{}%` or `{number}%`", (number * 1e10).round() / 1e8)
+            }
+            Ok(number) if 1.0 < number && number <= 100.0 => format!("`{number}%`"),
+            _ => "`1%`".to_string(),
+        };
+        let accepted = format!("above 0% and up to 100%: {example}");
+        (format!("`{text}` is not a valid percentage"), accepted)
+    };
     options::share(&text).filter(|share| *share > 0.0).ok_or_else(refusal)
 }
 

@@ -235,11 +235,15 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     let able: Vec<&str> = target.operations.iter().map(|function| function.as_str()).collect();
     let (all, database) = (target.nodes.all().len(), target.nodes.database().len());
     let nodes = match all - database {
-        0 => format!("{all} nodes"),
+        0 => text::count(all, "node", "nodes"),
         others => format!("{all} nodes ({others} without clients)"),
     };
     if target.driver.is_some() {
-        line(page, "cluster", &format!("{nodes}, supported operations: {}", able.join(", ")));
+        let operations = match able.is_empty() {
+            true => String::new(),
+            false => format!(", supported operations: {}", able.join(", ")),
+        };
+        line(page, "cluster", &format!("{nodes}{operations}"));
         line(page, "failover", &format!("up to {} allowed", time(target.failover_allowance)));
         line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
     } else {

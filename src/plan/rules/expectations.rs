@@ -121,6 +121,10 @@ fn unsupported(
     }
 }
 
+fn has_regions_and_partition(phase: &PhaseSpec) -> bool {
+    phase.has_partition() && phase.faults().iter().any(|it| it.options.value("regions").is_some())
+}
+
 /// Why the workload cannot get a CAP verdict.
 fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
     const LIMIT: &str = "a limit such as `writes-back<2s` or `lost=0`";
@@ -134,6 +138,11 @@ fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
         (_, true) => (
             "this workload checks an invariant and gets no CAP verdict",
             format!("remove it, or use {LIMIT}"),
+        ),
+        (true, false) if workload.phases.iter().any(has_regions_and_partition) => (
+            "no partition of this workload gets a CAP result: with a latency limit or other \
+             faults, `link: { regions }` is a fault",
+            format!("move `regions` to `network:`, or use {LIMIT}"),
         ),
         (true, false) => (
             "no partition of this workload gets a CAP result",

@@ -42,6 +42,47 @@ fn regions_beside_a_partition_are_the_baseline_network() {
 }
 
 #[test]
+fn regions_beside_a_partition_have_the_default_checks_of_a_partition() {
+    let phase = beside("partition: { isolate: n3 }");
+    let plain = planned("{ partition: { isolate: n3 }, for: 15s }", "");
+    let lifted = planned(&phase, "");
+    assert!(lifted.checks.contains(&Check::Available));
+    assert_eq!(lifted.phases[1].longest(), plain.phases[1].longest());
+    let with_kill = planned(&format!("{phase}, {{ kill: n1, for: 3s }}"), "");
+    for workload in [with_kill, planned(&phase, "routing: failover")] {
+        assert!(!workload.checks.contains(&Check::Available));
+    }
+    let limited =
+        format!("type: register\nphases: [{{ healthy: 3s }}, {phase}]\nexpect: [CP, p95<1s]");
+    let errors = load_texts(&limited, TARGET, &[], None).unwrap_err().to_string();
+    assert!(errors.contains("`network:`"), "{errors}");
+}
+
+#[test]
+fn a_guessed_fault_gets_one_error_with_the_right_form() {
+    let errors = |fault: &str| {
+        let request = RunRequest {
+            workload: "register".into(),
+            target: "store".into(),
+            fault: vec![fault.into()],
+            ..RunRequest::default()
+        };
+        load_spec(&request, &registry(&[("store", TARGET)])).unwrap_err().to_string()
+    };
+    for (fault, hint) in [
+        ("kill,pause", "--fault kill --fault pause"),
+        ("link: { loss: 0.1 }", "`10%` or `0.1%`"),
+        ("link: { latency: 5ms }", "`delay`"),
+        ("load: { cpu: 50% }", "`processor`"),
+    ] {
+        let errors = errors(fault);
+        assert!(errors.contains(hint) && !errors.contains("requires"), "{errors}");
+    }
+    let errors = load_texts(WORKLOAD, &format!("primary: n1\n{TARGET}"), &[], None).unwrap_err();
+    assert!(errors.to_string().contains("COMMAND"), "{errors}");
+}
+
+#[test]
 fn other_uses_of_regions_stay_faults() {
     let partition = beside("partition: { isolate: n3 }");
     for (phases, more) in [

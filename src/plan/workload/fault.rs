@@ -92,8 +92,13 @@ pub fn read(
     let mut shape = None;
     if is_partition(kind) {
         shape = Some(partition::read(reader, entry, &schema, draft)?);
-    } else if let Kind::Map(_) = &entry.value.kind {
+    } else if let Kind::Map(entries) = &entry.value.kind {
         reader.fields(&entry.value, &entry.key_bytes, &schema)?;
+        // If every option is unknown, "requires an option" would only repeat that error.
+        let mut written = entries.iter().filter(|it| it.key != NODE.0).peekable();
+        if written.peek().is_some() && written.all(|it| own.iter().all(|field| field.0 != it.key)) {
+            return None;
+        }
     } else {
         values.set(kind.subject.unwrap_or(NODE.0), entry)?;
     }

@@ -46,6 +46,12 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
             keep(fault, bytes);
             continue;
         }
+        let names: Vec<&str> = text.split(',').map(str::trim).collect();
+        if names.len() > 1 && names.iter().all(|name| crate::faults::fault(name).is_some()) {
+            let accepted = format!("repeat the flag: `--fault {}`", names.join(" --fault "));
+            line.refuse(bytes, "`--fault` takes one fault", accepted);
+            continue;
+        }
         let source = Source::new("--fault", text.clone());
         let reader = Reader::new(&source);
         match document::parse(&source) {

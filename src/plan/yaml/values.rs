@@ -11,14 +11,19 @@ pub fn boolean(reader: &Reader, fields: &Fields, name: &str) -> Option<bool> {
     let node = &fields.get(name)?.value;
     let what = format!("value of `{name}`");
     let written = reader.text(node, &what, "true")?;
+    let value = parse_boolean(&written);
+    if value.is_none() {
+        let accepted = instead_of(&written, ["true", "false"]);
+        reader.refuse(&node.bytes, format!("unknown {what} `{written}`"), accepted);
+    }
+    value
+}
+
+pub fn parse_boolean(written: &str) -> Option<bool> {
     match &*written.to_lowercase() {
         "true" | "yes" | "on" => Some(true),
         "false" | "no" | "off" => Some(false),
-        _ => {
-            let accepted = instead_of(&written, ["true", "false"]);
-            reader.refuse(&node.bytes, format!("unknown {what} `{written}`"), accepted);
-            None
-        }
+        _ => None,
     }
 }
 

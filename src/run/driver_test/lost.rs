@@ -14,7 +14,7 @@ use super::{SEEN, START, Subject};
 use crate::backend::doctor::{Check, Status};
 use crate::sandbox::system_program;
 
-pub const NAME: &str = "lost answer";
+pub const NAME: &str = "lost response";
 /// Pause between two reads.
 const PAUSE: Duration = Duration::from_millis(100);
 

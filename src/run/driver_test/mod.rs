@@ -87,12 +87,13 @@ impl Subject<'_> {
         if self.operations.contains(&Function::Cas) {
             checks.push(check("cas", self.compares_and_sets(writer).await));
         }
-        checks.push(check("many at once", self.many_at_once(writer).await));
+        checks.push(check("concurrency", self.many_at_once(writer).await));
         if self.sandboxed {
             checks.push(self.lost_answers(writer).await.unwrap_or_else(|e| e.check(lost::NAME)));
         }
         if self.driver.operations().contains(&Function::ReplicaRead) {
-            checks.push(self.own_copies(writer).await.unwrap_or_else(|e| e.check("own copies")));
+            checks
+                .push(self.own_copies(writer).await.unwrap_or_else(|e| e.check("local replicas")));
         }
         self.test_types(writer, checks).await;
     }
@@ -149,7 +150,7 @@ impl Subject<'_> {
 
     /// Whether every node tells its own copy, which only `convergent` needs.
     async fn own_copies(&self, writer: &Node) -> Result<Check, Wrong> {
-        const NAME: &str = "own copies";
+        const NAME: &str = "local replicas";
         let (key, value) = (self.key("copies"), Value::Int(1));
         self.session(writer).write(&key, &value).await?;
         for node in &self.cluster.nodes {

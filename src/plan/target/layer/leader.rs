@@ -4,7 +4,7 @@ use crate::document::Kind;
 use crate::plan::target::template::{Scope, Template, Values};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::plan::yaml::values::boolean;
+use crate::plan::yaml::values::{boolean, parse_boolean};
 use crate::spec::hooks::LeaderProbe;
 
 pub const PRIMARY: Field =
@@ -34,9 +34,10 @@ pub fn read(
     let Some(entry) = fields.get(PRIMARY.0) else { return (None, None) };
     match entry.value.kind {
         Kind::Map(_) => {}
-        Kind::Text(ref text) if text.contains(' ') => {
+        Kind::Text(ref text) if parse_boolean(text).is_none() => {
             let message = "`primary` must be `true`, `false` or a map";
-            reader.refuse(&entry.value.bytes, message, "use `primary: { command: COMMAND }`");
+            let accepted = "use `true`, `false` or `primary: { command: COMMAND }`";
+            reader.refuse(&entry.value.bytes, message, accepted);
             return (None, None);
         }
         _ => return (boolean(reader, fields, PRIMARY.0), None),

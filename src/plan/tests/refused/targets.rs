@@ -25,7 +25,7 @@ pub const TARGETS: &[Case] = &[
     ("setting: { mode: single }, ", "", 10, 5, "missing field `setting`", "mode: single"),
     (", nodes: 1", ", node: 1", 10, 34, "unknown field `node`", "did you mean `nodes`?"),
     (", nodes: 1", ", requires: { red: x }", 10, 46, "unknown setting `red`", "`read`"),
-    ("nodes: 3", "nodes: 3\nprimary: n1", 4, 10, "unknown value of `primary` `n1`", "true, false"),
+    ("nodes: 3", "nodes: 3\nprimary: n1", 4, 10, "`primary` must be", "command: COMMAND"),
     // Placeholders
     ("{data}", "{date}", 13, 26, "unknown placeholder `{date}` in start", "`data`"),
     ("{data}", "{", 13, 26, "invalid placeholder `{", "`{{`"),
