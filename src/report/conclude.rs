@@ -2,6 +2,8 @@
 
 mod no_verdict;
 
+use serde::Serialize;
+
 use crate::analysis::{RunData, Status, Summary, judge_run};
 use crate::report::{badge, html, json, junit};
 use crate::spec::RunSpec;
@@ -45,11 +47,26 @@ pub fn conclude_keeping(
     if let Some(cost) = &data.cost {
         folder.write_json(COST, cost)?;
     }
-    folder.write_json(SUMMARY, &summary)?;
-    Ok(Conclusion { data, summary })
+    let conclusion = Conclusion { data, summary };
+    folder.write_json(SUMMARY, &conclusion.summary_file())?;
+    Ok(conclusion)
+}
+
+/// The released [`Summary`] cannot grow, so newer fields of `summary.json` are added here.
+#[derive(Serialize)]
+struct SummaryFile<'a, R> {
+    #[serde(flatten)]
+    summary: &'a Summary,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lowered_rate: Option<R>,
 }
 
 impl Conclusion {
+    /// The content of `summary.json`.
+    pub fn summary_file(&self) -> impl Serialize {
+        SummaryFile { summary: &self.summary, lowered_rate: self.data.plan.lowered_totals() }
+    }
+
     pub fn exit(&self) -> Exit {
         self.data.outcome.status.into()
     }

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, Downtime, Outages};
+use splitbrain_checkers::partition::Partition;
 
 use super::labels;
 use crate::analysis::RunData;
@@ -12,6 +13,9 @@ use crate::support::text;
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
 /// A common availability objective.
 const OBJECTIVE: f64 = 0.9999;
+
+/// A shorter fault needs no response to show that it caused no outage.
+const SHORTEST_OUTAGE: Duration = Duration::from_millis(100);
 
 /// The downtime of one node and class during and after a fault.
 pub struct DowntimeRow {
@@ -24,12 +28,28 @@ pub struct DowntimeRow {
     pub up: String,
 }
 
-/// For each fault window, how long no node served reads and how long none served writes.
+/// For each fault window, how long no node served reads and how long none served writes. `-` if there
+/// were too few operations to tell.
 pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
     let outages = Outages::of(&data.history, &data.availability);
-    let classes = [Class::Read, Class::Write].map(|class| outages.cluster(class));
-    let row = |fault: usize| classes.each_ref().map(|all| all.get(fault).map_or("-".into(), total));
-    (0..data.partitions.len()).map(row).collect()
+    let classes = [Class::Read, Class::Write].map(|class| (class, outages.cluster(class)));
+    let row = |(fault, window): (usize, &Partition)| {
+        classes.each_ref().map(|(class, all)| {
+            let is_known = |it: &&Downtime| it.outages > 0 || was_served(data, window, *class);
+            all.get(fault).filter(is_known).map_or("-".into(), total)
+        })
+    };
+    data.partitions.iter().enumerate().map(row).collect()
+}
+
+/// An outage needs two failed operations at every node, so at a low rate its absence proves nothing.
+fn was_served(data: &RunData, window: &Partition, class: Class) -> bool {
+    let during = window.began..window.heal_commanded;
+    let mut operations = data.history.operations.iter();
+    during.end.since(during.start) < SHORTEST_OUTAGE
+        || operations.any(|it| {
+            during.contains(&it.invoke) && Class::of(&it.f) == Some(class) && it.answered()
+        })
 }
 
 /// `2.90 s`, or `≥ 2.90 s` for a lower bound.
@@ -182,5 +202,16 @@ pub(super) mod tests {
         data.partitions.clear();
         data.availability = check(&data);
         assert!(of_cuts_a_year(&data, 1).contains("unknown"));
+    }
+
+    #[test]
+    fn too_few_operations_are_not_zero_downtime() {
+        let mut data = all_stopped();
+        data.history.operations.retain(|it| {
+            let is_write = Class::of(&it.f) == Some(Class::Write);
+            !is_write || it.node.as_deref() != Some("n2") || it.outcome == Outcome::Ok
+        });
+        let [reads, writes] = cluster(&data).remove(0);
+        assert!(seconds(&reads) > 8.0 && writes == "-", "{reads}, {writes}");
     }
 }

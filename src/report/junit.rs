@@ -23,6 +23,9 @@ pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
     suite.add_property(("settings", scope.settings_in_words().as_str()));
     suite.add_property(("faults", scope.faults.join("; ").as_str()));
     suite.add_property(("command", scope.command.as_str()));
+    if let Some(warning) = data.plan.lowered_rate_warning() {
+        suite.add_property(("lowered-rate", warning.as_str()));
+    }
     let verdict = (data.plan.workload.clients > 0).then(|| verdict(data));
     let findings = data.findings.iter().map(|finding| check(data, finding)).chain(verdict);
     let limits = data.limits.iter().map(|view| limit(data, view));

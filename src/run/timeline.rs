@@ -50,6 +50,8 @@ pub struct Timeline<'a> {
     recovery: Duration,
     /// How fast the clients begin operations, and since when.
     pace: (Pace, Time),
+    /// The rate per client that was last set for a phase.
+    rate: Option<f64>,
     /// The user's command, which is awaited before the final reads.
     pub(super) command: Option<RunningCommand>,
     /// `None` if this is only the end of a run, which has no live status.
@@ -85,6 +87,7 @@ impl<'a> Timeline<'a> {
                 false => Duration::ZERO,
             },
             pace: (Pace::default(), Time::default()),
+            rate: plan.workload.rate,
             command: None,
             whole: Some(plan),
             status: None,
@@ -125,8 +128,10 @@ impl<'a> Timeline<'a> {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
                     let length = &self.adapt_rate(number, *length, &stop).await?;
-                    if is_after_fault {
+                    if is_after_fault && !self.recovery.is_zero() {
+                        self.end_spike()?;
                         self.await_readiness(progress, &stop).await;
+                        self.set_phase_rate(number)?;
                     }
                     let more = match first_cut == Some(number + 1) {
                         true => WELL_WITHIN,
@@ -144,7 +149,7 @@ impl<'a> Timeline<'a> {
                             seen.is_well(timeout, now) && (!awaits_service || seen.has_served())
                         }
                     };
-                    self.wait(stretch, is_well, progress, &stop).await?;
+                    self.wait_healthy(stretch, is_well, progress, &stop).await?;
                 }
                 PhaseSpec::Faults { .. } => {
                     self.resume();

@@ -37,6 +37,13 @@ pub(crate) enum RatePolicy {
     LoweredFrom(f64),
 }
 
+/// Operations per second of all clients, rounded.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+pub(crate) struct LoweredRate {
+    pub planned: f64,
+    pub used: f64,
+}
+
 /// Where a client sends its next operation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -164,10 +171,25 @@ impl RunSpec {
             || expect::limits(&self.workload.expect).any(|limit| limit.figure.is_latency())
     }
 
+    /// `None` if the run kept its rate.
+    pub(crate) fn lowered_totals(&self) -> Option<LoweredRate> {
+        let (planned, used) = self.workload.load.lowered_from().zip(self.workload.rate)?;
+        let [planned, used] = [planned, used].map(|rate| self.total_rate(rate).round());
+        Some(LoweredRate { planned, used })
+    }
+
+    /// Why the rate was lowered and how to keep it, if it was.
+    pub(crate) fn lowered_rate_warning(&self) -> Option<String> {
+        let (lowered, planned) = (self.lowered_rate()?, self.lowered_totals()?.planned);
+        Some(format!(
+            "the store fell behind, so {lowered}. Bugs that need overload are missed; \
+             `--rate {planned}` keeps the planned rate"
+        ))
+    }
+
     /// `the rate was lowered from 750 to 90 operations per second`, if it was.
     pub fn lowered_rate(&self) -> Option<String> {
-        let (planned, used) = self.workload.load.lowered_from().zip(self.workload.rate)?;
-        let (planned, used) = (self.total_rate(planned), self.total_rate(used));
+        let LoweredRate { planned, used } = self.lowered_totals()?;
         Some(format!("the rate was lowered from {planned:.0} to {used:.0} operations per second"))
     }
 }

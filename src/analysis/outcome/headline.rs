@@ -89,6 +89,10 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headli
         Some(command) => (format!("{text}, and {command}"), names_verdict),
         None => (text, names_verdict),
     };
+    let text = match data.plan.lowered_totals() {
+        Some(rate) => format!("{text}, at a rate lowered from {} to {}/s", rate.planned, rate.used),
+        None => text,
+    };
     Headline { label, text, names_verdict }
 }
 
@@ -163,5 +167,18 @@ mod tests {
         };
         assert!(headline(Timing::During(0)).starts_with("not linearizable after "));
         assert!(headline(Timing::Healthy).starts_with("not linearizable: "));
+    }
+
+    #[test]
+    fn a_pass_states_a_lowered_rate() {
+        let mut data = synthetic::consistent();
+        assert!(!of_pass(&data, None, &[]).text.contains("lowered"));
+        data.plan.workload.rate = Some(2.0);
+        data.plan.workload.load.policy = crate::spec::RatePolicy::LoweredFrom(50.0);
+        let [planned, used] = [50.0, 2.0].map(|rate| data.plan.total_rate(rate));
+        let text = of_pass(&data, None, &[]).text;
+        assert!(text.ends_with(&format!("lowered from {planned} to {used}/s")), "{text}");
+        let warning = data.plan.lowered_rate_warning().unwrap();
+        assert!(warning.contains(&format!("`--rate {planned}`")), "{warning}");
     }
 }

@@ -207,7 +207,7 @@ fn without_verdict(settings: &RunSettings, folder: &RunFolder, exit: Exit, why: 
 
 pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
     if settings.json {
-        match serde_json::to_string_pretty(&conclusion.summary) {
+        match serde_json::to_string_pretty(&conclusion.summary_file()) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }

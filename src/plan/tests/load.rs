@@ -141,3 +141,11 @@ fn pausing_clients_selects_those_of_one_node() {
     let [fault] = plan.workload.phases[1].faults() else { panic!("one fault") };
     assert!(fault.pauses_clients() && fault.target == FaultTarget::Nodes(Choice::One));
 }
+
+#[test]
+fn the_rate_flag_scales_the_rates_of_phases() {
+    for (flags, base) in [("--rate 300", 20.0), ("--rate 6 --concurrency 6", 1.0)] {
+        let workload = built_in("load-spike", flags).unwrap().workload;
+        assert_eq!([0, 1].map(|at| workload.rate_in(at)), [Some(base), Some(20.0 * base)]);
+    }
+}

@@ -126,7 +126,10 @@ pub fn apply_flags(line: &Reader, arguments: &Arguments, draft: &mut Draft, clus
         let text = if has_unit { written.clone() } else { format!("{written}/s") };
         match parse(&text) {
             Ok(total) => {
-                workload.rate = Some(total / (workload.clients * nodes) as f64);
+                let rate = total / (workload.clients * nodes) as f64;
+                if let Some(planned) = workload.rate.replace(rate) {
+                    workload.load.phase_rates.values_mut().for_each(|it| *it *= rate / planned);
+                }
                 workload.load.policy = RatePolicy::Kept;
             }
             Err((message, number)) => {

@@ -230,6 +230,14 @@ impl Beside {
         }
     }
 
+    /// The most final reads in flight, if this run or the one that it replays has lowered the rate.
+    pub fn final_reads_limit(&self) -> Option<usize> {
+        let (workload, rate) = (&self.shared.workload, self.rate.borrow().usual?);
+        let is_lowered = workload.load.lowered_from().is_some()
+            || workload.load.phase_rates.is_empty() && workload.rate.is_some_and(|it| rate < it);
+        is_lowered.then(|| served_concurrency(rate * workload.clients as f64, workload.timeout))
+    }
+
     fn instant(&self, time: Time) -> Instant {
         Instant::from_std(self.shared.clock.instant(time))
     }
@@ -260,5 +268,21 @@ impl Beside {
 
     pub fn fresh(&self) -> LogicalProcess {
         LogicalProcess::new(&self.shared)
+    }
+}
+
+/// How many requests a node that serves `rate` per second completes in half of the timeout (Little's law).
+fn served_concurrency(rate: f64, timeout: Duration) -> usize {
+    ((rate * timeout.as_secs_f64() / 2.0) as usize).max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn final_reads_at_a_lowered_rate_do_not_queue_until_the_timeout() {
+        let limits = [0.5, 3.0, 20.0].map(|rate| served_concurrency(rate, Duration::from_secs(1)));
+        assert_eq!(limits, [1, 1, 10]);
     }
 }

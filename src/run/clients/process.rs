@@ -254,6 +254,7 @@ impl Beside {
     /// Sends and records the final reads, some at a time. The results are in the order of the requests.
     pub(super) async fn ask_each(&self, requests: Vec<Request>) -> Vec<Operation> {
         let allowed = self.shared.cluster.connection_limit().map(|it| it.operations_per_node);
+        let allowed = allowed.into_iter().chain(self.final_reads_limit()).min();
         let in_flight = allowed.unwrap_or(usize::MAX).clamp(1, FINAL_READS_IN_FLIGHT);
         let ask = |(position, request)| self.ask_one(request).map(move |result| (position, result));
         let asked = stream::iter(requests.into_iter().enumerate()).map(ask);

@@ -95,6 +95,16 @@ impl Totals {
         worst(&sums).or_else(|| worst(&cells))
     }
 
+    /// The share of the reads or of the writes that all nodes together have served, whichever is lower.
+    pub fn served(&self) -> f64 {
+        let share = |class: usize| {
+            let cells = self.0.iter().map(|node| node[class]).filter(|it| !it.rejects_all());
+            let all = cells.fold(Counts::default(), |sum, it| sum.plus(it, Duration::min));
+            if all.begun == 0 { 1.0 } else { all.served as f64 / all.begun as f64 }
+        };
+        share(0).min(share(1))
+    }
+
     /// The share of the operations that have failed.
     pub fn failed(&self) -> f64 {
         let cells = self.0.iter().flatten().filter(|it| !it.rejects_all());

@@ -97,8 +97,17 @@ pub(super) async fn adapt(
         clients: plan.total_rate(1.0),
         timeout: workload.timeout,
     };
-    let lowered = search.run(workload.rate.unwrap_or_default(), length).await;
-    let adapted = with_served_rate(plan, lowered);
+    let planned = workload.rate.unwrap_or_default();
+    let served = search.run(planned, length).await;
+    if served.is_none() {
+        say(format!(
+            "splitbrain: warning: the store fell behind, but no lower rate was found that it serves \
+             without errors, so the rate stays at {:.0} operations per second. If the store is \
+             overloaded, set a lower one with `--rate`",
+            plan.total_rate(planned)
+        ));
+    }
+    let adapted = with_served_rate(plan, served.filter(|rate| *rate < planned));
     if adapted != *plan {
         let yaml = plan_file::to_yaml(&adapted).map_err(std::io::Error::other);
         yaml.and_then(|it| folder.write(PLAN, it.as_bytes())).map_err(HarnessFault::unwritten)?;
@@ -108,17 +117,14 @@ pub(super) async fn adapt(
 }
 
 fn announce(plan: &RunSpec, adapted: &RunSpec) {
-    let Some(lowered) = adapted.lowered_rate() else { return };
+    let Some(lowered) = adapted.lowered_rate_warning() else { return };
     let longest = |plan: &RunSpec| {
         let partitions = plan.workload.phases.iter().filter(|phase| phase.has_partition());
         partitions.map(PhaseSpec::longest).max()
     };
     let longer = longest(adapted).filter(|it| Some(*it) > longest(plan));
     let longer = longer.map(|it| format!(". A partition now lasts up to {}", duration::format(it)));
-    say(format!(
-        "splitbrain: note: the store fell behind, so {lowered}{}",
-        longer.unwrap_or_default()
-    ));
+    say(format!("splitbrain: note: {lowered}{}", longer.unwrap_or_default()));
     if let Some(warning) = partition_length::warning(adapted) {
         say(format!("splitbrain: warning: {warning}"));
     }
@@ -139,16 +145,26 @@ struct Overload {
     served: f64,
     /// It had kept up before, or served next to nothing. An election or a pause looks the same.
     may_be_stall: bool,
-    length: Duration,
+    /// The estimated seconds of work in its queue.
+    backlog: f64,
+}
+
+/// The seconds that a store needs for the requests of `length`, by the lowest share that it served. A share
+/// of zero is no measurement: a follower that forwards to a full queue serves nothing.
+fn backlog(length: Duration, shares: &[f64]) -> f64 {
+    let lowest = shares.iter().copied().filter(|share| *share > 0.0).reduce(f64::min);
+    lowest.map_or(0.0, |share| length.as_secs_f64() / share)
 }
 
 impl Search<'_> {
-    /// Leaves the clients running. Returns their rate if it is below `planned`.
+    /// Leaves the clients running. Returns their rate, or `None` if the store serves none and `planned` stays.
     async fn run(&self, planned: f64, length: Duration) -> Option<f64> {
-        let overload = self.observe(planned, length, &mut Totals::default()).await?;
+        let Some(overload) = self.observe(planned, length, &mut Totals::default()).await else {
+            return Some(planned);
+        };
         let served = self.served_rate(planned, overload).await;
         self.load.start(served.unwrap_or(planned));
-        served.filter(|rate| *rate < planned)
+        served
     }
 
     async fn served_rate(&self, mut rate: f64, mut overload: Overload) -> Option<f64> {
@@ -195,7 +211,8 @@ impl Search<'_> {
                 (_, Some(now)) if now == 0.0 && may_be_latency => {}
                 (Some(before), Some(now)) if now <= before + GAIN => {
                     let may_be_stall = has_kept_up || best < MEASURABLE;
-                    return Some(Overload { served: best, may_be_stall, length: elapsed });
+                    let backlog = backlog(elapsed, &[best, totals.served()]);
+                    return Some(Overload { served: best, may_be_stall, backlog });
                 }
                 _ => {}
             }
@@ -214,18 +231,14 @@ impl Search<'_> {
         (failed * SAMPLE > 1.0).then_some(Overload {
             served: 1.0 - failed,
             may_be_stall: false,
-            length,
+            backlog: backlog(length, &[1.0 - failed]),
         })
     }
 
     /// Whether the store serves a light load, once it has had the time to work off its queue.
     async fn drain(&self, overload: &Overload) -> bool {
-        let backlog = match overload.served < MEASURABLE {
-            true => 0.0,
-            false => overload.length.as_secs_f64() / overload.served,
-        };
         self.load.stop().await;
-        let limit = Duration::from_secs_f64((2.0 * backlog).clamp(DRAIN.0, DRAIN.1));
+        let limit = Duration::from_secs_f64((2.0 * overload.backlog).clamp(DRAIN.0, DRAIN.1));
         let deadline = Instant::now() + limit;
         while Instant::now() < deadline {
             self.load.take_counts().await;

@@ -80,9 +80,9 @@ async fn search(
     let state = State { store: Box::new(store), running: None, sent: 0, in_flight: vec![], counts };
     let load = Simulation { began: Instant::now(), state: RefCell::new(state) };
     let search = Search { load: &load, light: LIGHT / 5.0, clients: CLIENTS, timeout: TIMEOUT };
-    let lowered = search.run(PLANNED, Duration::from_secs(warm_up)).await;
+    let served = search.run(PLANNED, Duration::from_secs(warm_up)).await;
     let (rate, _) = load.state.borrow().running.expect("the clients run");
-    assert_eq!(rate, lowered.unwrap_or(PLANNED) * CLIENTS);
+    assert_eq!(rate, served.unwrap_or(PLANNED) * CLIENTS);
     (rate, load.began.elapsed().as_secs_f64())
 }
 
@@ -150,4 +150,15 @@ async fn errors_that_do_not_come_from_load_keep_the_rate() {
     assert_eq!(search(1, stops).await.0, 750.0);
     let elects = |now, _, _| (if now < 2.0 { 9.0 } else { 0.001 }, true);
     assert_eq!(search(1, elects).await.0, 750.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_queue_is_drained_although_a_follower_serves_nothing() {
+    let mut queued = queue(50.0);
+    let forwards = move |now, node, _| match queued(now) {
+        latency if node == 2 && latency > 0.05 => (0.5, false),
+        latency => (latency, true),
+    };
+    let (rate, took) = search(1, forwards).await;
+    assert!((5.0..=50.0).contains(&rate), "{rate} after {took} s");
 }

@@ -2,24 +2,61 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::history::Value;
+use splitbrain_checkers::history::{Time, Value};
 use tokio::sync::watch;
 
-use super::Timeline;
+use super::{Stretch, Timeline};
 use crate::run::clients::NodeClients;
+use crate::run::enough::Seen;
 use crate::run::{rate_search, stopped};
 use crate::spec::{PhaseSpec, RATE_MARK, RunSpec};
 use crate::support::error::HarnessFault;
+use crate::support::progress::Progress;
 
 /// The most operations per second per node while a hunt confirms a stall.
 const LIGHT_LOAD: f64 = 10.0;
 
-impl Timeline<'_> {
-    /// Applies the rate of the phase with this index, if it differs from the last.
-    pub(super) fn set_phase_rate(&self, number: usize) -> Result<(), HarnessFault> {
-        let Some(plan) = self.whole else { return Ok(()) };
-        let (workload, rate) = (&plan.workload, plan.workload.rate_in(number));
-        if rate == number.checked_sub(1).map_or(workload.rate, |last| workload.rate_in(last)) {
+impl<'a> Timeline<'a> {
+    /// Applies the rate of the phase with this index.
+    pub(super) fn set_phase_rate(&mut self, number: usize) -> Result<(), HarnessFault> {
+        self.whole.map_or(Ok(()), |plan| self.change_rate(plan, plan.workload.rate_in(number)))
+    }
+
+    /// Returns to the workload's rate if the current one is higher.
+    pub(super) fn end_spike(&mut self) -> Result<(), HarnessFault> {
+        self.spiking().map_or(Ok(()), |plan| self.change_rate(plan, plan.workload.rate))
+    }
+
+    /// As [`wait`](Self::wait), but a load spike ends on time, because it may be what keeps the nodes
+    /// unhealthy.
+    pub(super) async fn wait_healthy(
+        &mut self,
+        mut stretch: Stretch,
+        is_well: impl Fn(&Seen, Time) -> bool,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<(), HarnessFault> {
+        let Stretch { name, least, most } = stretch;
+        if most > least && self.spiking().is_some() {
+            self.wait(Stretch { name, least, most: least }, |_, _| true, progress, stop).await?;
+            let shared = &self.session.shared;
+            if *stop.borrow() || is_well(&shared.tally.seen, shared.clock.now()) {
+                return Ok(());
+            }
+            self.end_spike()?;
+            let name = "waiting for healthy nodes";
+            stretch = Stretch { name, least: Duration::ZERO, most: most - least };
+        }
+        self.wait(stretch, is_well, progress, stop).await
+    }
+
+    /// The plan, if the current rate is above its workload's.
+    fn spiking(&self) -> Option<&'a RunSpec> {
+        self.whole.filter(|plan| plan.workload.rate.is_some() && self.rate > plan.workload.rate)
+    }
+
+    fn change_rate(&mut self, plan: &RunSpec, rate: Option<f64>) -> Result<(), HarnessFault> {
+        if std::mem::replace(&mut self.rate, rate) == rate {
             return Ok(());
         }
         self.session.clients.iter().for_each(|clients| clients.set_rate(rate));
