@@ -1,4 +1,4 @@
-//! A history in about a tenth of the memory of a [`History`](crate::history::History), for long
+//! A history in a fraction of the memory of a [`History`](crate::history::History), for long
 //! histories of registers and transactions.
 //!
 //! Each operation is one record of bytes. The checkers scan the records, and unpack only the
@@ -214,8 +214,10 @@ pub(crate) struct Unpacked<'p> {
     history: &'p PackedHistory,
     /// The positions in the history; `None` for all.
     positions: Option<&'p [u32]>,
-    pages: Vec<OnceCell<Box<[OnceCell<Box<Operation>>; PAGE]>>>,
+    pages: Vec<OnceCell<Box<Page>>>,
 }
+
+type Page = [OnceCell<Box<Operation>>; PAGE];
 
 impl<'p> Unpacked<'p> {
     pub fn new(history: &'p PackedHistory, positions: Option<&'p [u32]>) -> Unpacked<'p> {
