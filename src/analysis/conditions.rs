@@ -18,7 +18,7 @@ const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
 
 /// One sentence each.
 pub(crate) fn conditions(data: &RunData) -> Vec<String> {
-    let lowered = data.plan.lowered_rate().map(|it| format!("the store fell behind, so {it}."));
+    let lowered = data.plan.lowered_rate_warning().map(|it| format!("{it}."));
     lowered
         .into_iter()
         .chain(overload(data))

@@ -57,12 +57,10 @@ fn check_field(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) {
                 }
             }
         }
-        "start" => {
-            if value.as_text().is_some_and(|text| text.trim_end().ends_with(" &")) {
-                let warning = "`start` ends with `&`, so its shell exits, which counts as a crash. \
-                               Run the server in the foreground";
-                warnings.push(warning.into());
-            }
+        "start" if value.as_text().is_some_and(|text| text.trim_end().ends_with(" &")) => {
+            let warning = "`start` ends with `&`, so its shell exits, which counts as a crash. \
+                           Run the server in the foreground";
+            warnings.push(warning.into());
         }
         "ready" => {
             // Another placeholder may supply the scheme.
