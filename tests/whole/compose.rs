@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::manual::commands;
+use crate::manual::{commands, section};
 use crate::scene::Scene;
 use crate::shared::{binary, decided};
 
@@ -57,9 +57,8 @@ impl User {
 #[ignore = "long: make test-all"]
 fn the_guide_finds_the_double_charge_and_passes_the_fix() {
     let user = User::new();
-    let (_, guide) = MANUAL.split_once("## Example").unwrap();
     let (mut directory, mut outcomes) = (".", Vec::new());
-    for (command, shown) in commands(guide.split("\n## ").next().unwrap()) {
+    for (command, shown) in commands(section(MANUAL, "## Example")) {
         if let Some(name) = command.strip_prefix("cd ") {
             directory = name;
         } else if command != "docker compose pull" {

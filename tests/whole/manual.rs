@@ -1,4 +1,25 @@
-//! The commands on a page of the manual.
+//! The examples on a page of the manual.
+
+/// The text under `heading`, a whole line such as `## Example`, with its subsections.
+#[track_caller]
+pub fn section(page: &'static str, heading: &str) -> &'static str {
+    let Some((_, rest)) = page.split_once(&format!("\n{heading}\n")) else {
+        panic!("the page has no heading `{heading}`")
+    };
+    // From level 2, because a line that starts with one `#` is a comment in an example.
+    let levels = 2..=heading.bytes().take_while(|&byte| byte == b'#').count();
+    let end = levels.filter_map(|level| rest.find(&format!("\n{} ", "#".repeat(level)))).min();
+    &rest[..end.unwrap_or(rest.len())]
+}
+
+/// The content of the first code block in `language`.
+#[track_caller]
+pub fn block(page: &'static str, language: &str) -> &'static str {
+    let Some((_, rest)) = page.split_once(&format!("```{language}\n")) else {
+        panic!("the page has no {language} block")
+    };
+    rest.split_once("```").unwrap().0
+}
 
 /// Each `$ command` of the page, with the first word of the output shown under it.
 pub fn commands(page: &'static str) -> Vec<(&'static str, Option<&'static str>)> {

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::manual::commands;
+use crate::manual::{block, commands};
 use crate::ordinary::Ordinary;
 use crate::scene::{Scene, text};
 use crate::support::{Run, run};
@@ -11,8 +11,7 @@ const MANUAL: &str = include_str!("../../docs/sql.md");
 
 /// The workload that the manual shows.
 fn payments() -> &'static str {
-    let (_, rest) = MANUAL.split_once("```yaml\n").unwrap();
-    rest.split_once("```").unwrap().0
+    block(MANUAL, "yaml")
 }
 
 fn run_text(scene: &Scene, workload: &str, target: &str) -> Run {
