@@ -33,7 +33,7 @@ pub async fn start(target: &str, changes: &[(&str, &str)]) -> Running {
     }
     let name = recipe["driver"].as_str().expect("the driver's name");
     let driver = splitbrain_targets::make_driver(name, &recipe[name], &settings).expect("a driver");
-    let count = recipe["nodes"].as_u64().expect("a number of nodes") as usize;
+    let count = fill(&text(&recipe["nodes"]), &settings).parse().expect("a number of nodes");
     let cluster = Cluster::new(nodes(count), settings);
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut running = Running { cluster, driver, servers: Vec::new(), folder };
@@ -78,11 +78,11 @@ fn refuse_missing_programs(recipe: &Json) {
 
 fn first_settings(recipe: &Json) -> BTreeMap<String, String> {
     let settings = recipe["settings"].as_object().into_iter().flatten();
-    let first = |values: &Json| match &values[0] {
-        Json::String(text) => text.clone(),
-        number => number.to_string(),
-    };
-    settings.map(|(name, values)| (name.clone(), first(values))).collect()
+    settings.map(|(name, values)| (name.clone(), text(&values[0]))).collect()
+}
+
+fn text(scalar: &Json) -> String {
+    scalar.as_str().map_or_else(|| scalar.to_string(), str::to_string)
 }
 
 /// What a command printed, if it succeeded. `temporary` is for its files.
@@ -119,9 +119,14 @@ impl Running {
             ])
         };
         let mut values = self.cluster.settings.clone();
+        let count = self.cluster.nodes.len();
+        let counts = [("nodes", count), ("followers", count - 1), ("majority", count / 2 + 1)];
+        values.extend(counts.map(|(name, count)| (name.to_string(), count.to_string())));
+        values.insert("flags".to_string(), String::new());
         for (name, list) in recipe["lists"].as_object().into_iter().flatten() {
             let each = list["each"].as_str().unwrap();
-            let pieces = self.cluster.nodes.iter().map(|node| fill(each, &of_node(node)));
+            let listed = self.cluster.nodes.iter().skip((list["except"] == "first").into());
+            let pieces = listed.map(|node| fill(each, &of_node(node)));
             let pieces: Vec<_> = pieces.collect();
             values.insert(name.clone(), pieces.join(list["join"].as_str().unwrap()));
         }
@@ -174,6 +179,7 @@ impl Running {
             return self.wait_until_answered().await;
         }
         let contains = ready["contains"].as_str().unwrap_or_default();
+        let contains = &fill(contains, &self.values(recipe, None));
         for index in 0..self.servers.len() {
             let values = self.values(recipe, Some(index));
             let begin = Instant::now();
