@@ -169,7 +169,7 @@ fn stored_runs_and_audits_keep_their_outcome() {
     }
     reports.push(("624a6d3 audit".into(), Some(report(&copy("624a6d3-audit"), 1))));
     for commit in ["70d6cc6", "339dcce", "624a6d3"] {
-        let output = splitbrain(copy(commit).path(), &["plan", "."]);
+        let output = splitbrain(copy(commit).path(), &["plan", ".", "--rules"]);
         assert!(output.status.success(), "{}", transcript(&output));
         reports.push((format!("{commit} plan"), Some(transcript(&output))));
     }

@@ -314,7 +314,9 @@ fn functions_of(name: &str, plan: &Plan) -> Case {
 
 #[test]
 fn the_results_of_the_library_are_unchanged() {
-    let mut cases: Vec<Case> = TYPES.iter().copied().map(data_type).collect();
+    // `echo` is in no release, and only Maelstrom programs run it.
+    let released = TYPES.iter().copied().filter(|it| it.name != "echo");
+    let mut cases: Vec<Case> = released.map(data_type).collect();
     for (workload, target) in [
         ("register", "reference"),
         ("audit/leadership-transfer", "reference"),
