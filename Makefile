@@ -2,7 +2,7 @@
 
 BINARY := target/release/splitbrain
 
-.PHONY: demo build targets test test-all style lint msrv unit quick oracles tested parts whole attached bugs matrix bench fuzz clean
+.PHONY: demo build targets test test-all style lint msrv unit docs quick oracles tested parts whole attached bugs matrix bench fuzz clean
 
 demo: build
 	$(BINARY) demo
@@ -37,7 +37,7 @@ test-all: LONG = --include-ignored
 test test-all:
 	scripts/install-dependencies $@
 	$(MAKE) targets TARGETS="$(TARGETS)" FEATURES=--all-features
-	$(MAKE) style unit
+	$(MAKE) style unit docs
 	$(MAKE) whole parts attached oracles lint --jobs=2 --keep-going --output-sync \
 		FEATURES=--all-features SKIP="$(SKIP)" LONG=$(LONG)
 	$(if $(LONG),$(MAKE) msrv)
@@ -66,6 +66,10 @@ msrv:
 unit:
 	$(TEST) --lib --bins --examples
 	$(TEST) --doc
+
+# Checks the links and the command lines of all Markdown files.
+docs:
+	$(TEST) --test docs
 
 # The unit tests of src/, after an edit. `make quick ONLY=schedule` runs those with that name.
 quick:

@@ -1,0 +1,48 @@
+//! Checks the documentation: its links, its index and its command lines.
+
+mod commands;
+mod links;
+mod markdown;
+mod project;
+mod shell;
+
+use std::path::Path;
+use std::sync::LazyLock;
+
+use project::Project;
+
+static PROJECT: LazyLock<Project> =
+    LazyLock::new(|| Project::read(Path::new(env!("CARGO_MANIFEST_DIR"))));
+
+#[track_caller]
+fn assert_none(problems: &[String]) {
+    assert!(problems.is_empty(), "{} problems:\n{}", problems.len(), problems.join("\n"));
+}
+
+#[test]
+fn relative_links_and_anchors_resolve() {
+    assert_none(&links::broken_links(&PROJECT));
+}
+
+#[test]
+fn the_index_lists_every_page() {
+    assert_none(&links::unlisted_pages(&PROJECT));
+}
+
+#[test]
+fn pages_named_in_code_exist() {
+    assert_none(&links::broken_mentions(&PROJECT));
+}
+
+#[test]
+fn documented_command_lines_parse() {
+    assert_none(&commands::rejected(&PROJECT));
+}
+
+#[test]
+fn the_checks_see_the_manual() {
+    let readme = &PROJECT.pages[Path::new("README.md")];
+    assert!(!readme.links.is_empty() && !commands::documented(readme).is_empty());
+    assert!(PROJECT.pages.contains_key(Path::new("targets/etcd/README.md")));
+    assert!(PROJECT.sources.contains_key(Path::new("src/main.rs")));
+}
