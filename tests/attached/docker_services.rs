@@ -1,8 +1,8 @@
 //! Faults that name the services of a Compose project, without a target or a `type`.
 
 use crate::docker::{Docker, footprint};
-
-const MANUAL: &str = include_str!("../../docs/services.md");
+use crate::flags::section;
+use crate::manual::block;
 
 const SESSION: &str = "\
 splitbrain up --compose shop --yes >up.log 2>&1 & up=$!
@@ -18,7 +18,7 @@ wait $up || { cat up.log; exit 1; }
 #[test]
 #[ignore = "long: make test-all"]
 fn the_schedule_of_the_manual_fails_only_the_buggy_worker() {
-    let workload = MANUAL.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let workload = block(section("## Docker Compose"), "yaml");
     for (variables, exit, expected) in [("", 1, "orders lost"), ("WORKER=fixed", 0, "PASS")] {
         let docker = Docker::start();
         let shell = docker.up("shop", variables);

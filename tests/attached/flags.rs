@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::foreign::{Access, Foreign};
 use crate::groups::Groups;
+use crate::manual;
 use crate::namespace::Namespace;
 use crate::scene::{Run, light};
 use crate::servers::{Server, etcd_on_ports, home};
@@ -77,13 +78,13 @@ impl Shell {
 
     /// Writes the named YAML files of a page, and runs its `$` lines as one script. `up` gets a fault and then
     /// an interrupt.
-    pub fn follow(&self, page: &str) {
+    pub fn follow(&self, page: &'static str) {
         for block in page.split("```yaml\n# ").skip(1) {
             let (file, rest) = block.split_once('\n').unwrap();
             self.write(file, rest.split("```").next().unwrap());
         }
-        let commands = page.lines().filter_map(|line| line.strip_prefix("$ "));
-        let commands = commands.map(|command| command.trim_start_matches("sudo "));
+        let commands = manual::commands(page).into_iter();
+        let commands = commands.map(|(command, _)| command.trim_start_matches("sudo "));
         let step = |command: &str| match command.starts_with("splitbrain up") {
             true => format!(
                 "{command} >up.log & up=$!
@@ -105,8 +106,7 @@ fn text(bytes: &[u8]) -> String {
 
 /// The section of the manual under a heading.
 pub fn section(heading: &str) -> &'static str {
-    let (_, rest) = include_str!("../../docs/local-cluster.md").split_once(heading).unwrap();
-    rest.split("\n## ").next().unwrap()
+    manual::section(include_str!("../../docs/attach.md"), heading)
 }
 
 fn partition_is_real(access: Access) {

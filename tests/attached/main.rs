@@ -20,6 +20,8 @@ mod holder;
 mod hosts;
 mod leaves;
 mod links;
+#[path = "../whole/manual.rs"]
+mod manual;
 mod namespace;
 mod partitions;
 mod pauses;

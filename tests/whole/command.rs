@@ -5,12 +5,12 @@ use std::path::Path;
 
 use nix::sys::signal::Signal;
 
-use crate::manual::commands;
+use crate::manual::{block, commands, section};
 use crate::ordinary::Ordinary;
 use crate::scene::{Scene, Started, faults as faults_of, text};
 use crate::support::splitbrain;
 
-const MANUAL: &str = include_str!("../../docs/command.md");
+const MANUAL: &str = include_str!("../../docs/your-application.md");
 
 /// Connects to every node every 50 ms until the schedule is over, and prints those that it reaches.
 const CONNECTS: &str = r#"
@@ -55,11 +55,11 @@ fn output(run: &Path) -> String {
 fn run_the_manual(position: usize) -> String {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
-    let block = |language| MANUAL.split(language).nth(1).unwrap().split("```").next().unwrap();
+    let guide = section(MANUAL, "## Your own command");
     fs::create_dir(user.home.join("tests")).unwrap();
-    fs::write(user.home.join("tests/test_orders.py"), block("```python\n")).unwrap();
-    fs::write(user.home.join("outage.yaml"), block("```yaml\n")).unwrap();
-    let (command, shown) = commands(MANUAL)[position];
+    fs::write(user.home.join("tests/test_orders.py"), block(guide, "python")).unwrap();
+    fs::write(user.home.join("outage.yaml"), block(guide, "yaml")).unwrap();
+    let (command, shown) = commands(guide)[position];
     let output = user.shell(command).output().unwrap();
     assert!(output.stdout.starts_with(shown.unwrap().as_bytes()), "{command}: {output:?}");
     scene.assert_nothing_is_left();

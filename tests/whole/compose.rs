@@ -9,7 +9,7 @@ use crate::scene::Scene;
 use crate::shared::{binary, decided};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-const MANUAL: &str = include_str!("../../docs/containers.md");
+const MANUAL: &str = include_str!("../../docs/your-own-database.md");
 
 /// A home directory with the program, the example and the projects of `tests/docker`. Their Compose files
 /// name archives in place of the engine's images.
@@ -58,7 +58,7 @@ impl User {
 fn the_guide_finds_the_double_charge_and_passes_the_fix() {
     let user = User::new();
     let (mut directory, mut outcomes) = (".", Vec::new());
-    for (command, shown) in commands(section(MANUAL, "## Example")) {
+    for (command, shown) in commands(section(MANUAL, "## Compose files")) {
         if let Some(name) = command.strip_prefix("cd ") {
             directory = name;
         } else if command != "docker compose pull" {

@@ -2,16 +2,18 @@
 
 use serde_json::json;
 
-use crate::manual::{block, commands};
+use crate::manual::{block, commands, section};
 use crate::ordinary::Ordinary;
 use crate::scene::{Scene, text};
 use crate::support::{Run, run};
 
-const MANUAL: &str = include_str!("../../docs/sql.md");
+fn manual() -> &'static str {
+    section(include_str!("../../docs/your-application.md"), "## Your own SQL")
+}
 
 /// The workload that the manual shows.
 fn payments() -> &'static str {
-    block(MANUAL, "yaml")
+    block(manual(), "yaml")
 }
 
 fn run_text(scene: &Scene, workload: &str, target: &str) -> Run {
@@ -24,7 +26,7 @@ fn an_ordinary_user_runs_the_commands_of_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
     let latest = user.home.join("results/sql-postgres/latest");
-    let commands = commands(MANUAL);
+    let commands = commands(manual());
     assert_eq!(
         commands.iter().map(|(_, shown)| shown.unwrap()).collect::<Vec<_>>(),
         ["FAIL", "PASS"]

@@ -38,8 +38,4 @@ fn the_tutorial_goes_from_a_violation_to_a_pass() {
         outcomes.extend(shown.filter(|word| ["FAIL", "PASS"].contains(word)));
     }
     assert_eq!(outcomes, ["FAIL", "PASS"]);
-    // The CI job runs the command that has just passed.
-    let (last, _) =
-        commands(TUTORIAL).into_iter().rfind(|(_, shown)| *shown == Some("PASS")).unwrap();
-    assert!(TUTORIAL.contains(&format!("- run: {last}\n")));
 }

@@ -1,6 +1,6 @@
 //! Reads Compose files into the services of a target. The reference is the
 //! [Compose specification](https://github.com/compose-spec/compose-spec/blob/main/spec.md), and
-//! docs/containers.md lists the supported keys.
+//! `keys` lists the supported keys.
 //!
 //! The `compose_spec` and `docker-compose-types` crates deserialise into typed values. They stop at the
 //! first error, and cannot keep `${NAME}` unexpanded in every field.
