@@ -116,7 +116,7 @@ pub(crate) fn is_plain_partition(fault: &FaultSpec) -> bool {
         && fault.timing == Timing::default()
 }
 
-/// The positions of the phases that can get a CAP result: those with only plain partitions, before any
+/// The positions of the phases that can get a CAP verdict: those with only plain partitions, before any
 /// fault that could itself cause a violation or an outage.
 pub(crate) fn cap_phases(phases: &[PhaseSpec]) -> Vec<usize> {
     let unaffected = phases.iter().take_while(|phase| phase.faults().iter().all(separates_nodes));

@@ -81,12 +81,12 @@ fn history_bytes(directory: &Path) -> u64 {
 fn a_hunt_that_cannot_do_what_was_asked_is_rejected() {
     let results = tempfile::tempdir().unwrap();
     let own_schedule = hunt("kill --exclude kill", results.path(), 254);
-    assert!(own_schedule.contains("only to drawn schedules"), "{own_schedule}");
+    assert!(own_schedule.contains("only to random schedules"), "{own_schedule}");
     let workload = results.path().join("durable.yaml");
     fs::write(&workload, "type: register\ncheck: [durable]\n").unwrap();
     let options = format!("{} --exclude kill,stop,restart,power-cut", workload.display());
     let no_crash = hunt(&options, results.path(), 254);
-    assert!(no_crash.contains("cannot draw a schedule"), "{no_crash}");
+    assert!(no_crash.contains("cannot generate a schedule"), "{no_crash}");
     assert!(!results.path().join("hunt").exists());
 }
 

@@ -101,7 +101,7 @@ impl Search {
                     lines => format!(", except {} caused by faults", text::thousands(lines as u64)),
                 };
                 let logs = text::count(self.logs, "log", "logs");
-                (format!("no line in {logs} matches `errors:`{excused}"), Validity::Valid)
+                (format!("no error pattern matched in {logs}{excused}"), Validity::Valid)
             }
         };
         Some(ERROR_FREE.finding(validity, summary, self.violations))

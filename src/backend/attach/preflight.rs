@@ -147,7 +147,7 @@ impl Preflight<'_> {
                 result = Some(passed(join_all(reads).await));
                 break;
             };
-            let fix = "check that the primary is among the nodes, and that the user may write";
+            let fix = "check that the leader is among the nodes, and that the user may write";
             failures.push(named(
                 node,
                 Check::not(Status::Fail, "write", format!("a write failed: {error}"), fix),

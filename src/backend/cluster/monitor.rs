@@ -394,7 +394,7 @@ impl State {
         }
         if !reasons.is_empty() || damage.is_some_and(|(reason, _)| reason == Reason::Command) {
             return abort(
-                "A `run:` fault may have caused this, so it is not a finding. If the command is \
+                "A `run:` fault may have caused this, so it does not count as a crash. If the command is \
                  meant to stop the server, set `restart: true` in the target"
                     .into(),
             );
@@ -402,7 +402,7 @@ impl State {
         match (observed.kind, damage) {
             (ExitKind::Killed, _) => abort(
                 "The SIGKILL did not come from splitbrain. The host's OOM killer is the likely \
-                 sender (see `dmesg`), so it is not a finding"
+                 sender (see `dmesg`), so it does not count as a crash"
                     .into(),
             ),
             (ExitKind::Finished, _) => {

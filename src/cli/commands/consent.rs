@@ -142,7 +142,7 @@ fn announcement(
         Faults::Interactive => Some("those that you inject".to_string()),
         Faults::Drawn => {
             let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();
-            Some(format!("drawn at random for any node: {}", Vec::from_iter(kinds).join(", ")))
+            Some(format!("chosen at random for any node: {}", Vec::from_iter(kinds).join(", ")))
         }
     };
     let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());

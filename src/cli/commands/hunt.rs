@@ -106,7 +106,7 @@ fn hunted(
         }
         explorer
             .draw(asked.seed)
-            .map_err(|why| refuse(format!("cannot draw a schedule: {why}")))?;
+            .map_err(|why| refuse(format!("cannot generate a schedule: {why}")))?;
         coverage = explorer.coverage();
     }
     if is_planned {
@@ -168,7 +168,7 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
     match &input {
         HuntInput::Scheduled(_) if !asked.exclude.is_empty() => {
             return Err(refuse(format!(
-                "`--exclude` applies only to drawn schedules, but `{}` has its own. Remove the \
+                "`--exclude` applies only to random schedules, but `{}` has its own. Remove the \
                  option, or the workload's `phases`",
                 asked.workload
             )));

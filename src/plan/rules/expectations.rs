@@ -140,12 +140,12 @@ fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
             format!("remove it, or use {LIMIT}"),
         ),
         (true, false) if workload.phases.iter().any(has_regions_and_partition) => (
-            "no partition of this workload gets a CAP result: with a latency limit or other \
-             faults, `link: { regions }` is a fault",
+            "no partition of this workload qualifies for a CAP verdict: with a latency limit or \
+             other faults, `link: { regions }` is a fault",
             format!("move `regions` to `network:`, or use {LIMIT}"),
         ),
         (true, false) => (
-            "no partition of this workload gets a CAP result",
+            "no partition of this workload qualifies for a CAP verdict",
             format!("add {CAP_PHASE}, or use {LIMIT}"),
         ),
     };

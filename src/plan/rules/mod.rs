@@ -379,7 +379,7 @@ fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
         {
             problems.add(
                 Subject::Check(check),
-                "`available` requires a partition that gets a CAP result",
+                "`available` requires a partition that qualifies for a CAP verdict",
                 format!("remove the check, or add {CAP_PHASE}"),
             );
         }

@@ -1,4 +1,4 @@
-//! Offsets, `repeat`, triggers and roles, and which partitions get a CAP result.
+//! Offsets, `repeat`, triggers and roles, and which partitions qualify for a CAP verdict.
 
 use std::time::Duration;
 

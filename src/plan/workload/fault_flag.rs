@@ -27,7 +27,7 @@ impl Places {
 }
 
 /// Replaces the faults of every fault phase with all of those written. `available` is checked only if
-/// they can get a CAP result. With `leaderless`, a fault given by its bare name hits a random node where it
+/// they can get a CAP verdict. With `leaderless`, a fault given by its bare name hits a random node where it
 /// would hit the leader.
 pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool) -> Places {
     let mut places = Places::default();

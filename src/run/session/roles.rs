@@ -15,7 +15,7 @@ const PRIMARY_WITHIN: Duration = Duration::from_secs(10);
 /// The same when the leader is only recorded.
 const LEADER_WITHIN: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(100);
-const NO_PRIMARY: &str = "a fault targets the primary or a replica, but no primary was found";
+const NO_PRIMARY: &str = "a fault targets the leader or a follower, but no leader was found";
 
 /// Whether this is the error of [`Session::primary`].
 pub fn is_missing_leader(error: &HarnessFault) -> bool {

@@ -126,7 +126,7 @@ impl Timeline<'_> {
             if quiet >= SUSPECT_AFTER {
                 let (keys, limit) = (text::count(keys, "key", "keys"), text::duration(limit));
                 self.suspicion.replace(Some(format!(
-                    "the replicas disagree on {keys}. It is a finding if that lasts for {limit}"
+                    "the replicas disagree on {keys}. The run fails if that lasts for {limit}"
                 )));
             }
             self.report("comparing replicas", progress);

@@ -336,7 +336,7 @@ impl Search<'_> {
             let directory = self.directory.path().join(format!("seeds/{seed}"));
             let path = directory.join("drawn.yaml");
             fs::create_dir_all(directory)?;
-            fs::write(&path, self.clusters.written(&case, &format!("Drawn for seed {seed}.")))?;
+            fs::write(&path, self.clusters.written(&case, &format!("Generated for seed {seed}.")))?;
             request =
                 RunRequest { workload: path.to_string_lossy().into(), ..RunRequest::default() };
             attempt = Attempt { seed, planned: planned(&case.workload), stress: case.stress };

@@ -39,7 +39,7 @@ pub const WORKLOADS: &[Case] = &[
         "pause: one\n    for: 3s\n",
         14,
         35,
-        "requires a partition that gets a CAP result",
+        "requires a partition that qualifies for a CAP verdict",
         "remove the check",
     ),
     // Type and operations
