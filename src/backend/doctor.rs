@@ -22,7 +22,8 @@ use splitbrain_injectors::disk;
 
 use crate::faults::partition::{Cut, SandboxNemesis, cut_links};
 use crate::sandbox::{
-    Facts, Inside, Network, Prober, Refusal, probe_arrives, system_program, throwaway,
+    CONTAINER_FLAGS, Facts, Inside, Network, Prober, Refusal, probe_arrives, system_program,
+    throwaway,
 };
 use crate::support::clock::Clock;
 use crate::support::screen::wrap_beside;
@@ -140,7 +141,7 @@ fn sandbox_checks(own_user_namespace: bool) -> Vec<Check> {
         )
     } else {
         let mend = match facts.mend().as_slice() {
-            [] => "no action needed as root. In a container, use --privileged".to_string(),
+            [] => format!("no action needed as root on a host. {CONTAINER_FLAGS}"),
             commands => commands.join(" && "),
         };
         let found = "not permitted. Root can run without them, but other users cannot";

@@ -6,6 +6,12 @@ use std::fs;
 use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
+/// Names every flag, because each missing one hides the next: seccomp denies the namespaces, AppArmor the
+/// mounts, and the kernel mounts no /proc while parts of the container's are masked.
+pub(crate) const CONTAINER_FLAGS: &str = "In a container, pass these flags to `docker run`: --user \
+    \"$(id -u):$(id -g)\" --security-opt seccomp=unconfined --security-opt apparmor=unconfined \
+    --security-opt systempaths=unconfined (or --privileged)";
+
 /// A step on the way into the sandbox that the kernel refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
@@ -83,14 +89,8 @@ impl Refusal {
             "The limit on namespaces is reached. To raise it: sudo sysctl -w \
              user.max_user_namespaces=15000 user.max_net_namespaces=15000"
                 .to_string()
-        } else if self.step.contains("/proc") {
-            "Containers often mask /proc. Start the container with --security-opt \
-             systempaths=unconfined, or --privileged"
-                .to_string()
         } else {
-            "Inside a container, start it with --privileged (or --security-opt \
-             seccomp=unconfined --security-opt apparmor=unconfined)"
-                .to_string()
+            CONTAINER_FLAGS.to_string()
         };
         if self.root { format!("{settings}.") } else { format!("{settings}. Or run it with sudo.") }
     }
@@ -144,7 +144,9 @@ mod tests {
         };
         assert_eq!(facts.mend(), Vec::<String>::new());
         let text = refusal(Errno::EPERM, "a user namespace", false, facts).to_string();
-        assert!(text.contains("--privileged"), "{text}");
+        for flag in ["seccomp=", "apparmor=", "systempaths=", "--privileged"] {
+            assert!(text.contains(flag), "{text}");
+        }
         assert!(!text.contains("sysctl"), "{text}");
     }
 
