@@ -14,7 +14,7 @@ use super::commands::show::ShowArgs;
 use super::{
     AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArguments,
     DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
-    PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArguments,
+    PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArgs,
     WithTarget, tips,
 };
 use crate::plan::Kind;
@@ -82,7 +82,7 @@ pub(crate) enum CommandArgs {
     /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
     /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
     /// report and a workload that replays the faults.
-    Up(WithTarget<UpArguments>),
+    Up(WithTarget<UpArgs>),
     /// Search for a fault schedule that fails, then shrink it
     ///
     /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.

@@ -23,7 +23,9 @@ use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 pub(crate) use check::CheckFlags;
 pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
-pub(crate) use options::{COST_EXIT_CODES, CostArgs, DriverTestArgs, HuntArgs, PlanArgs, RunArgs};
+pub(crate) use options::{
+    COST_EXIT_CODES, CostArgs, DriverTestArgs, HuntArgs, PlanArgs, RunArgs, UpArgs,
+};
 pub use options::{CommandOptions, HuntOptions, RunOptions};
 pub use target::{ExistingCluster, TargetSource};
 pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};

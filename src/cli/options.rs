@@ -1,12 +1,13 @@
 //! The arguments of the commands that take more than their released struct has.
 
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource};
+use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource, UpArguments};
 use crate::campaign::hunt::FAMILIES;
 use crate::spec::LoadFlags;
 use crate::spec::RunRequest;
@@ -115,6 +116,16 @@ impl CommandOptions {
 
 fn timeout(text: &str) -> Result<Duration, String> {
     Some(super::duration(text)?).filter(|it| !it.is_zero()).ok_or("must not be zero".into())
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct UpArgs {
+    #[command(flatten)]
+    pub up: UpArguments,
+    /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
+    /// the host's loopback [default: 127.0.0.1]
+    #[arg(long, requires = "web", value_name = "ADDRESS")]
+    pub web_listen: Option<Ipv4Addr>,
 }
 
 #[derive(Debug, Args)]

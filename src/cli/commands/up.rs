@@ -1,5 +1,6 @@
 //! `splitbrain up`: a cluster to inject faults into by hand.
 
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use splitbrain_injectors::{clock, disk};
@@ -22,11 +23,21 @@ const TARGET: &str = "reference";
 /// Needs no preparation, and every cluster supports it.
 const ANY_FAULT: &str = "pause: one";
 
-pub(crate) fn execute(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Exit {
-    session(target, arguments, verbose).unwrap_or_else(|exit| exit)
+pub(crate) fn execute(
+    target: &TargetArgs,
+    arguments: &UpArguments,
+    web_listen: Option<Ipv4Addr>,
+    verbose: u8,
+) -> Exit {
+    session(target, arguments, web_listen, verbose).unwrap_or_else(|exit| exit)
 }
 
-fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<Exit, Exit> {
+fn session(
+    target: &TargetArgs,
+    arguments: &UpArguments,
+    web_listen: Option<Ipv4Addr>,
+    verbose: u8,
+) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
     let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
     let request = RunRequest {
@@ -48,8 +59,14 @@ fn session(target: &TargetArgs, arguments: &UpArguments, verbose: u8) -> Result<
     });
     let is_json = arguments.json;
     let announce = Box::new(move |status: &Status| announce(status, is_json));
-    let web = arguments.web.then(|| Web::bind(&plan, arguments.web_port));
-    let web = web.transpose().map_err(refuse)?;
+    let address = SocketAddrV4::new(
+        web_listen.unwrap_or(Ipv4Addr::LOCALHOST),
+        arguments.web_port.unwrap_or(0),
+    );
+    let web = arguments.web.then(|| Web::bind(&plan, address)).transpose().map_err(refuse)?;
+    if let Some(warning) = web.as_ref().and_then(Web::warning) {
+        screen::say(format!("splitbrain: warning: {warning}"));
+    }
     let console = Console::open(&plan, arguments.port, web, planner, announce).map_err(refuse)?;
     let command = if plan.workload.clients == 0 { " -- COMMAND" } else { "" };
     let planned = Planned { plan, cut_before: Vec::new() };

@@ -6,7 +6,7 @@ use crate::cli::commands::list::{ListArgs, Topic};
 use crate::cli::commands::report::ReportArgs;
 use crate::cli::{
     CommandArgs, CostArgs, DriverTestArgs, HuntArgs, Invocation, PlanArgs, RunArgs, TargetArgs,
-    TargetSource, TargetsArgs, WithTarget,
+    TargetSource, TargetsArgs, UpArgs, WithTarget,
 };
 use crate::support::exit::Exit;
 
@@ -67,7 +67,7 @@ fn any(command: AnyCommand) -> CommandArgs {
         }),
         AnyCommand::Up(up) => CommandArgs::Up(WithTarget {
             target: target_args(&up.target, &up.set, &up.source),
-            arguments: *up,
+            arguments: UpArgs { up: *up, web_listen: None },
         }),
         AnyCommand::Inject(arguments) => CommandArgs::Inject(arguments),
         AnyCommand::Status(arguments) => CommandArgs::Status(arguments),

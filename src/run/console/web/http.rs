@@ -21,6 +21,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
 use super::action::Action;
+use super::address::PageAddress;
 
 const MOST_CONNECTIONS: usize = 64;
 const LONGEST_BODY: usize = 4096;
@@ -49,7 +50,7 @@ pub struct Call {
 }
 
 pub struct Server {
-    pub port: u16,
+    pub address: PageAddress,
     pub token: String,
     pub calls: mpsc::Sender<Call>,
 }
@@ -108,9 +109,7 @@ impl Server {
     fn admit<'r>(&self, request: &'r Request<Incoming>) -> Result<&'r str, &'static str> {
         let header = |name| request.headers().get(name).map(|it| it.to_str().unwrap_or_default());
         let host = header(HOST).unwrap_or_default();
-        // Browsers omit the default port.
-        let (name, port) = host.split_once(':').unwrap_or((host, "80"));
-        if !["127.0.0.1", "localhost"].contains(&name) || port != self.port.to_string() {
+        if !self.address.accepts_host(host) {
             return Err("invalid Host header");
         }
         let is_same_origin = match header(ORIGIN) {
@@ -166,6 +165,8 @@ fn reply(status: StatusCode, content_type: &'static str, body: Bytes) -> Reply {
 
 #[cfg(test)]
 mod tests {
+    use std::net::{Ipv4Addr, SocketAddrV4};
+
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpStream;
 
@@ -173,12 +174,18 @@ mod tests {
 
     const KILL: &str = r#"{"action": "kill", "node": "n1"}"#;
 
-    /// The status code, and whether the request reached the console. `PORT` stands for the port.
     async fn send(line: &str, headers: &[&str], body: &str) -> (u16, bool) {
+        send_to(Ipv4Addr::LOCALHOST, line, headers, body).await
+    }
+
+    /// The status code, and whether the request reached the console. `PORT` stands for the port. The
+    /// server is configured for `listen`, but its socket is always on loopback.
+    async fn send_to(listen: Ipv4Addr, line: &str, headers: &[&str], body: &str) -> (u16, bool) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (calls, mut called) = mpsc::channel::<Call>(1);
-        let server = Server { port: address.port(), token: "secret".into(), calls };
+        let page = PageAddress(SocketAddrV4::new(listen, address.port()));
+        let server = Server { address: page, token: "secret".into(), calls };
         let server = tokio::spawn(server.serve(listener));
         let console =
             tokio::spawn(
@@ -230,6 +237,22 @@ mod tests {
         }
         let foreign = [HOST, "Origin: http://other.invalid"];
         assert_eq!(send("GET /secret/state", &foreign, "").await, (403, false));
+    }
+
+    #[tokio::test]
+    async fn a_published_port_keeps_the_checks() {
+        let published = ["Host: localhost:9", "Origin: http://localhost:9"];
+        let post = "POST /secret/action";
+        for (line, headers, expected) in [
+            (post, published, (200, true)),
+            ("POST /other/action", published, (403, false)),
+            (post, ["Host: localhost:9", "Origin: http://localhost:10"], (403, false)),
+            (post, ["Host: other.invalid:9", "Origin: http://other.invalid:9"], (403, false)),
+        ] {
+            let response = send_to(Ipv4Addr::UNSPECIFIED, line, &headers, KILL).await;
+            assert_eq!(response, expected, "{line} {headers:?}");
+        }
+        assert_eq!(send(post, &published, KILL).await, (403, false));
     }
 
     #[tokio::test]

@@ -2,11 +2,12 @@
 
 mod action;
 mod activity;
+mod address;
 mod http;
 
 use std::cell::RefCell;
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{SocketAddrV4, TcpListener};
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -25,22 +26,23 @@ use crate::support::error::HarnessFault;
 use crate::workload::final_reads::SettleClient;
 use action::{Action, FAULTS, ManualKeys};
 use activity::Activity;
+use address::PageAddress;
 pub use http::Call;
 use http::Server;
 
 /// The page's socket, bound on the host.
 pub struct Web {
     listener: TcpListener,
-    port: u16,
+    address: PageAddress,
     token: String,
 }
 
 impl Web {
-    /// Must be called before the sandbox is entered. Without a `port` it takes a free one.
+    /// Must be called before the sandbox is entered. Port 0 selects a free port.
     ///
     /// # Errors
-    /// If the plan has no registers for the page to read and write, or the port is taken.
-    pub fn bind(plan: &RunSpec, port: Option<u16>) -> Result<Web, String> {
+    /// If the plan has no registers for the page to read and write, or the address cannot be bound.
+    pub fn bind(plan: &RunSpec, address: SocketAddrV4) -> Result<Web, String> {
         let RunSpec { workload, target, .. } = plan;
         if !workload.data_type.features().live_check {
             return Err(format!(
@@ -58,21 +60,30 @@ impl Web {
                 target.name
             ));
         }
-        let port = port.unwrap_or(0);
         let bind = || -> io::Result<Web> {
-            let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+            let listener = TcpListener::bind(address)?;
             listener.set_nonblocking(true)?;
             let token = format!("{:032x}", rand::random::<u128>());
-            Ok(Web { port: listener.local_addr()?.port(), listener, token })
+            let bound = SocketAddrV4::new(*address.ip(), listener.local_addr()?.port());
+            Ok(Web { listener, address: PageAddress(bound), token })
         };
         bind().map_err(|error| {
-            format!("cannot listen on 127.0.0.1:{port}: {error}. Choose another `--web-port`")
+            let flag = match error.kind() {
+                io::ErrorKind::AddrNotAvailable => "--web-listen",
+                _ => "--web-port",
+            };
+            format!("cannot listen on {address}: {error}. Choose another `{flag}`")
         })
     }
 
     /// Contains the token, so it is never written to the run's directory.
     pub fn url(&self) -> String {
-        format!("http://127.0.0.1:{}/{}/", self.port, self.token)
+        format!("http://{}/{}/", self.address.authority(), self.token)
+    }
+
+    /// A warning if other hosts may reach the page.
+    pub fn warning(&self) -> Option<String> {
+        self.address.warning()
     }
 
     /// Starts the live check and the server, which sends its requests to `calls`. Call before the first
@@ -91,7 +102,9 @@ impl Web {
             ControlFlow::Continue(())
         })?;
         let listener = tokio::net::TcpListener::from_std(self.listener.try_clone()?)?;
-        tokio::spawn(Server { port: self.port, token: self.token.clone(), calls }.serve(listener));
+        tokio::spawn(
+            Server { address: self.address, token: self.token.clone(), calls }.serve(listener),
+        );
         Ok(Page { plan, session, activity, keys: RefCell::default() })
     }
 }
