@@ -59,7 +59,8 @@ fn post(tab: &mut Tab, action: Value) -> Value {
 fn an_ordinary_user_shows_a_stale_read_as_in_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
-    let [(command, _)] = commands(include_str!("../../docs/web.md"))[..] else { panic!() };
+    let mut commands = commands(include_str!("../../docs/up.md")).into_iter();
+    let (command, _) = commands.find(|(command, _)| command.contains("--web")).unwrap();
     let mut up = scene.start_as(user.shell(&format!("exec {command}")));
     let url = url(&mut up);
     let tab = &mut Tab::open(&url);
@@ -158,6 +159,8 @@ fn a_page_that_cannot_work_is_rejected_before_the_start() {
     for (arguments, error) in [
         (&["up", "--web", "set", "--target", "reference"][..], "requires a register workload"),
         (&["up", "--web", "--web-port", &port], "Choose another `--web-port`"),
+        (&["up", "--web", "--web-listen", "localhost"], "invalid IPv4 address"),
+        (&["up", "--web-listen", "127.0.0.1"], "required arguments were not provided"),
     ] {
         let scene = Scene::new();
         let mut up = scene.start(arguments);
