@@ -4,8 +4,16 @@ BINARY := target/release/splitbrain
 
 .PHONY: demo build targets test test-all style lint msrv unit docs quick oracles tested parts whole attached bugs matrix bench fuzz clean
 
+# Windows has no uname.
+SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
+
+ifeq ($(SYSTEM),Linux)
 demo: build
 	$(BINARY) demo
+else
+demo:
+	$(error splitbrain requires Linux. On $(SYSTEM), run its Docker image: see "Docker" in docs/install.md)
+endif
 
 # Includes the default drivers. `make build FEATURES=--all-features` includes all, as the tests do.
 build:
@@ -143,3 +151,8 @@ package:
 	! command -v rustup >/dev/null || rustup target add $(MUSL)
 	cargo build --release --locked --all-features --target $(MUSL) --bin splitbrain --example manual
 	scripts/package $(BUILT)/$(MUSL)/release $(BUILT)/packages
+
+# The Docker image `splitbrain`. `make image BASE=IMAGE` selects another base.
+.PHONY: image
+image: package
+	docker build --tag splitbrain $(if $(BASE),--build-arg BASE=$(BASE)) --file Dockerfile $(BUILT)/packages

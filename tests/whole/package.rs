@@ -1,109 +1,121 @@
-//! What `make package` makes, installed on a fresh Debian 12 and run there by an ordinary user.
+//! The ways to get splitbrain. The checks are scripts, which the release workflow runs too.
 
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use std::{env, fs, thread};
 
 use nix::unistd::geteuid;
-use tempfile::TempDir;
 
-use crate::shared;
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Runs a command in a folder as on a machine of its own: in a root that was only changed by `chroot`,
-/// the kernel lets nobody make a sandbox.
-const ENTER: &str = r#"
-mount --bind "$0" "$0"; cd "$0"; mkdir -p old
-mount -t proc proc proc; mount --rbind /sys sys; mount --rbind /dev dev; mount -t tmpfs tmpfs run
-pivot_root . old; cd /; umount --lazy old
-exec sh -ec "$1"
-"#;
-
-/// Debian 12 and nothing else, in a folder.
-struct Machine(TempDir);
-
-impl Machine {
-    fn new() -> Machine {
-        let machine = Machine(tempfile::tempdir().unwrap());
-        let mut debootstrap = as_root("debootstrap");
-        done(debootstrap.args(["--variant=minbase", "bookworm"]).arg(machine.0.path()));
-        machine
-    }
-
-    fn command(&self, script: &str) -> Command {
-        let mut command = as_root("unshare");
-        command.args(["--mount", "--pid", "--fork", "sh", "-ec", ENTER]);
-        command.arg(self.0.path()).arg(script);
-        command
-    }
-
-    /// Does something as root.
-    fn install(&self, script: &str) -> String {
-        done(&mut self.command(script))
-    }
-
-    /// An ordinary user gets a verdict in an empty folder, from whatever `splitbrain` is on the PATH.
-    fn gives_a_verdict(&self) {
-        let demo = "rm -rf results && splitbrain demo --mode majority --json";
-        let run = || self.command(&format!("su - somebody -c '{demo}'")).output().unwrap();
-        let spoilt = |output: &Output| {
-            let rows = String::from_utf8_lossy(&output.stdout).into_owned();
-            rows.contains("\"inconclusive\"").then_some(rows)
-        };
-        let output = shared::decided(run, spoilt);
-        let rows = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && rows.contains("\"verdict\": \"CP\""), "{output:?}");
-    }
-}
-
-impl Drop for Machine {
-    fn drop(&mut self) {
-        done(as_root("rm").args(["-rf", "--one-file-system"]).arg(self.0.path()));
-    }
-}
-
-fn as_root(program: &str) -> Command {
-    let mut command = Command::new(if geteuid().is_root() { "env" } else { "sudo" });
-    command.arg(program);
+/// A shell script in the repository's root. Its arguments start at `$1`.
+fn shell(script: &str) -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-ec", script, "sh"]).current_dir(env!("CARGO_MANIFEST_DIR"));
+    // `make test` compiles the tests with clippy, which users do not.
+    command.env_remove("RUSTC_WORKSPACE_WRAPPER").env_remove("CLIPPY_ARGS");
     command
 }
 
-/// What a command that has to succeed prints.
-fn done(command: &mut Command) -> String {
+#[track_caller]
+fn succeed(command: &mut Command) {
     let output = command.output().unwrap();
-    assert!(output.status.success(), "{command:?}\n{output:?}");
-    String::from_utf8(output.stdout).unwrap()
+    assert!(output.status.success(), "{command:?}\n{}", printed(&output));
+}
+
+fn printed(output: &Output) -> String {
+    [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text)).concat()
+}
+
+/// The directory that `SPLITBRAIN_PACKAGES` names, or else the output of `make package`.
+fn packages() -> PathBuf {
+    env::var_os("SPLITBRAIN_PACKAGES").map(PathBuf::from).unwrap_or_else(|| {
+        succeed(&mut shell("make package"));
+        PathBuf::from(env::var_os("CARGO_TARGET_DIR").unwrap_or("target".into())).join("packages")
+    })
 }
 
 #[test]
 #[ignore = "long: make test-all"]
-fn both_packages_run_on_a_fresh_debian() {
-    let mut make = Command::new("make");
-    make.arg("package").current_dir(env!("CARGO_MANIFEST_DIR"));
-    // The tests' own compiler is no matter of the packages.
-    let made = done(make.env_remove("RUSTC_WORKSPACE_WRAPPER").env_remove("CLIPPY_ARGS"));
-    let file = |end: &str| {
-        let line = made.lines().rfind(|line| line.ends_with(end)).expect(&made);
-        Path::new(env!("CARGO_MANIFEST_DIR")).join(line)
-    };
-    let machine = Machine::new();
-    let bring = |from: PathBuf, to: &str| {
-        done(as_root("cp").arg(from).arg(machine.0.path().join(to)));
-    };
-    bring(file(".deb"), "splitbrain.deb");
-    bring(file(".tar.gz"), "splitbrain.tar.gz");
-
-    machine.install(
-        "useradd --create-home somebody; apt-get update; apt-get install -y /splitbrain.deb",
+fn the_packages_and_the_image_run_on_a_fresh_debian() {
+    let as_root = if geteuid().is_root() { "env" } else { "sudo -E" };
+    let script = format!(
+        r#"base=$({as_root} tests/docker/debian)
+        engine() {{ {as_root} tests/docker/engine "$@"; }}
+        engine start package-$$
+        trap 'engine stop package-$$' EXIT
+        engine exec package-$$ docker import "$base" local/debian
+        engine exec package-$$ scripts/check-packages "$1" local/debian"#
     );
-    machine.gives_a_verdict();
-    let files = machine.install("dpkg --listfiles splitbrain");
-    for part in ["man1/splitbrain-run.1.gz", "vendor-completions/_splitbrain", "splitbrain.fish"] {
-        assert!(files.contains(part), "{part}\n{files}");
-    }
-    let completion = "/usr/share/bash-completion/completions/splitbrain";
-    machine.install(&format!("bash -ec '. {completion}; complete -p splitbrain'"));
+    succeed(shell(&script).arg(packages()));
+}
 
-    // What the package depends on stays, as somebody who unpacks the archive has installed it.
-    machine.install("dpkg --remove splitbrain; ! command -v splitbrain");
-    machine.install("tar -xzf /splitbrain.tar.gz --directory /usr/local --strip-components=1");
-    machine.gives_a_verdict();
+#[test]
+#[ignore = "long: make test-all"]
+fn the_crates_build_from_their_packages() {
+    succeed(&mut shell("scripts/check-crates package"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_installation_from_git_runs_the_demo() {
+    succeed(&mut shell("scripts/check-crates install"));
+}
+
+#[test]
+fn a_release_tag_must_name_the_version() {
+    succeed(&mut shell(&format!("scripts/release check-tag v{VERSION}")));
+    assert_eq!(shell("scripts/release check-tag v0").output().unwrap().status.code(), Some(254));
+}
+
+#[test]
+fn make_demo_points_other_systems_to_the_image() {
+    for system in ["SYSTEM=Darwin", "OS=Windows_NT"] {
+        let output = shell("make --dry-run demo \"$1\"").arg(system).output().unwrap();
+        assert!(!output.status.success() && printed(&output).contains("Docker image"), "{system}");
+    }
+}
+
+/// Serves the files of `directory` as the release of this version. Returns the repository's URL.
+fn serve_release(directory: &Path) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}/splitbrain.git", listener.local_addr().unwrap());
+    let (directory, prefix) =
+        (directory.to_owned(), format!("/splitbrain/releases/download/v{VERSION}/"));
+    thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let name = head[0].split(' ').nth(1).and_then(|path| path.strip_prefix(&prefix));
+            let file = name.and_then(|name| fs::read(directory.join(name)).ok());
+            let status = if file.is_some() { "200 OK" } else { "404 Not Found" };
+            write!(stream, "HTTP/1.0 {status}\r\n\r\n").unwrap();
+            stream.write_all(&file.unwrap_or_default()).unwrap();
+        }
+    });
+    url
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_action_installs_only_an_archive_with_the_right_checksum() {
+    let (release, prefix) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let publish = r#"cp "$1"/*-linux-*.tar.gz "$2"; scripts/release checksums "$2""#;
+    succeed(shell(publish).arg(packages()).arg(release.path()));
+    let url = serve_release(release.path());
+    let install = |name: &str| {
+        let mut command = shell("scripts/install-release \"$1\"");
+        command.arg(prefix.path().join(name)).env("SPLITBRAIN_REPOSITORY", &url);
+        command.env("no_proxy", "127.0.0.1").output().unwrap()
+    };
+    let output = install("intact");
+    assert!(output.status.success(), "{}", printed(&output));
+    assert!(prefix.path().join("intact/share/doc/splitbrain/docs/ci.md").exists());
+
+    succeed(shell(r#"truncate --size=+1 "$1"/*.tar.gz"#).arg(release.path()));
+    let output = install("changed");
+    assert!(!output.status.success() && printed(&output).contains("FAILED"), "{output:?}");
+    assert!(!prefix.path().join("changed").exists());
 }
