@@ -59,34 +59,33 @@ pub struct PartitionRow<'t> {
     pub verdict: &'t str,
     pub pacelc: Pacelc,
     pub audit: Option<AuditCell>,
-    /// The audit in a few words, or that it is missing; `None` if the verdict needs no audit.
-    pub audit_summary: Option<String>,
     pub runs: RunsCell,
 }
 
 impl<'t> PartitionRow<'t> {
     /// `None` if the row was never measured or lacks cells.
     pub fn read(cells: &'t [String]) -> Option<PartitionRow<'t>> {
-        let [_, settings, verdict, pacelc, audit, runs, details, ..] = cells else { return None };
+        let [_, settings, verdict, pacelc, audit, runs, ..] = cells else { return None };
         let is_audited = ![NONE, NOT_AUDITED].contains(&audit.as_str());
         (is_audited || runs.starts_with("**")).then(|| PartitionRow {
             settings,
             verdict,
             pacelc: read_pacelc(pacelc),
             audit: is_audited.then(|| audit_cell(audit)),
-            audit_summary: audit_summary(audit),
-            runs: RunsCell {
-                text: runs.clone(),
-                details: details.clone(),
-                verdicts: verdicts(runs),
-            },
+            runs: RunsCell { text: runs.clone(), verdicts: verdicts(runs) },
         })
     }
 }
 
-/// Converts a row of the partition table that an earlier release wrote: with the claim, without verdict
-/// and audit, and at first without PACELC.
+/// Converts a row of the partition table that an earlier release wrote. It had a last cell with the details
+/// of one run. Before that, it had the claim, no verdict and audit, and at first no PACELC.
 pub fn upgrade(cells: &mut Vec<String>) {
+    const VERDICT: usize = 2;
+    const CELLS: usize = 6;
+    if cells.get(VERDICT).is_some_and(|cell| cell == NONE || cell.starts_with("**")) {
+        cells.truncate(CELLS);
+        return;
+    }
     if !matches!(cells.len(), 5 | 6) {
         return;
     }
@@ -95,10 +94,10 @@ pub fn upgrade(cells: &mut Vec<String>) {
     if cells.len() == 5 {
         cells.insert(4, Pacelc::new(kind, None, kind != Some(Kind::SingleCopy)).to_string());
     }
-    let [name, settings, runs, pacelc, details] = [0, 2, 3, 4, 5].map(|at| cells[at].clone());
+    let [name, settings, runs, pacelc] = [0, 2, 3, 4].map(|at| cells[at].clone());
     let audit = unaudited(verdict).to_string();
     let verdict = verdict.map_or(NONE.to_string(), |verdict| format!("**{verdict}**"));
-    *cells = vec![name, settings, verdict, pacelc, audit, runs, details];
+    *cells = vec![name, settings, verdict, pacelc, audit, runs];
 }
 
 /// `PC/EC`, or one character for both halves.
@@ -121,7 +120,7 @@ fn verdicts(runs: &str) -> Vec<Behaviour> {
     found.into_iter().map(|(_, verdict)| verdict).collect()
 }
 
-/// `✓ CP under network faults; no violations in 14 schedules (41 episodes, ...)`.
+/// `✓ CP under network faults; no violations in 14 schedules (version 3.4.23)`.
 fn audit_cell(cell: &str) -> AuditCell {
     let verdict = cell.split_once(" under network faults").and_then(|(it, _)| it.split_once(' '));
     let cap = verdict.and_then(|(_mark, verdict)| {
@@ -129,14 +128,4 @@ fn audit_cell(cell: &str) -> AuditCell {
     });
     let state = [State::Refuted, State::Valid].into_iter().find(|it| cell.starts_with(it.mark()));
     AuditCell { text: cell.into(), cap, state: state.unwrap_or(State::Unknown) }
-}
-
-fn audit_summary(cell: &str) -> Option<String> {
-    let headline = cell.rsplit_once(" (").map_or(cell, |(headline, _effort)| headline);
-    let findings = headline.split_once(" under network faults; ").map(|(_, findings)| findings);
-    match headline {
-        NONE => None,
-        NOT_AUDITED => Some(NOT_AUDITED.into()),
-        _ => Some(format!("audit: {}", findings.unwrap_or(headline))),
-    }
 }

@@ -42,25 +42,29 @@ fn kind_in_words(cost: &Cost, kind: &Function) -> String {
         (false, 0) => format!("for {trips:.1} round trips{place}"),
         (false, _) => format!("for {trips:.1}{place}"),
     };
-    let groups = groups(cost, kind, |leader| format!(" at the leader ({leader})"));
+    let groups = groups(cost, kind);
     let told: Vec<String> = groups.into_iter().enumerate().map(told).collect();
     format!("a {kind} waits {}", told.join(", "))
 }
 
-/// The round trips of one kind of operation, for a table: `1.0 at the leader, 2.0 elsewhere`; `none`; `?`
-/// if no fit holds.
+/// The range of round trips over the nodes for one kind of operation, for a table: `0–1.0`, `1.0`. A `*`
+/// follows if some nodes have no fit, and `?` stands for none at all.
 pub fn waits_in_short(cost: &Cost, kind: &Function) -> String {
-    let told = |(trips, place): (f64, String)| match trips < ALIKE {
-        true => format!("none{place}"),
-        false => format!("{trips:.1}{place}"),
+    let number = |(trips, _): &(f64, String)| match *trips < ALIKE {
+        true => "0".to_string(),
+        false => format!("{trips:.1}"),
     };
-    let groups = groups(cost, kind, |_| " at the leader".into());
-    let told: Vec<String> = groups.into_iter().map(told).collect();
-    if told.is_empty() { "?".into() } else { told.join(", ") }
+    let is_partial = cost.waits.iter().any(|wait| wait.operation == *kind && wait.fit.is_none());
+    let mark = if is_partial { "*" } else { "" };
+    match &groups(cost, kind)[..] {
+        [] => "?".into(),
+        [only] => format!("{}{mark}", number(only)),
+        [lowest, .., highest] => format!("{}–{}{mark}", number(lowest), number(highest)),
+    }
 }
 
 /// Nodes that wait for about the same: how many round trips, and where, ` at n2`; nothing if that is everywhere.
-fn groups(cost: &Cost, kind: &Function, at_leader: fn(&str) -> String) -> Vec<(f64, String)> {
+fn groups(cost: &Cost, kind: &Function) -> Vec<(f64, String)> {
     let of_kind = cost.waits.iter().filter(|wait| wait.operation == *kind);
     let mut nodes: Vec<(f64, &Name)> = of_kind
         .filter_map(|Wait { fit, node, .. }| Some((fit.as_ref()?.round_trips, node)))
@@ -76,7 +80,7 @@ fn groups(cost: &Cost, kind: &Function, at_leader: fn(&str) -> String) -> Vec<(f
         let is_last = number > 0 && number + 1 == groups.len() && nodes.len() == all;
         let place = match &names[..] {
             names if names.len() == all => String::new(),
-            [one] if Some(*one) == cost.leader.as_deref() => at_leader(one),
+            [one] if Some(*one) == cost.leader.as_deref() => format!(" at the leader ({one})"),
             _ if is_last => " elsewhere".into(),
             names => format!(" at {}", text::list(names)),
         };

@@ -6,10 +6,11 @@ use crate::support::text::assignments;
 
 type Settings = BTreeMap<String, String>;
 
-/// Of `all` settings of a row, those that some row of its table sets. All of them if no row sets any.
+/// Of `all` settings of a row, those that some row of its table sets. If no row sets any, all but the number
+/// of nodes, which is the recipe's choice and must not be labelled as the vendor's default.
 pub fn shown(all: &Settings, varied: &BTreeSet<String>) -> Settings {
     let mut shown = all.clone();
-    shown.retain(|name, _| varied.is_empty() || varied.contains(name));
+    shown.retain(|name, _| varied.contains(name) || varied.is_empty() && name != "n");
     shown
 }
 
@@ -35,6 +36,13 @@ mod tests {
     use super::*;
     use crate::campaign::matrix::sample::settings;
     use crate::compat::matrix_tables::names_settings;
+
+    #[test]
+    fn the_number_of_nodes_is_shown_only_if_a_row_sets_it() {
+        let all = settings(&[("n", "3"), ("quorum", "1")]);
+        assert_eq!(shown(&all, &BTreeSet::new()), settings(&[("quorum", "1")]));
+        assert_eq!(shown(&all, &BTreeSet::from(["n".into()])), settings(&[("n", "3")]));
+    }
 
     #[test]
     fn a_cell_names_exactly_one_row_with_or_without_defaults() {

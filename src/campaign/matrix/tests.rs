@@ -207,9 +207,9 @@ fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
     use super::report::markdown::partitions::{AuditCell, RunsCell, rows};
     use crate::compat::matrix_tables::PartitionRow;
     for (violated, count, findings) in [
-        ("", usize::MAX, "audit: no violations in "),
-        ("", 6, "audit: no violations in 6 schedules; incomplete"),
-        ("late-packets", usize::MAX, "audit: stale reads "),
+        ("", usize::MAX, "; no violations in "),
+        ("", 6, "; no violations in 6 schedules; incomplete"),
+        ("late-packets", usize::MAX, "; stale reads "),
     ] {
         let folder = tempfile::tempdir().unwrap();
         let mut systems = measured(TARGET, &[]);
@@ -221,8 +221,8 @@ fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
         let read = PartitionRow::read(&written[0]).unwrap();
         assert_eq!(Some(read.runs), RunsCell::of(row));
         assert_eq!(read.audit, row.audit().map(AuditCell::of));
-        assert!(read.audit_summary.unwrap().starts_with(findings), "{written:?}");
-        assert!(PartitionRow::read(&written[1]).is_none(), "{written:?}");
+        assert!(read.audit.unwrap().text.contains(findings), "{written:?}");
+        assert_eq!(written.len(), 1, "the second row was not measured");
     }
 }
 

@@ -1,4 +1,4 @@
-//! An audit as a table cell, which the next `--readme` reads back.
+//! An audit in one line. The next `--readme` reads the headline back from its table.
 
 use crate::campaign::matrix::{Audited, System};
 use crate::report::labels::State;

@@ -143,14 +143,18 @@ fn uncut_in_words(run: &UncutRun) -> String {
     format!("{}; stale reads: {}", waits_in_words(cost).join(", "), stale_in_words(cost))
 }
 
+/// The stale reads, all reads, and the maximum staleness in milliseconds.
+fn staleness(cost: &Cost) -> (usize, usize, f64) {
+    let reads = cost.steps.iter().map(|step| step.reads).sum();
+    let stale = cost.steps.iter().map(|step| step.stale).sum();
+    (stale, reads, cost.steps.iter().map(|step| step.stale_by_ms).fold(0.0, f64::max))
+}
+
 /// `none of 694`; `8 of 721, by 12 ms at most`.
 fn stale_in_words(cost: &Cost) -> String {
-    let reads: usize = cost.steps.iter().map(|step| step.reads).sum();
-    let stale: usize = cost.steps.iter().map(|step| step.stale).sum();
-    let by = cost.steps.iter().map(|step| step.stale_by_ms).fold(0.0, f64::max);
-    match stale {
-        0 => format!("none of {reads}"),
-        _ => format!("{stale} of {reads}, by {} at most", milliseconds(by)),
+    match staleness(cost) {
+        (0, reads, _) => format!("none of {reads}"),
+        (stale, reads, by_ms) => format!("{stale} of {reads}, by {} at most", milliseconds(by_ms)),
     }
 }
 

@@ -99,8 +99,8 @@ fn rows(text: &str) -> [Vec<&str>; 2] {
 fn the_markdown_replaces_what_stood_between_its_marks() {
     let text = into_markdown(&readme("old\n"), &systems()).unwrap();
     let [cuts, uncut] = rows(&text);
-    assert_eq!((cuts.len(), uncut.len()), (2 + 5, 2 + 1), "{text}");
-    for (rows, bars) in [(&cuts, 8), (&uncut, 7)] {
+    assert_eq!((cuts.len(), uncut.len()), (2 + 4, 2 + 1), "{text}");
+    for (rows, bars) in [(&cuts, 7), (&uncut, 7)] {
         assert!(
             rows.iter().all(|row| row.replace("\\|", "").matches('|').count() == bars),
             "{text}"
@@ -108,11 +108,10 @@ fn the_markdown_replaces_what_stood_between_its_marks() {
     }
     assert_eq!(
         uncut[2],
-        "| **etcd 3.4.23** | read=serializable | none | 1.0 | 20 of 30, by 4.0 ms at most | **EC for writes, EL \
-         for reads** |"
+        "| **etcd 3.4.23** | read=serializable | 0 | 1.0 | 20/30, 4.0 ms | **EC for writes, EL for reads** |"
     );
     assert!(text.contains("| **redis") && text.contains("**neither**"), "{text}");
-    assert!(text.contains("n1 \\| n2 cut off, &lt;b>others"), "{text}");
+    assert!(!text.contains("cut off"), "the details of one run are left out: {text}");
     assert!(text.starts_with("# Title\n") && text.ends_with("\nend\n") && !text.contains("old"));
     assert_eq!(into_markdown(&text, &systems()).unwrap(), text);
     let refused = into_markdown("no marks", &systems()).unwrap_err().to_string();
@@ -156,14 +155,48 @@ fn what_a_broker_kept_stands_among_the_verdicts() {
 }
 
 #[test]
-fn a_system_that_cannot_be_run_has_one_line_in_the_markdown() {
-    let mut rows = vec![row(&[], &[Kind::CP], &[]), row(&[("read", "one")], &[Kind::AP], &[])];
-    rows.iter_mut().for_each(|row| row.standing = Standing::NotRunHere);
-    let mut absent = system("absent", &[Kind::CP], rows);
-    absent.missing = vec!["it is missing".to_string()];
-    let text = into_markdown(&readme(""), &[absent]).unwrap();
-    let line = "| **absent** | 2 configurations | - | ? | - | not run here | it is missing |";
-    assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [line]);
+fn the_markdown_omits_unmeasured_rows_and_escapes_the_others() {
+    let measured = row(&[("read", "<a>|b")], &[Kind::AP], &[Kind::AP]);
+    let partly = system("partly", &[Kind::CP], vec![row(&[], &[Kind::CP], &[]), measured]);
+    let absent = system("absent", &[Kind::CP], vec![row(&[], &[Kind::CP], &[])]);
+    let text = into_markdown(&readme(""), &[absent, partly]).unwrap();
+    let line = "| **partly 3.4.23** | read=&lt;a>\\|b | **AP** | PA/? | - | **AP** |";
+    assert_eq!(rows(&text)[0][2..], [line]);
+}
+
+#[test]
+fn a_stored_row_loses_only_the_details_of_its_run() {
+    let kept = "| **old 1** | read=log | **CP** | PC/EC | ✓ CP under network faults; no violations | **CP 3x** |";
+    let mut other = system("other", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
+    other.named = true;
+    let others = [other];
+    let text =
+        into_markdown(&readme(&format!("{kept} linearizable (9 keys) |\n")), &others).unwrap();
+    assert_eq!(rows(&text)[0][2], kept);
+    assert_eq!(into_markdown(&text, &others).unwrap(), text);
+}
+
+#[test]
+fn round_trips_are_a_range_over_the_nodes() {
+    use crate::analysis::cost::waits_in_short;
+    use splitbrain_checkers::history::Function::Write;
+    let mut cost = sample::uncut_run().cost.unwrap();
+    let measured = cost.waits.iter().find(|wait| wait.operation == Write).unwrap().clone();
+    for (nodes, expected) in [
+        ([Some(2.0), Some(0.1), Some(1.0)], "0–2.0"),
+        ([Some(1.0), Some(1.02), Some(0.98)], "1.0"),
+        ([Some(1.0), None, None], "1.0*"),
+        ([None; 3], "?"),
+    ] {
+        cost.waits = vec![measured.clone(); 3];
+        for (wait, round_trips) in cost.waits.iter_mut().zip(nodes) {
+            match round_trips {
+                Some(round_trips) => wait.fit.as_mut().unwrap().round_trips = round_trips,
+                None => wait.fit = None,
+            }
+        }
+        assert_eq!(waits_in_short(&cost, &Write), expected);
+    }
 }
 
 #[test]
@@ -241,7 +274,7 @@ fn an_audit_or_one_run_with_a_counterexample_decides_the_row_and_the_overview() 
         "| no settings | **neither** | neither/EC | - | **CP 2x, neither 1x** |",
         "| read=weak (vendor default) | **neither** | neither/EC | ✗ neither CP nor AP",
         "| **CP**; known counterexample: stale reads after a pause | PC/EC | not audited |",
-        "| **store 1** | CP | weak reads can be stale | **neither**; audit: stale reads | read=log: **CP**; not audited |",
+        "| **store 1** | CP | weak reads can be stale | **neither**; audit ✗ | read=log: **CP**; not audited |",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }

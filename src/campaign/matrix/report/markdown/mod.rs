@@ -6,11 +6,12 @@ pub(crate) mod partitions;
 use splitbrain_checkers::history::Function;
 
 use super::isolation::{Words, words};
-use super::stale_in_words;
-use crate::analysis::Scope;
+use super::staleness;
 use crate::analysis::cost::waits_in_short;
+use crate::analysis::{Cost, Scope};
 use crate::campaign::matrix::{Isolated, Row, System};
 use crate::compat::matrix_tables::{self, names_settings};
+use crate::report::cost::milliseconds;
 use crate::support::text;
 
 struct Table {
@@ -30,8 +31,8 @@ const CUTS: Table = Table {
     begin: "<!-- matrix: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix -->",
     head: "\
-| system | settings | verdict | PACELC | audit | clean partitions | details of the clean partitions |
-| --- | --- | --- | --- | --- | --- | --- |
+| system | settings | verdict | PACELC | audit | clean partitions |
+| --- | --- | --- | --- | --- | --- |
 ",
     rows: partitions::rows,
     scope: System::newest_in_cuts,
@@ -40,7 +41,7 @@ const UNCUT: Table = Table {
     begin: "<!-- matrix, nothing cut: written by `splitbrain matrix --readme FILE` -->",
     end: "<!-- end of the matrix, nothing cut -->",
     head: "\
-| system | settings | round trips per read | round trips per write | stale reads | trade-off |
+| system | settings | round trips per read | round trips per write | stale reads, maximum staleness | trade-off |
 | --- | --- | --- | --- | --- | --- |
 ",
     rows: uncut,
@@ -172,14 +173,19 @@ fn uncut(system: &System, old: &Block) -> Block {
         };
         let [read, write] =
             [Function::Read, Function::Write].map(|kind| waits_in_short(cost, &kind));
-        let chose = match run.choice() {
-            Some(choice) => format!("**{}**", choice.as_str()),
-            None => format!("? ({})", run.why_open()),
-        };
-        let cells = [read, write, stale_in_words(cost), chose].map(|cell| escaped(&cell));
+        let chose = run.choice().map_or("?".into(), |choice| format!("**{}**", choice.as_str()));
+        let cells = [read, write, stale_reads(cost), chose].map(|cell| escaped(&cell));
         Some([String::new(), settings].into_iter().chain(cells).collect())
     };
     system.rows.iter().filter_map(row).collect()
+}
+
+/// `0/694`; `8/721, 12 ms`.
+fn stale_reads(cost: &Cost) -> String {
+    match staleness(cost) {
+        (0, reads, _) => format!("0/{reads}"),
+        (stale, reads, by_ms) => format!("{stale}/{reads}, {}", milliseconds(by_ms)),
+    }
 }
 
 /// A row for every choice of settings of which transactions were ever run.

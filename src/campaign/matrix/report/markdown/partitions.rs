@@ -1,24 +1,22 @@
 //! The rows of the partition table, and the overview that summarises them. A row's runs and audit may exist
-//! only in the table that was written before.
+//! only in the table that was written before. The details of single runs are left to `matrix.html`.
 
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Block, escaped};
 use crate::campaign::matrix::report::audit::{self, NOT_AUDITED};
-use crate::campaign::matrix::report::{claimed, remark};
-use crate::campaign::matrix::{Audited, Pacelc, Row, Standing, System, is_consistent, settle};
+use crate::campaign::matrix::report::claimed;
+use crate::campaign::matrix::{Audited, Pacelc, Row, System, is_consistent, settle};
 use crate::compat::matrix_tables::{PartitionRow, names_counterexample, names_settings};
 use crate::report::labels::State;
 use crate::spec::Behaviour;
 
-const SETTINGS: usize = 1;
 pub const NONE: &str = "-";
 
-/// The cells on the runs with clean partitions.
+/// The cell on the runs with clean partitions.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RunsCell {
     pub text: String,
-    pub details: String,
     /// The conclusive verdicts, the most frequent first.
     pub verdicts: Vec<Behaviour>,
 }
@@ -33,30 +31,21 @@ pub struct AuditCell {
 impl RunsCell {
     /// `None` if the row has no run.
     pub fn of(row: &Row) -> Option<RunsCell> {
-        let run = row.shown()?;
-        let remark = remark(row);
-        let remark = if remark.is_empty() { remark } else { format!(" ({remark})") };
         let verdicts = row.verdicts.iter().map(|tally| tally.verdict);
-        Some(RunsCell {
+        (!row.runs.is_empty()).then(|| RunsCell {
             text: format!("**{}**", row.verdict_in_words()),
-            details: escaped(&format!("{}{remark}", run.reason())),
             verdicts: verdicts.filter(|verdict| *verdict != Kind::Inconclusive.into()).collect(),
         })
-    }
-
-    fn unmeasured(system: &System, row: &Row) -> RunsCell {
-        let (text, details) = match row.standing {
-            Standing::NotRunHere => ("not run here".into(), escaped(&system.missing.join("; "))),
-            _ => (row.verdict_in_words(), NONE.into()),
-        };
-        RunsCell { text, details, verdicts: Vec::new() }
     }
 }
 
 impl AuditCell {
     pub fn of(audit: &Audited) -> AuditCell {
+        // An audit may be of another version than the runs in its row.
+        let version = audit.scorecard.subject.version.as_ref();
+        let version = version.map_or(String::new(), |version| format!(" (version {version})"));
         AuditCell {
-            text: escaped(&audit::cell(audit)),
+            text: escaped(&format!("{}{version}", audit::headline(audit))),
             cap: audit.cap(),
             state: audit::state(audit),
         }
@@ -81,39 +70,30 @@ fn earlier<'a>(old: &'a Block, row: &Row) -> Option<PartitionRow<'a>> {
     measured.find(|old| names_settings(old.settings, &row.settings, &row.plan.target.settings))
 }
 
-/// A row for every choice of settings, or one for all if none could ever be run.
+/// A row for every choice of settings that has a run or an audit.
 pub fn rows(system: &System, old: &Block) -> Block {
-    let never_run = system.rows.iter().all(|row| {
-        row.standing == Standing::NotRunHere && row.audits.is_empty() && earlier(old, row).is_none()
-    });
-    let mut rows: Block =
-        system.rows.iter().map(|it| cells(system, it, earlier(old, it).as_ref())).collect();
-    if never_run && rows.len() > 1 {
-        rows[0][SETTINGS] = format!("{} configurations", rows.len());
-        rows.truncate(1);
-    }
-    rows
+    system.rows.iter().filter_map(|row| cells(row, earlier(old, row).as_ref())).collect()
 }
 
-fn cells(system: &System, row: &Row, old: Option<&PartitionRow<'_>>) -> Vec<String> {
-    let runs = RunsCell::of(row).or_else(|| Some(old?.runs.clone()));
-    let runs = runs.unwrap_or_else(|| RunsCell::unmeasured(system, row));
+fn cells(row: &Row, old: Option<&PartitionRow<'_>>) -> Option<Vec<String>> {
     let audit = row.audit().map(AuditCell::of).or_else(|| old?.audit.clone());
+    let not_run = || RunsCell { text: NONE.into(), verdicts: Vec::new() };
+    let runs = RunsCell::of(row).or_else(|| Some(old?.runs.clone()));
+    let runs = runs.or_else(|| audit.is_some().then(not_run))?;
     let measured = verdict_of(&runs, audit.as_ref());
     let verdict = measured.map(|measured| row.with_counterexample(measured));
     let pacelc = Pacelc::new(verdict.and_then(Behaviour::kind), None, row.uncut.has_copies);
     let pacelc = pacelc.or(row.pacelc.clone());
     let pacelc = old.iter().fold(pacelc, |now, old| now.or(old.pacelc.clone()));
     let qualified = measured.map(|measured| qualified(measured, row, audit.as_ref()));
-    vec![
+    Some(vec![
         String::new(),
         escaped(&row.label()),
         qualified.unwrap_or_else(|| NONE.into()),
         pacelc.to_string(),
         audit.map_or_else(|| unaudited(verdict).into(), |audit| audit.text),
         runs.text,
-        runs.details,
-    ]
+    ])
 }
 
 /// The verdict with the row's note, and with a known counterexample that the audit does not name.
@@ -145,11 +125,12 @@ pub fn overview(system: &System, table: &Block) -> Block {
         let is_violated = row.labels.counterexample.is_some() || is(State::Refuted);
         (is_violated, !is(State::Valid), verdict.kind() == Some(Kind::CHalts))
     });
-    let default_cell = default.map_or("not measured".to_string(), |(_, cells, _)| summary(cells));
+    let default_cell =
+        default.map_or("not measured".to_string(), |(_, cells, verdict)| summary(cells, *verdict));
     let best_cell = match best {
         Some((row, ..)) if row.labels.vendor_default => "the default".into(),
-        Some((row, cells, _)) => {
-            format!("{}: {}", escaped(&row.settings_in_words()), summary(cells))
+        Some((row, cells, verdict)) => {
+            format!("{}: {}", escaped(&row.settings_in_words()), summary(cells, *verdict))
         }
         None => "none found".into(),
     };
@@ -157,10 +138,11 @@ pub fn overview(system: &System, table: &Block) -> Block {
     vec![vec![String::new(), claimed(system.claim.as_ref()), vendor, default_cell, best_cell]]
 }
 
-/// The verdict with the findings of the audit.
-fn summary(cells: &PartitionRow<'_>) -> String {
-    match &cells.audit_summary {
-        Some(audit) => format!("{}; {audit}", cells.verdict),
-        None => cells.verdict.into(),
+/// The verdict with the mark of its audit.
+fn summary(cells: &PartitionRow<'_>, verdict: Behaviour) -> String {
+    match (&cells.audit, unaudited(Some(verdict))) {
+        (Some(audit), _) => format!("{}; audit {}", cells.verdict, audit.state.mark()),
+        (None, NONE) => cells.verdict.into(),
+        (None, missing) => format!("{}; {missing}", cells.verdict),
     }
 }
