@@ -15,10 +15,10 @@ use super::{
     AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArguments,
     DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
     PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArgs,
-    WithTarget, tips,
+    WithTarget, help, tips,
 };
 use crate::plan::Kind;
-use crate::support::screen::COLUMNS;
+use crate::support::screen::{COLUMNS, Screen};
 
 /// Fault injection testing for distributed databases
 ///
@@ -28,6 +28,7 @@ use crate::support::screen::COLUMNS;
 /// under partitions as CP, AP or neither.
 #[derive(Debug, Parser)]
 #[command(name = "splitbrain", version, max_term_width = COLUMNS, after_help = AFTER_HELP)]
+#[command(help_template = help::template(Screen::stdout().columns))]
 pub(crate) struct Invocation {
     /// Log to standard error (-v: events, -vv: everything)
     #[arg(short, long, action = clap::ArgAction::Count, global = true)]
@@ -48,16 +49,76 @@ pub(crate) enum CommandArgs {
     /// They are commented, linked to their JSON schemas, and run as they are with the example program
     /// that is written beside them. No file is overwritten.
     Init(InitArgs),
+    /// Check prerequisites on this host or an existing cluster and suggest fixes
+    #[command(mut_args(|flag| TargetUse::Doctor.adapt(flag)))]
+    Doctor(WithTarget<DoctorArguments>),
+    /// Manage the software that targets require
+    Targets {
+        #[command(subcommand)]
+        command: TargetsArgs,
+    },
     /// Run a workload against a target, inject faults and check the results
     ///
     /// To reproduce an earlier run, pass its directory instead of a workload.
+    #[command(mut_args(help::with_heading))]
     Run(WithTarget<RunArgs>),
+    /// Validate a run and print its timeline without starting it
+    #[command(mut_args(help::with_heading))]
+    Plan(WithTarget<PlanArgs>),
     /// Test a target with a battery of fault schedules and print a scorecard
     ///
     /// Runs schedules with network, process, clock and disk faults and with operations such as a
     /// leadership transfer. They find stale reads and lost writes that clean partitions miss. Each
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
+    #[command(mut_args(help::with_heading))]
     Audit(WithTarget<AuditArguments>),
+    /// Search for a fault schedule that fails, then shrink it
+    ///
+    /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
+    #[command(mut_arg("target", |flag| flag.required_unless_present("source")))]
+    #[command(mut_args(help::with_heading))]
+    Hunt(WithTarget<HuntArgs>),
+    /// Verify that a target's driver reports operation outcomes correctly
+    #[command(mut_args(|flag| TargetUse::DriverTest.adapt(flag)))]
+    DriverTest(DriverTestArgs),
+    /// Remove firewall rules and other state that a run left on an existing cluster
+    #[command(mut_args(|flag| TargetUse::Heal.adapt(flag)))]
+    Heal(WithTarget<HealArguments>),
+    /// Start a cluster and keep it up, to inject faults by hand
+    ///
+    /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
+    /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
+    /// report and a workload that replays the faults.
+    Up(WithTarget<UpArgs>),
+    /// Inject a fault into the cluster of `up`
+    Inject(InjectArguments),
+    /// Show the nodes, the leader and the faults of the cluster of `up`
+    Status(ControlArguments),
+    /// Heal one or all faults of the cluster of `up`
+    Revert(RevertArguments),
+    /// Open a shell or run a command in a node's namespaces during a run
+    Shell(ShellArguments),
+    /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
+    List(ListArgs),
+    /// Print a built-in workload or target file
+    Show(ShowArgs),
+    /// Print the JSON schema of workload or target files
+    Schema {
+        /// Kind of file
+        #[arg(value_enum)]
+        kind: Kind,
+    },
+    /// Check a recorded run again and regenerate its reports
+    ///
+    /// For the directory of an audit or a hunt, prints its result again.
+    Report(ReportArgs),
+    /// Show the differences between two recorded runs
+    ///
+    /// Both runs are checked again, so that the same rules apply to them. Their directories are not
+    /// modified.
+    Compare(CompareArguments),
+    /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
+    Check(CheckArgs),
     /// Test many targets and settings, and compare the results with their claims
     ///
     /// Each row gets a run with partitions, and a run without them that measures the latency cost
@@ -71,62 +132,6 @@ pub(crate) enum CommandArgs {
     /// partition is injected.
     #[command(mut_args(|flag| TargetUse::Cost.adapt(flag)), mut_arg("target", |flag| flag.required_unless_present("source")))]
     Cost(CostArgs),
-    /// Inject a fault into the cluster of `up`
-    Inject(InjectArguments),
-    /// Heal one or all faults of the cluster of `up`
-    Revert(RevertArguments),
-    /// Show the nodes, the leader and the faults of the cluster of `up`
-    Status(ControlArguments),
-    /// Start a cluster and keep it up, to inject faults by hand
-    ///
-    /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
-    /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
-    /// report and a workload that replays the faults.
-    Up(WithTarget<UpArgs>),
-    /// Search for a fault schedule that fails, then shrink it
-    ///
-    /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
-    #[command(mut_arg("target", |flag| flag.required_unless_present("source")))]
-    Hunt(WithTarget<HuntArgs>),
-    /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
-    Check(CheckArgs),
-    /// Check a recorded run again and regenerate its reports
-    ///
-    /// For the directory of an audit or a hunt, prints its result again.
-    Report(ReportArgs),
-    /// Show the differences between two recorded runs
-    ///
-    /// Both runs are checked again, so that the same rules apply to them. Their directories are not
-    /// modified.
-    Compare(CompareArguments),
-    /// Validate a run and print its timeline without starting it
-    Plan(WithTarget<PlanArgs>),
-    /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
-    List(ListArgs),
-    /// Print a built-in workload or target file
-    Show(ShowArgs),
-    /// Print the JSON schema of workload or target files
-    Schema {
-        /// Kind of file
-        #[arg(value_enum)]
-        kind: Kind,
-    },
-    /// Manage the software that targets require
-    Targets {
-        #[command(subcommand)]
-        command: TargetsArgs,
-    },
-    /// Check prerequisites on this host or an existing cluster and suggest fixes
-    #[command(mut_args(|flag| TargetUse::Doctor.adapt(flag)))]
-    Doctor(WithTarget<DoctorArguments>),
-    /// Verify that a target's driver reports operation outcomes correctly
-    #[command(mut_args(|flag| TargetUse::DriverTest.adapt(flag)))]
-    DriverTest(DriverTestArgs),
-    /// Remove firewall rules and other state that a run left on an existing cluster
-    #[command(mut_args(|flag| TargetUse::Heal.adapt(flag)))]
-    Heal(WithTarget<HealArguments>),
-    /// Open a shell or run a command in a node's namespaces during a run
-    Shell(ShellArguments),
     /// Run one node of the reference cluster
     #[command(hide = true)]
     ReferenceNode(reference::Arguments),
@@ -205,7 +210,11 @@ Exit codes:
   1    fail
   2    unknown: not enough evidence for a pass or a failure
   254  invalid arguments or files; nothing was started
-  255  the harness failed, or the cluster did not start";
+  255  the harness failed, or the cluster did not start
+
+`splitbrain help COMMAND` describes a command. The manual starts at
+docs/README.md, in the source code or in the installed share/doc/splitbrain
+(under /usr or /usr/local).";
 
 #[cfg(test)]
 mod tests {

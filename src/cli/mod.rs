@@ -3,6 +3,7 @@
 mod check;
 pub mod commands;
 mod dispatch;
+mod help;
 mod line;
 mod options;
 mod target;

@@ -1,0 +1,95 @@
+//! The headings in `--help`.
+
+use clap::builder::Styles;
+use clap::{Arg, Command, Subcommand};
+
+use super::CommandArgs;
+use crate::support::screen::wrap_beside;
+
+/// Each heading with the first command under it. The commands that follow in [`CommandArgs`] belong to
+/// it too, so a new command is always listed.
+const COMMAND_HEADINGS: [(&str, &str); 5] = [
+    ("Start", "demo"),
+    ("Test a system", "run"),
+    ("Break a cluster by hand", "up"),
+    ("Reference", "list"),
+    ("Results", "report"),
+];
+
+/// Each heading with its flags. They are not set at the declarations, because released structs
+/// declare most of these flags.
+const FLAG_HEADINGS: [(&str, &[&str]); 8] = [
+    ("Target", &["target", "set", "control", "node", "node-count", "latency"]),
+    ("Existing cluster", &["attach", "compose", "yes"]),
+    ("Schedule", &["fault", "time", "seed", "only", "exclude"]),
+    ("Search", &["for", "keep-going", "no-shrink"]),
+    ("Clients", &["rate", "concurrency", "routing", "command-timeout"]),
+    ("Checks", &["expect", "fail-fast"]),
+    ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
+    ("Output", &["results", "json", "cuts-per-year", "rules"]),
+];
+
+/// Puts a flag under its heading.
+pub(super) fn with_heading(flag: Arg) -> Arg {
+    let name = flag.get_long().unwrap_or_default();
+    let heading = FLAG_HEADINGS.iter().find(|(_, names)| names.contains(&name));
+    flag.help_heading(heading.map(|(heading, _)| *heading))
+}
+
+/// The template of the program's help, `columns` wide. clap has only one heading for all commands.
+pub(super) fn template(columns: usize) -> String {
+    let styles = Styles::default();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let program = CommandArgs::augment_subcommands(Command::new("splitbrain"));
+    let commands: Vec<_> = program.get_subcommands().filter(|it| !it.is_hide_set()).collect();
+    let width = commands.iter().map(|it| it.get_name().len()).max().unwrap_or_default();
+    let indent = " ".repeat(width + 4);
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for command in commands {
+        let name = command.get_name();
+        if let Some((heading, _)) = COMMAND_HEADINGS.iter().find(|(_, first)| *first == name) {
+            text += &format!("\n{header}{heading}:{header:#}\n");
+        }
+        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let about = wrap_beside(&indent, indent.len(), &about, columns).join("\n");
+        text += &format!("  {literal}{name:width$}{literal:#}  {}\n", about.trim_start());
+    }
+    text + &format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::definition;
+    use crate::support::screen::COLUMNS;
+
+    #[test]
+    fn every_visible_command_is_listed_once_under_a_heading() {
+        let help = definition().help_template(template(COLUMNS)).render_help().to_string();
+        for (heading, first) in COMMAND_HEADINGS {
+            assert!(help.contains(&format!("\n\n{heading}:\n  {first} ")), "{heading}: {help}");
+        }
+        let (_, list) = help.split_once("\nStart:").unwrap();
+        for command in definition().get_subcommands() {
+            let rows = list.matches(&format!("\n  {} ", command.get_name())).count();
+            assert_eq!(rows, usize::from(!command.is_hide_set()), "{}", command.get_name());
+        }
+        assert!(help.lines().all(|line| line.len() <= COLUMNS), "{help}");
+        assert!(help.rsplit("\n\n").next().unwrap().contains("docs/README.md"), "{help}");
+    }
+
+    #[test]
+    fn every_flag_of_the_long_commands_has_a_heading() {
+        let program = definition();
+        for name in ["run", "plan", "audit", "hunt"] {
+            let flags = program.find_subcommand(name).unwrap().get_arguments();
+            for flag in flags.filter(|flag| !flag.is_hide_set()) {
+                assert_eq!(
+                    flag.get_help_heading().is_none(),
+                    flag.is_positional(),
+                    "{name} {flag:?}"
+                );
+            }
+        }
+    }
+}
