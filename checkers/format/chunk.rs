@@ -84,6 +84,22 @@ impl Chunk {
         self.is_irregular |= u32::try_from(encoder.bytes.len()).is_err();
     }
 
+    /// Reports the event at `start`, which does not end before the text does. The file is truncated only
+    /// if no other event follows.
+    pub(super) fn report_endless(&mut self, line: usize, text: &[u8], start: usize) {
+        let (kind, message) = match super::text::has_later_event(text, start) {
+            true => (
+                ProblemKind::Unreadable,
+                "a bracket or quote of this event is not closed; the rest of the file was not read",
+            ),
+            false => (
+                ProblemKind::CutOff,
+                "the file is truncated in this event; all earlier events were read",
+            ),
+        };
+        self.problem(line, kind, message.to_owned());
+    }
+
     /// Reports the bracket that is missing at the end of the file, if one is.
     pub(super) fn report_unclosed(&mut self, line: usize, close: Option<u8>) {
         if let Some(close) = close.map(char::from) {

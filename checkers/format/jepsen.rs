@@ -46,14 +46,14 @@ pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) 
             reader.advance(length);
             continue;
         }
+        let start = bytes.len() - reader.rest().len();
         match reader.form() {
             Ok(form) => match entry(form, line, &mut chunk.names) {
                 Ok(entry) => chunk.entries.push(entry),
                 Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
             },
             Err(EdnError::End) => {
-                let message = "the file is truncated in this event; all earlier events were read";
-                chunk.problem(line, ProblemKind::CutOff, message.to_owned());
+                chunk.report_endless(line, bytes, start);
                 open = None;
                 break;
             }

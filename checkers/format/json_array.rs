@@ -50,9 +50,7 @@ pub(super) fn each_object(
             b'{' => {
                 let rest = &bytes[position..];
                 let Some(length) = take(rest, line, chunk) else {
-                    let message =
-                        "the file is truncated in this event; all earlier events were read";
-                    chunk.problem(line, ProblemKind::CutOff, message.to_owned());
+                    chunk.report_endless(line, bytes, position);
                     close = None;
                     break;
                 };

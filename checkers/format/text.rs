@@ -28,6 +28,23 @@ pub(super) fn without_comments(mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     text
 }
 
+/// Whether another event seems to follow the EDN map or JSON object at `start`: a later line opens a map
+/// without being indented further, or the event's text up to the end of its first key occurs again.
+pub(super) fn has_later_event(text: &[u8], start: usize) -> bool {
+    let (before, rest) = text.split_at(start);
+    let column = before.iter().rev().take_while(|byte| **byte != b'\n').count();
+    let opens_event = |line: &[u8]| {
+        let solid = line.trim_ascii_start();
+        line.len() - solid.len() <= column && matches!(solid.first(), Some(b'{' | b'#'))
+    };
+    let before_key = rest.iter().take_while(|byte| !byte.is_ascii_alphanumeric()).count();
+    let key = rest[before_key..].iter().take_while(|byte| byte.is_ascii_alphanumeric()).count();
+    // A longer opening is no key, and would make the search slow.
+    let opening = &rest[..(before_key + key).min(64)];
+    rest.split(|byte| *byte == b'\n').skip(1).any(opens_event)
+        || (key > 0 && rest[1..].windows(opening.len()).any(|it| it == opening))
+}
+
 /// The number of line feeds.
 pub(super) fn count_lines(bytes: &[u8]) -> usize {
     // Sums of single bytes are vectorised.

@@ -83,3 +83,28 @@ fn values_in_words() {
     assert_eq!(parse_value(""), Err("unexpected end of input".to_owned()));
     assert!(parse_value("]").is_err());
 }
+
+#[test]
+fn an_unclosed_event_is_a_truncation_only_at_the_end() {
+    let edn = r#"{:process 0, :type :invoke, :f :read, :value [{:a "b"}]}"#;
+    let other = r#"{:type :invoke, :process 1, :f :read, :value nil}"#;
+    let json = r#"{"process": 0, "type": "invoke", "f": "read", "value": [{"a": "b"}]}"#;
+    let pretty = json.replace(", ", ",\n  ").replace("[{", "[\n    {");
+    for (event, next, open, separator, close) in [
+        (edn, edn, "", "\n", ""),
+        (edn, other, "", "\n", "\n"),
+        (edn, edn, "", " ", ""),
+        (edn, other, "[", "\n ", "]"),
+        (json, json, "[", ",", "]"),
+        (json, json, "[\n  ", ",\n  ", "\n]"),
+        (&pretty, &pretty, "[\n", ",\n", "\n]"),
+    ] {
+        for length in "{:process".len()..event.len() {
+            let cut = format!("{open}{event}{separator}{}", &event[..length]);
+            let kinds = Vec::from_iter(read_text(&cut).problems.iter().map(|it| it.kind));
+            assert_eq!(kinds, [ProblemKind::CutOff], "{cut}");
+            let damaged = format!("{cut}{separator}{next}{close}");
+            assert!(read_text(&damaged).has_gaps(), "{damaged}");
+        }
+    }
+}
