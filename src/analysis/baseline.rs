@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{Name, Operation, Time, Value};
+use splitbrain_checkers::history::{History, Name, Operation, Time, Value};
 
 use super::RunData;
 use super::error_counts::ErrorCounts;
-use crate::spec::RATE_MARK;
+use crate::spec::{RATE_MARK, RunSpec};
 use crate::support::text;
 
 /// A class of operations was not exercised if fewer than one in so many got a usable response.
@@ -119,15 +119,19 @@ impl Baseline<'_> {
 pub fn of(data: &RunData) -> Baseline<'_> {
     let faults = data.partitions.iter().map(|window| window.commanded);
     let settle = data.phases.iter().filter(|phase| phase.name == "settle").map(|phase| phase.from);
-    let (plan, operations) = (&data.plan, &data.history.operations);
-    let marks = || data.history.nemesis.iter().filter(|it| it.f.as_str() == RATE_MARK);
+    until(&data.plan, &data.history, faults.chain(settle).min().unwrap_or(Time::MAX))
+}
+
+/// As [`of`], for a run whose first fault is at `end`.
+pub fn until<'h>(plan: &RunSpec, history: &'h History, end: Time) -> Baseline<'h> {
+    let operations = &history.operations;
+    let marks = || history.nemesis.iter().filter(|it| it.f.as_str() == RATE_MARK);
     let lowered = plan.workload.load.lowered_from().and_then(|_| marks().next());
     let start = lowered.map_or(0, |mark| operations.partition_point(|it| it.invoke < mark.time));
     let usual =
         plan.workload.rate_in(0).map_or(f64::INFINITY, |rate| plan.total_rate(rate).round());
     let spikes = marks().filter(|it| matches!(it.value, Value::Int(rate) if rate as f64 > usual));
-    let end = faults.chain(settle).chain(spikes.map(|mark| mark.time)).min();
-    before(&operations[start..], end.unwrap_or(Time::MAX))
+    before(&operations[start..], spikes.map(|mark| mark.time).fold(end, Time::min))
 }
 
 /// A warning if most reads or most writes still failed in the second half of the last healthy phase, unlike

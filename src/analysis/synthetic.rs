@@ -20,7 +20,7 @@ use crate::spec::expect::Expectation;
 pub use scenery::disagreed;
 use scenery::{agreed, availability, links, partition, plan, promises, scope, verdict, window};
 
-mod scenery;
+pub mod scenery;
 
 const MS: u64 = 1_000_000;
 const SECOND: u64 = 1_000 * MS;

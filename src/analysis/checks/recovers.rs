@@ -6,11 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
-use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::history::{History, Name, Operation, Time};
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
 use crate::analysis::baseline;
 use crate::faults::{FaultRecord, wipe};
+use crate::spec::RunSpec;
 use crate::store::exits::{Exits, Reason};
 use crate::store::recovery::{Extent, Outage, Recovery, Service, Stall, Stalled};
 use crate::support::text;
@@ -47,15 +48,32 @@ struct Failure {
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let recovery = context.processes.recovery.as_ref()?;
-    let damage = damage(&context.processes.exits, &context.recorded.faults);
-    let data_type = context.recorded.plan.workload.data_type;
-    Some(CheckResult::new(def, check(recovery, damage, data_type, &context.history().operations)?))
+    let (plan, history) = (&context.recorded.plan, context.history());
+    let first_fault = context.windows.iter().map(|window| window.commanded).min();
+    let doubt = damage(&context.processes.exits, &context.recorded.faults)
+        .map(|reason| format!("It may need an operator after {reason}"))
+        .or_else(|| overloaded(recovery, plan, history, first_fault.unwrap_or(Time::MAX)));
+    let finding = check(recovery, doubt, plan.workload.data_type, &history.operations)?;
+    Some(CheckResult::new(def, finding))
 }
 
-/// `damage` is a fault of the run that a correct system need not recover from by itself.
+/// A store that failed most requests between its successes, before any fault, may only be working off its
+/// queue. One that hangs has served its load until its last success.
+fn overloaded(
+    recovery: &Recovery,
+    plan: &RunSpec,
+    history: &History,
+    first_fault: Time,
+) -> Option<String> {
+    let last_served = recovery.outages.iter().map(|outage| outage.last_served).min()?;
+    let errors = baseline::until(plan, history, last_served.min(first_fault)).unusable()?;
+    Some(format!("The load may be too high: {errors}. Lower it with `--rate`"))
+}
+
+/// `doubt_of_run` is a reason why no outage of this run is a violation.
 fn check(
     recovery: &Recovery,
-    damage: Option<Reason>,
+    doubt_of_run: Option<String>,
     data_type: &'static dyn WorkloadType,
     operations: &[Operation],
 ) -> Option<Finding> {
@@ -64,8 +82,7 @@ fn check(
             .or_else(|| of_writes(recovery, data_type))
             .or_else(|| of_subscriptions(recovery))?;
     let overload = || format!("The machine was overloaded: {}", recovery.pulse);
-    let doubt = damage
-        .map(|reason| format!("It may need an operator after {reason}"))
+    let doubt = doubt_of_run
         .or(doubt.map(String::from))
         .or_else(|| recovery.pulse.is_weak().then(overload));
     let deadline = recovery.deadline.map(text::duration);
@@ -165,7 +182,7 @@ fn of_subscriptions(recovery: &Recovery) -> Option<Failure> {
     })
 }
 
-/// The first fault beyond the fault model. Damage to one node can stop the others.
+/// The first fault that a correct system need not recover from by itself. Damage to one node can stop the others.
 fn damage(exits: &Exits, faults: &[FaultRecord]) -> Option<Reason> {
     let wipe =
         faults.iter().any(|fault| wipe::is_requested(&fault.options)).then_some(Reason::Wipe);

@@ -105,6 +105,11 @@ impl Totals {
         share(0).min(share(1))
     }
 
+    /// Whether no operation has begun.
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().flatten().all(|counts| counts.begun == 0)
+    }
+
     /// The share of the operations that have failed.
     pub fn failed(&self) -> f64 {
         let cells = self.0.iter().flatten().filter(|it| !it.rejects_all());

@@ -244,7 +244,9 @@ impl Search<'_> {
             self.load.take_counts().await;
             self.load.start(self.light);
             sleep(2 * PERIOD).await;
-            if self.stop(&mut Totals::default()).await == 0.0 {
+            let mut totals = Totals::default();
+            // At this rate a second can pass without any request.
+            if self.stop(&mut totals).await == 0.0 && !totals.is_empty() {
                 return true;
             }
         }

@@ -162,3 +162,22 @@ async fn a_long_queue_is_drained_although_a_follower_serves_nothing() {
     let (rate, took) = search(1, forwards).await;
     assert!((5.0..=50.0).contains(&rate), "{rate} after {took} s");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_queue_has_not_drained_until_a_request_was_served() {
+    struct Silent;
+
+    #[async_trait(?Send)]
+    impl Load for Silent {
+        fn start(&self, _: f64) {}
+
+        async fn stop(&self) {}
+
+        async fn take_counts(&self) -> Vec<NodeCounts> {
+            vec![NodeCounts::default()]
+        }
+    }
+
+    let search = Search { load: &Silent, light: LIGHT, clients: 1.0, timeout: TIMEOUT };
+    assert!(!search.drain(&Overload { served: 0.1, may_be_stall: false, backlog: 9.0 }).await);
+}

@@ -1,11 +1,13 @@
 use std::time::Duration;
 
+use splitbrain_checkers::history::Outcome;
 use splitbrain_checkers::notation;
 use splitbrain_checkers::partition::Pulse;
 
 use super::Extent::{Cluster, Node, Refusal};
 use super::Service::{Reads, Ready, ReplicaReads, Writes};
 use super::*;
+use crate::analysis::synthetic::scenery;
 use crate::store::exits::Excuse;
 use crate::workload::REGISTER_TYPE;
 
@@ -70,18 +72,38 @@ fn an_outage_with_another_explanation_is_unknown() {
     let hung = recovery(&[("n2", Writes, Node)]);
     let busy = Pulse { idle_percent: Some(0), ..hung.pulse };
     let late = Pulse { kept: 2_000, ..hung.pulse };
-    for (recovery, damage, explanation) in [
+    for (recovery, doubt, explanation) in [
         (Recovery { pulse: busy, ..hung.clone() }, None, "overloaded"),
         (Recovery { pulse: late, ..hung.clone() }, None, "overloaded"),
         (Recovery { new_client_was_served: true, ..hung.clone() }, None, "A new client"),
         (recovery(&[("n2", Writes, Refusal)]), None, "as a follower"),
-        (hung.clone(), Some(Reason::Wipe), "an operator after a wipe"),
+        (hung.clone(), Some("It was wiped".into()), "It was wiped"),
     ] {
-        let finding = check(&recovery, damage, &REGISTER_TYPE, &[]).unwrap();
+        let finding = check(&recovery, doubt, &REGISTER_TYPE, &[]).unwrap();
         let Validity::Unknown { reason } = finding.validity else { panic!("{explanation}") };
         assert!(reason.starts_with("n2 stopped serving writes. "), "{reason}");
         assert!(reason.contains(explanation), "{reason}");
     }
+}
+
+#[test]
+fn a_store_is_overloaded_only_if_it_failed_before_its_last_success_and_any_fault() {
+    let plan = scenery::plan(&["n1".into()]);
+    let at = |tenths: u64| Time(tenths * 100_000_000);
+    // The last success is at 3 s.
+    let is_overloaded = |is_served: fn(u64) -> bool, first_fault| {
+        let mut history = notation::history(&"0 read 1 0..1\n".repeat(100));
+        for (tenths, operation) in (0..).zip(&mut history.operations) {
+            (operation.invoke, operation.complete) = (at(tenths), Some(at(tenths)));
+            if !is_served(tenths) {
+                (operation.outcome, operation.error) = (Outcome::Fail, Some("timed out".into()));
+            }
+        }
+        overloaded(&recovery(&[("n1", Reads, Cluster)]), &plan, &history, first_fault).is_some()
+    };
+    assert!(is_overloaded(|tenths| tenths % 10 == 0 && tenths <= 30, at(50)));
+    assert!(!is_overloaded(|tenths| tenths <= 30, Time::MAX), "a hang without a fault");
+    assert!(!is_overloaded(|tenths| tenths <= 5 || tenths == 30, at(5)), "errors under a fault");
 }
 
 #[test]
