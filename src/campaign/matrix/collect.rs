@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::{Audited, Row, System, UncutRun, audits};
 use crate::analysis::{Cost, Summary};
-use crate::spec::{RunSpec, Site, TargetSpec};
+use crate::spec::{RatePolicy, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
 
 /// A run that could be read.
@@ -116,7 +116,15 @@ fn collect_audits(
 }
 
 fn measures_the_same(row: &RunSpec, run: &RunSpec) -> bool {
-    row.workload.as_written() == run.workload.as_written() && has_the_same_target(row, run)
+    as_planned(&row.workload) == as_planned(&run.workload) && has_the_same_target(row, run)
+}
+
+/// The workload before its run adapted the rate to the store, which rewrites the stored plan.
+fn as_planned(workload: &WorkloadSpec) -> WorkloadSpec {
+    let mut planned = workload.as_written();
+    planned.rate = workload.load.lowered_from().or(workload.rate);
+    planned.load.policy = RatePolicy::default();
+    planned
 }
 
 /// Whether the targets are the same, apart from what cannot change the measurement: the seed,

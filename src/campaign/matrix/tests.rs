@@ -113,6 +113,19 @@ fn finish(results: &std::path::Path, plan: &RunSpec, kind: Kind) -> PathBuf {
 }
 
 #[test]
+fn a_run_belongs_to_its_row_after_it_lowered_its_rate() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut systems = measured(TARGET, &[]);
+    let mut plan = systems[0].rows[0].plan.clone();
+    finish(folder.path(), &crate::plan::with_served_rate(&plan, Some(7.0)), Kind::CP);
+    plan.workload.rate = Some(7.0);
+    finish(folder.path(), &plan, Kind::Neither);
+    let left_out = collect(&mut systems, &[folder.path().into()], 1).unwrap();
+    assert_eq!(systems[0].rows[0].verdict_in_words(), "CP");
+    assert_eq!(left_out.len(), 1, "another planned rate is another measurement");
+}
+
+#[test]
 fn runs_are_found_wherever_they_lie_and_put_to_their_rows() {
     let folder = tempfile::tempdir().unwrap();
     let [here, there] = ["matrix", "from/elsewhere"].map(|name| folder.path().join(name));
