@@ -25,6 +25,7 @@ pub const DISK: Fault = Fault {
         ("errors", "fsync"),
         ("flip", "3 bits in \"*.wal\""),
         ("truncate", "100B of \"*.wal\""),
+        ("recoverable", "true"),
     ],
     subject: None,
     leaves: NodeState::Up,
@@ -184,6 +185,15 @@ fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
             Err(message) => refuse("truncate", message, "`\"*.wal\"` or `100B of \"*.wal\"`"),
         }
     }
+    if let Some(recoverable) = options.text("recoverable") {
+        if recoverable != "true" {
+            let message = format!("`{recoverable}` is not a valid value for `recoverable`");
+            refuse("recoverable", message, "`true`, or omit the option");
+        } else if options.value("truncate").or(options.value("flip")).is_none() {
+            let message = "`recoverable` requires `truncate` or `flip`".into();
+            refuse("recoverable", message, "`truncate: \"*.wal\", recoverable: true`");
+        }
+    }
     if options.is_empty() {
         let accepted = "`full: true`, `slow: 50ms`, `errors: fsync`, `flip: 3 bits in \"*.wal\"`, \
                         `truncate: \"*.wal\"`";
@@ -242,6 +252,13 @@ mod tests {
         for flip in ["3 bits in \"*.wal\"", "3 bits in *.wal"] {
             assert_eq!(read(&[("flip", flip)]).unwrap().flip, Some((3, "*.wal".into())));
         }
+    }
+
+    #[test]
+    fn only_corruption_can_be_recoverable() {
+        assert!(read(&[("truncate", "*.wal"), ("recoverable", "true")]).is_ok());
+        assert!(read(&[("truncate", "*.wal"), ("recoverable", "no")]).is_err());
+        assert!(read(&[("full", "true"), ("recoverable", "true")]).is_err());
     }
 
     #[test]

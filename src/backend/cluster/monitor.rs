@@ -447,9 +447,10 @@ pub fn damaged(reason: Reason) -> String {
 /// What a correct server may exit on. A slow disk, a kill and a power cut must be survived.
 fn reasons(fault: &str, options: &Options) -> Vec<Reason> {
     let has = |option: &str| options.value(option).is_some();
+    let corrupts = (has("flip") || has("truncate")) && !has("recoverable");
     let candidates = [
         (fault == "disk" && (has("full") || has("errors")), Reason::DiskError),
-        (fault == "disk" && (has("flip") || has("truncate")), Reason::Corruption),
+        (fault == "disk" && corrupts, Reason::Corruption),
         (fault == "load" && has("memory"), Reason::MemoryShortage),
         (fault == "member", Reason::Removal),
         (fault == "run", Reason::Command),

@@ -111,7 +111,7 @@ pub const FAMILIES: &[Family] = &[
             (WriteError, 3, "{ node: $NODE, full: true }"),
             (WriteError, 2, "{ node: $NODE, errors: fsync }"),
             (WriteError, 2, "{ node: $NODE, errors: write }"),
-            (Truncation, 1, "{ node: $NODE, truncate: $FILE }"),
+            (Truncation, 1, "{ node: $NODE, truncate: $FILE, recoverable: true }"),
         ],
     ),
     family(

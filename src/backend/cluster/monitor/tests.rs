@@ -123,6 +123,13 @@ fn a_slow_disk_and_a_busy_cpu_excuse_nothing() {
 }
 
 #[test]
+fn recoverable_corruption_excuses_nothing() {
+    let scene = Scene::ready();
+    scene.heal(scene.inject("disk", &[("truncate", "x"), ("recoverable", "true")]));
+    assert_eq!(scene.cause("n1", 0), Cause::Crash);
+}
+
+#[test]
 fn corruption_excuses_for_good_and_a_failed_start_after_a_disk_error_is_unclear() {
     let scene = Scene::ready();
     scene.heal(scene.inject("disk", &[("flip", "x")]));

@@ -160,6 +160,7 @@ fn files_are_truncated_only_if_the_recipe_allows_it_and_on_one_stopped_node_per_
         let [phase] = &phases[..] else { panic!("{phases:?}") };
         let [kill, truncation] = phase.faults() else { panic!("{phase:?}") };
         assert_eq!((&*kill.fault, &kill.target), ("kill", &truncation.target));
+        assert!(truncation.options.value("recoverable").is_some(), "the recipe claims it");
     }
 }
 

@@ -143,7 +143,7 @@ go maven npm conda pypi:
 
 hunt:
   stress: Values of settings that keep the guarantees but exercise rare code.
-  truncate: Patterns of the files whose tail one node may lose.
+  truncate: Patterns of the files whose tail one node can lose and still recover.
   exclude: Faults that the database does not claim to survive.
 
 exclude:

@@ -177,6 +177,7 @@ disk:
   slow: Delay of each sync and each uncached read.
   errors: "The calls that fail with EIO: read, write or fsync."
   truncate: Removes the end of the newest file that matches a pattern, permanently.
+  recoverable: The node must start and serve again after `truncate` or `flip`.
   flip: Flips this many bits in the files that match a pattern, permanently.
 
 load:
