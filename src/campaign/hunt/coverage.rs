@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 
 use crate::analysis::{Excused, Recorded, Role};
-use crate::faults::{Edge, FaultRecord, TriggerEvent};
+use crate::faults::{At, Edge, FaultRecord, TriggerEvent};
 use crate::spec::Check;
 use crate::store::CrashPoint;
 use crate::store::node_logs::pattern;
@@ -22,6 +22,8 @@ const RECOVERY: Duration = Duration::from_secs(1);
 const LABEL: usize = 14;
 /// Reasons for unknown runs that are shown.
 const REASONS: usize = 3;
+/// Crash points without a crash that are named.
+const POINTS: usize = 3;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -37,6 +39,8 @@ pub struct Coverage {
     /// The distinct file operations that were seen, and the triggers on them that fired.
     crash_points: BTreeSet<String>,
     crashed_at: BTreeSet<String>,
+    /// As `crashed_at`, each after its side: `before rename state`.
+    crashed_at_sides: BTreeSet<String>,
     settings: BTreeMap<String, BTreeSet<String>>,
     /// Operations per second of all clients.
     rates: BTreeSet<u64>,
@@ -98,7 +102,8 @@ impl Coverage {
         self.crash_points.extend(points.iter().map(|it| format!("{} {}", it.call, it.file)));
         let fired = run.triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some());
         for record in fired {
-            if let TriggerEvent::File { pattern, call, .. } = &record.trigger.event {
+            if let TriggerEvent::File { pattern, call, at, .. } = &record.trigger.event {
+                self.crashed_at_sides.insert(format!("{at} {call} {pattern}"));
                 self.crashed_at.insert(format!("{call} {pattern}"));
             }
         }
@@ -145,6 +150,7 @@ impl Coverage {
         self.checks.extend(other.checks);
         self.crash_points.extend(other.crash_points);
         self.crashed_at.extend(other.crashed_at);
+        self.crashed_at_sides.extend(other.crashed_at_sides);
         self.rates.extend(other.rates);
         self.keys.extend(other.keys);
         self.value_sizes.extend(other.value_sizes);
@@ -170,6 +176,21 @@ impl Coverage {
         lines.map(|line| line + "\n").collect()
     }
 
+    fn crash_point_row(&self) -> String {
+        let (crashed, seen) = (self.crashed_at.len(), self.crash_points.len());
+        let row = format!("crashed at {crashed} of the {seen} that were seen");
+        let sides = |point| [At::Before, At::After].map(|at| format!("{at} {point}"));
+        let left = self.crash_points.iter().flat_map(sides);
+        let left = Vec::from_iter(left.filter(|side| !self.crashed_at_sides.contains(side)));
+        // Without any side there was no crash, or the record has none.
+        if self.crashed_at_sides.is_empty() || left.is_empty() {
+            return row;
+        }
+        let more = left.len().checked_sub(POINTS).filter(|more| *more > 0);
+        let more = more.map(|more| format!(" and {more} more")).unwrap_or_default();
+        format!("{row}. No crash {}{more}", joined(left.iter().take(POINTS)))
+    }
+
     /// Labels and values. A value may be empty.
     pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
         let count = |number: usize| text::thousands(number as u64);
@@ -192,11 +213,7 @@ impl Coverage {
             rows.push(("timing", timing));
         }
         if !self.crash_points.is_empty() {
-            let (crashed, seen) = (self.crashed_at.len(), self.crash_points.len());
-            rows.push((
-                "crash points",
-                format!("crashed at {crashed} of the {seen} that were seen"),
-            ));
+            rows.push(("crash points", self.crash_point_row()));
         }
         let varied = self.settings.iter().filter(|(_, values)| values.len() > 1);
         let varied = varied.map(|(name, values)| {
@@ -210,7 +227,7 @@ impl Coverage {
             self.preloaded_keys.last().map(|keys| format!("up to {} preloaded keys", count(*keys))),
         ];
         rows.push(("load", joined(load.into_iter().flatten())));
-        rows.push(("not reached", joined(missed.iter().map(|(name, _)| name))));
+        rows.push(("not covered", joined(missed.iter().map(|(name, _)| name))));
         if self.unverified > 0 {
             let faults = text::count(self.unverified, "fault", "faults");
             rows.push(("not counted", format!("{faults} without a verified effect")));
@@ -243,6 +260,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_crash_on_one_side_of_a_call_leaves_the_other() {
+        let set = |text: &str| BTreeSet::from([text.to_string()]);
+        let coverage = Coverage {
+            crash_points: set("rename state"),
+            crashed_at: set("rename state"),
+            crashed_at_sides: set("after rename state"),
+            ..Coverage::default()
+        };
+        let expected = "crashed at 1 of the 1 that were seen. No crash before rename state";
+        assert_eq!(coverage.crash_point_row(), expected);
+    }
+
+    #[test]
     fn the_table_names_what_was_not_exercised() {
         let during = |name: &str, from: u64, to: u64| {
             (name.to_string(), Time(from * 100_000_000)..Time(to * 100_000_000))
@@ -261,7 +291,7 @@ mod tests {
             all.table(80),
             "faults        kill 4, link 2\n\
              timing        2 began during another fault, 2 within 1 s of a heal\n\
-             not reached   pause\n\
+             not covered   pause\n\
              skipped       clock: no seccomp\n\
              unknown       4 runs: n1 was late by 3 s\n"
         );

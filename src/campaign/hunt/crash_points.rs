@@ -12,7 +12,7 @@ use rand::seq::{IndexedRandom, SliceRandom};
 use super::effects::Effect;
 use super::episodes::Episodes;
 use crate::faults::admin::TRANSFER_LEADER;
-use crate::faults::{Call, Edge, FaultSpec, TriggerEvent, TriggerRecord};
+use crate::faults::{At, Call, Edge, FaultSpec, TriggerEvent, TriggerRecord};
 use crate::plan::in_yaml;
 use crate::plan::search_space::parse_fault;
 use crate::spec::PhaseSpec;
@@ -29,8 +29,8 @@ const DOWN: &str = "100ms";
 /// Separates the arming of the points from their cause.
 const ARMING: Duration = Duration::from_millis(100);
 
-/// A file pattern and a call.
-type Point = (String, Call);
+/// A file pattern, a call, and the side of the call.
+type Point = (String, Call, At);
 
 /// What is meant to make a node reach a point.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,11 +74,14 @@ impl CrashPoints {
 
     pub fn observe(&mut self, seen: &[CrashPoint], triggers: &[TriggerRecord]) {
         for CrashPoint { file, call, count } in seen {
-            self.0.entry((file.clone(), *call)).or_default().is_frequent |= *count >= FREQUENT;
+            for at in [At::Before, At::After] {
+                let visits = self.0.entry((file.clone(), *call, at)).or_default();
+                visits.is_frequent |= *count >= FREQUENT;
+            }
         }
         for record in triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some()) {
-            if let TriggerEvent::File { pattern, call, .. } = &record.trigger.event {
-                self.0.entry((pattern.clone(), *call)).or_default().crashes += 1;
+            if let TriggerEvent::File { pattern, call, at, .. } = &record.trigger.event {
+                self.0.entry((pattern.clone(), *call, *at)).or_default().crashes += 1;
             }
         }
     }
@@ -110,9 +113,7 @@ impl Episodes<'_> {
             return None;
         }
         let mut faults = self.provoke(&cause, (crash, &node), turn)?;
-        for (number, (file, call)) in (0..).zip(points) {
-            let describe = |at: &&str| (format!("{crash} {at} {call} {file}"), 1);
-            let at = self.novelty.choose(&["before", "after"], describe, self.random)?;
+        for (number, (file, call, at)) in (0..).zip(points) {
             let (nodes, nth, from) = match cause {
                 Cause::Load => {
                     let nodes = *[node.as_str(), "all"].choose(self.random)?;
@@ -194,20 +195,20 @@ mod tests {
 
     use super::super::faults::Random;
     use super::*;
-    use crate::faults::{At, Firing, Trigger};
+    use crate::faults::{Firing, Trigger};
 
-    fn crash_at((pattern, call): Point) -> TriggerRecord {
-        let event = TriggerEvent::File { pattern, call, at: At::Before, nth: 1, node: None };
+    fn crash_at((pattern, call, at): Point) -> TriggerRecord {
+        let event = TriggerEvent::File { pattern, call, at, nth: 1, node: None };
         let trigger = Trigger { event, plus: Duration::ZERO };
         let fired = Some(Firing { time: Time(1), node: "n1".into(), file: None });
         TriggerRecord { phase: 0, fault: 0, edge: Edge::When, trigger, armed: Time(0), fired }
     }
 
     #[test]
-    fn every_point_is_armed_and_those_without_a_crash_come_first() {
+    fn both_sides_of_every_call_are_armed_and_those_without_a_crash_come_first() {
         let point = |n| CrashPoint { file: format!("file-{n}"), call: Call::Rename, count: 2 };
         let (mut points, random) = (CrashPoints::default(), &mut Random::seed_from_u64(0));
-        points.observe(&Vec::from_iter((0..60).map(point)), &[]);
+        points.observe(&Vec::from_iter((0..30).map(point)), &[]);
         assert_eq!(points.take(&Cause::Load, 3, random), []);
         let armed = (0..5).flat_map(|_| points.take(&Cause::Recovery, 12, random));
         let mut armed = Vec::from_iter(BTreeSet::from_iter(armed));

@@ -167,7 +167,10 @@ impl Search<'_> {
                 }
                 Event::Ended(number, finished) => {
                     let Some(attempt) = active.remove(&number) else { continue };
-                    if finished.outcome.as_ref().is_ok_and(|it| it.incomplete.is_none()) {
+                    // A run that stopped early says nothing about the next, unless it was long even so.
+                    let is_complete =
+                        finished.outcome.as_ref().is_ok_and(|it| it.incomplete.is_none());
+                    if is_complete || finished.took > attempt.planned {
                         budget.add(attempt.planned, finished.took);
                     }
                     let ended = || self.ended(attempt, *finished, tally, findings);
