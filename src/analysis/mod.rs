@@ -25,6 +25,7 @@ pub mod limits;
 mod measurements;
 pub(crate) mod nemesis;
 mod outcome;
+mod prefix;
 mod regions;
 mod spread;
 mod stale;
@@ -76,6 +77,7 @@ pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
+pub(crate) use prefix::violated_model;
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};
@@ -135,6 +137,9 @@ pub(crate) fn judge_run_with(
     checks: Vec<&'static CheckDef>,
 ) -> anyhow::Result<(RunData, Summary)> {
     let recorded = read(folder, plan)?;
+    for problem in &recorded.reading.problems {
+        say(format!("splitbrain: {}: {problem}", folder.history().display()));
+    }
     let processes = Processes::read(folder, &recorded)?;
     let judged = judge(Context::new(&recorded, &processes, &checks), checks);
     let verdict = judged.verdict.clone();
@@ -149,9 +154,6 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
     let path = folder.history();
     let reading =
         check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
-    for problem in &reading.problems {
-        say(format!("splitbrain: {}: {problem}", path.display()));
-    }
     Ok(Recorded {
         plan,
         record: folder.record().context("run.json")?,

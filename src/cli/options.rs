@@ -48,8 +48,8 @@ pub struct RunOptions {
     pub latency: Option<String>,
     #[command(flatten)]
     pub(crate) load: LoadOptions,
-    /// Stop at the first violation of `linearizable` or when COMMAND fails, heal, and check the history
-    /// so far. Requires a register workload or a command
+    /// Stop at the first violation of a consistency check or when COMMAND fails, heal, and check the
+    /// history so far
     #[arg(long)]
     pub fail_fast: bool,
     /// Play the schedule as `hunt` does

@@ -14,8 +14,8 @@ pub(crate) const MARK: &str = "fail-fast";
 pub(crate) fn enable(plan: &mut RunSpec) -> Result<(), String> {
     if let Some(lack) = lack(&plan.workload).filter(|_| !applies(plan)) {
         return Err(format!(
-            "`--fail-fast` requires a register workload that checks `linearizable`, but `{}` {lack}. \
-             Remove `--fail-fast`",
+            "`--fail-fast` requires a command or a consistency check such as `linearizable`, but `{}` \
+             {lack}. Remove `--fail-fast`",
             plan.workload.name
         ));
     }
@@ -28,30 +28,43 @@ pub(crate) fn applies(plan: &RunSpec) -> bool {
     plan.command.is_some() || lack(&plan.workload).is_none()
 }
 
-/// Why linearizability cannot be checked during the run, if it cannot.
-fn lack(workload: &WorkloadSpec) -> Option<String> {
-    match workload.data_type {
-        other if !other.features().live_check => Some(format!("has type `{}`", other.name)),
-        _ if !workload.checks.contains(&Check::Linearizable) => Some("does not check it".into()),
-        _ if workload.clients == 0 => Some("has no clients".into()),
-        _ => None,
+/// Why no model can be checked during the run, if none can.
+fn lack(workload: &WorkloadSpec) -> Option<&'static str> {
+    match models(workload).is_empty() {
+        _ if workload.clients == 0 => Some("has no clients"),
+        true => Some("has no such check"),
+        false => None,
     }
 }
 
-/// Whether a violation of linearizability stops the run.
+/// The checks that need no final reads to be violated, as `` `a` or `b` ``.
+fn models(workload: &WorkloadSpec) -> String {
+    let is_model =
+        |it: &&Check| !matches!(it, Check::Convergent | Check::Available | Check::Durable);
+    let names = workload.checks.iter().filter(is_model).map(|it| format!("`{}`", it.as_str()));
+    Vec::from_iter(names).join(" or ")
+}
+
+/// Whether each operation can be checked as it completes. Other workloads are checked at intervals.
+pub(crate) fn is_incremental(workload: &WorkloadSpec) -> bool {
+    workload.data_type.features().live_check && workload.checks.contains(&Check::Linearizable)
+}
+
+/// Whether a violated model stops the run.
 pub(crate) fn is_armed(plan: &RunSpec) -> bool {
     plan.fail_fast && lack(&plan.workload).is_none() && excuse(plan).is_none()
 }
 
 /// What the option does in this plan, if it is set.
 pub(crate) fn note(plan: &RunSpec) -> Option<String> {
+    let models = models(&plan.workload);
     plan.fail_fast.then(|| match excuse(plan) {
         _ if plan.command.is_some() => {
-            let or = if is_armed(plan) { " or `linearizable` is violated" } else { "" };
+            let or = if is_armed(plan) { &format!(" or {models} is violated") } else { "" };
             format!("--fail-fast stops this run when the command fails{or}")
         }
         Some(kind) => format!("--fail-fast will not stop this run: `{kind}` allows stale reads"),
-        None => "--fail-fast stops this run at the first violation of `linearizable`".into(),
+        None => format!("--fail-fast stops this run at the first violation of {models}"),
     })
 }
 
@@ -68,7 +81,6 @@ mod tests {
     use super::*;
     use crate::analysis::{Outcome, synthetic};
     use crate::spec::expect::Expectation;
-    use crate::workload::REGISTRY;
 
     #[test]
     fn it_is_armed_exactly_if_the_outcome_does_not_excuse_a_violation() {
@@ -83,14 +95,14 @@ mod tests {
     }
 
     #[test]
-    fn it_is_rejected_without_linearizable_registers() {
+    fn it_is_rejected_without_a_model_to_check() {
         let rejection = |change: fn(&mut RunSpec)| {
             let mut plan = synthetic::stale_reads().plan;
             change(&mut plan);
             enable(&mut plan).unwrap_err()
         };
-        assert!(rejection(|plan| plan.workload.data_type = REGISTRY[1]).contains("has type `set`"));
-        assert!(rejection(|plan| plan.workload.checks.clear()).contains("does not check it"));
+        let durable = rejection(|plan| plan.workload.checks = vec![Check::Durable]);
+        assert!(durable.contains("has no such check"));
         assert!(rejection(|plan| plan.workload.clients = 0).contains("has no clients"));
     }
 }

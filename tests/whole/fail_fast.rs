@@ -49,11 +49,22 @@ fn a_correct_store_and_an_excused_violation_run_to_the_end() {
 }
 
 #[test]
-fn it_is_rejected_before_the_start_without_registers() {
+fn other_data_types_stop_at_their_first_violation_too() {
     let scene = Scene::new();
-    let mut run = scene.start(&["run", "set", "--target", "reference", "--fail-fast"]);
+    let workload = "type: counter\nrate: 30/s\ncheck: [linearizable]\nphases: [healthy: 50s]";
+    let options = ["--fail-fast", "--set", "mode=single", "--set", "bug=stale-cache"];
+    let run = run(scene.path(), &scene.file("w.yaml", workload), "reference", &options);
+    assert!(run.exit == 1 && has_mark(&events(&run.folder), "fail-fast"), "{}", run.story());
+}
+
+#[test]
+fn it_is_rejected_before_the_start_without_a_consistency_check() {
+    let scene = Scene::new();
+    let workload = "type: register\ncheck: [convergent]\nphases: [healthy: 1s, settle: 1s]";
+    let workload = scene.file("w.yaml", workload);
+    let mut run = scene.start(&["run", &workload, "--target", "reference", "--fail-fast"]);
     assert_eq!(run.end(), 254);
-    assert!(run.stderr().contains("requires a register workload"), "{}", run.stderr());
+    assert!(run.stderr().contains("requires a command or"), "{}", run.stderr());
     assert!(!scene.results().exists());
 }
 

@@ -50,15 +50,14 @@ fn planned_parts_get_all_options() {
 fn an_interrupted_hunt_reports_the_violation_of_its_active_run() {
     let results = tempfile::tempdir().unwrap();
     let workload = results.path().join("w.yaml");
-    fs::write(
-        &workload,
-        "type: register\nrate: 50/s\nphases: [healthy: 5m]\n\
-                          check: [causal]",
-    )
-    .unwrap();
+    fs::write(&workload, "type: register\nrate: 50/s\nphases: [healthy: 5m]").unwrap();
+    // Logs are searched only when a run ends.
+    let target = results.path().join("t.yaml");
+    let recipe = "extends: reference\nerrors: [broken]\nstart: echo broken; {inherited}";
+    fs::write(&target, recipe).unwrap();
     let mut hunt = splitbrain();
     hunt.arg("hunt").arg(&workload).arg("--results").arg(results.path());
-    hunt.args("-t reference --set mode=single --set bug=stale-cache --seed 1".split(' '));
+    hunt.arg("--target").arg(target).args("--set mode=single --seed 1".split(' '));
     let hunt = hunt.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let deadline = Instant::now() + Duration::from_secs(60);
     while history_bytes(results.path()) < 200_000 && Instant::now() < deadline {

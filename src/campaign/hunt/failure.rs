@@ -133,7 +133,7 @@ impl Failure {
 
     /// Whether `--fail-fast` stops a run at such a failure.
     pub fn is_found_live(&self) -> bool {
-        [Some(Role::LINEARIZABILITY), Some(Role::Command)].contains(&self.role)
+        self.role.is_some_and(|role| role.is_model() || role == Role::Command)
     }
 
     fn is_of_server(&self) -> bool {

@@ -1,4 +1,4 @@
-//! `--fail-fast`: stops the run at the first violation of linearizability, or when the user's command fails.
+//! `--fail-fast`: stops the run at the first violation of a model, or when the user's command fails.
 //!
 //! The run then ends as interrupted, so it cannot pass, and the final check decides whether it fails.
 
@@ -6,12 +6,13 @@ use std::io;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
 
 use super::{LiveCheck, follow};
+use crate::analysis::violated_model;
 use crate::run::record::Entry;
 use crate::run::session::Session;
 use crate::run::stopped;
@@ -22,6 +23,10 @@ use crate::support::text;
 
 /// Lets a fault that has only just begun last long enough to be verified.
 const GRACE: Duration = Duration::from_millis(200);
+/// The least time between two checks of the whole history.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The pause after such a check, in multiples of its duration. It limits their share of a CPU.
+const BACKOFF: u32 = 20;
 
 pub type Stopper = Box<dyn Fn(String) + Send>;
 
@@ -47,6 +52,9 @@ impl FailFast {
             return Ok(());
         }
         let stop = self.stopper(session);
+        if !fail_fast::is_incremental(&plan.workload) {
+            return check_at_intervals(plan.clone(), session, stop);
+        }
         let mut check = LiveCheck::new(plan.workload.keys);
         follow(session.events(), move |event| {
             let Some(violation) = check.push(event).and_then(|checked| checked.violation) else {
@@ -71,4 +79,21 @@ impl FailFast {
             stop.send_replace(true);
         })
     }
+}
+
+fn check_at_intervals(plan: RunSpec, session: &Session, stop: Stopper) -> io::Result<()> {
+    let (folder, mut due) = (session.folder.clone(), Instant::now() + INTERVAL);
+    follow(session.events(), move |_| {
+        let began = Instant::now();
+        if began < due {
+            return ControlFlow::Continue(());
+        }
+        // A file may be half written. The final check reports one that stays unreadable.
+        if let Ok(Some(result)) = violated_model(&folder, plan.clone()) {
+            stop(format!("{}: {}", result.check, result.summary));
+            return ControlFlow::Break(());
+        }
+        due = Instant::now() + INTERVAL.max(began.elapsed() * BACKOFF);
+        ControlFlow::Continue(())
+    })
 }

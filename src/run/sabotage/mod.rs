@@ -11,10 +11,10 @@ use std::fs;
 use futures::stream::{self, StreamExt};
 use serde_json::json;
 
-use crate::analysis::{RunData, Status, warnings};
+use crate::analysis::{RunData, Status, violated_model, warnings};
 use crate::workload::{DataType, REGISTER, TYPES};
 use Sabotage::*;
-use harness::{plan, run, run_and};
+use harness::{plan, record, run, run_and};
 
 /// Cells mostly wait, but each has threads of its own.
 const CELLS_AT_ONCE: usize = 48;
@@ -220,6 +220,29 @@ async fn discarded_writes_do_not_pass_a_check_that_allows_stale_reads() {
         let outcome = run(&plan, data_type, DiscardsWrites).await.outcome;
         assert!(outcome.headline.starts_with("no write was ever seen"), "{name}: {outcome:?}");
     }
+}
+
+#[tokio::test]
+async fn no_prefix_of_a_correct_history_violates_a_model() {
+    let check = |(data_type, native, fault, sabotage): Cell| async move {
+        let run = record(&plan(data_type, fault, ""), native, sabotage).await;
+        let history = fs::read_to_string(run.folder.history()).unwrap();
+        let lines = Vec::from_iter(history.lines().take_while(|line| !line.contains("\"settle\"")));
+        let mut unfinished = run.folder.record().unwrap();
+        unfinished.ending = None;
+        run.folder.write_json("run.json", &unfinished).unwrap();
+        let violation = |eighths| {
+            let prefix = lines[..lines.len() * eighths / 8].join("\n") + "\n";
+            fs::write(run.folder.history(), prefix).unwrap();
+            violated_model(&run.folder, run.plan.clone()).unwrap()
+        };
+        let found = (1..=8).find_map(violation).map(|result| result.finding);
+        assert_eq!(found.is_some(), sabotage != Nothing, "{}: {found:?}", data_type.name);
+    };
+    let broken = cells(Fault::Kill, &[InventsAValue]);
+    let broken = broken.filter(|(it, ..)| ["set", "bank", "list-append"].contains(&it.name));
+    let all = stream::iter(cells(Fault::Kill, &[Nothing]).chain(broken));
+    all.for_each_concurrent(CELLS_AT_ONCE, check).await;
 }
 
 #[tokio::test]

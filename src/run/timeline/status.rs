@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use crate::run::feed::{Event, Events};
 use crate::run::live::LiveCheck;
 use crate::run::session::Session;
-use crate::spec::{Check, PhaseSpec, RunSpec, fail_fast};
+use crate::spec::{PhaseSpec, RunSpec, fail_fast};
 use crate::support::progress::{INTERVAL, Progress, Update};
 use crate::support::screen::{self, Screen, say, wrap_beside};
 use crate::support::text;
@@ -72,9 +72,7 @@ impl Status {
         }
         let workload = &plan.workload;
         // `--fail-fast` runs the same check, and reports the violation itself.
-        let is_checked = workload.data_type.features().live_check
-            && workload.checks.contains(&Check::Linearizable)
-            && !fail_fast::is_armed(plan);
+        let is_checked = fail_fast::is_incremental(workload) && !fail_fast::is_armed(plan);
         let violation = is_checked.then(|| first_violation(session.events(), workload.keys));
         Some(Status {
             bar,
