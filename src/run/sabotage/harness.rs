@@ -176,7 +176,7 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
 /// deadline.
 fn settle_limit(data_type: &'static dyn WorkloadType, sabotage: Sabotage) -> Duration {
     match data_type {
-        it if it.needs_settle() && sabotage == Sabotage::Nothing => LONG,
+        it if it.needs_settle() && sabotage.must_pass(it.name) => LONG,
         it if it.copies.is_none() => Duration::ZERO,
         it if it.is_one_copy && sabotage != Sabotage::FreezesAReplica => LONG,
         // Replicas are polled until the deadline if they disagree, or if an eventual counter's sum is wrong.

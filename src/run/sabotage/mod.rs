@@ -108,6 +108,10 @@ impl Sabotage {
         }
     }
 
+    fn must_pass(self, data_type: &str) -> bool {
+        self == Nothing || ALLOWED.iter().any(|(name, it, _)| (*name, *it) == (data_type, self))
+    }
+
     /// Whether the recovery probes fail.
     fn stops_service(self) -> bool {
         matches!(
@@ -129,9 +133,8 @@ type Cell = (&'static DataType, &'static DataType, Fault, Sabotage);
 /// What is wrong with the result of a cell, if anything.
 async fn mistake((data_type, native, fault, sabotage): Cell) -> Option<String> {
     let data = run(&plan(data_type, fault, ""), native, sabotage).await;
-    let is_allowed = ALLOWED.iter().any(|(name, it, _)| (*name, *it) == (data_type.name, sabotage));
     let is_expected = match (sabotage, data.outcome.status) {
-        (_, status) if sabotage == Nothing || is_allowed => status == Status::Pass,
+        (_, status) if sabotage.must_pass(data_type.name) => status == Status::Pass,
         (RejectsWrites, status) => status == Status::Unknown,
         (_, status) => status == Status::Fail,
     };
