@@ -59,7 +59,9 @@ fn assert_is_found(bug: &str, phases: &[&str], outage: &str) {
     let scene = Scene::new();
     let mut run = run(&scene, bug, phases);
     let (exit, folder, said) = (run.end(), run.run(), run.stdout());
-    assert_eq!(exit, if said.contains("overloaded") { 2 } else { 1 }, "{said}{}", run.stderr());
+    // A load that only the fault window had is a warning, and leaves the violation.
+    let is_excused = text(&folder.join("findings.json")).contains("The machine was overloaded");
+    assert_eq!(exit, if is_excused { 2 } else { 1 }, "{said}{}", run.stderr());
     scene.assert_nothing_is_left();
     let report = || splitbrain().arg("report").arg(&folder).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&report().stdout), said);
