@@ -65,21 +65,28 @@ fn a_node_that_dies_while_the_cluster_comes_up() {
     assert!(said.contains("nodes/n2/log\n  | no such device\n"), "{said}");
 }
 
+/// The nodes are probed concurrently, so any of them can be the first to time out.
+#[track_caller]
+fn unready_node(said: &str, within: &str) -> &'static str {
+    let is_named = |node: &&str| said.contains(&format!("{node} was not ready within {within}"));
+    ["n1", "n2", "n3"].into_iter().find(is_named).unwrap_or_else(|| panic!("{said}"))
+}
+
 #[test]
 fn a_cluster_that_never_gets_ready() {
     let serve = "echo {node} waits for a leader; exec {self} reference-node";
     let never =
         [(SERVE, serve), ("\"ready\":true", "\"ready\":never"), ("within: 30s", "within: 2s")];
     let said = said_without_verdict(&never);
-    assert!(said.contains("n1 was not ready within 2s"), "{said}");
-    assert!(said.contains("nodes/n1/log\n  | n1 waits for a leader\n"), "{said}");
+    let node = unready_node(&said, "2s");
+    assert!(said.contains(&format!("nodes/{node}/log\n  | {node} waits for a leader\n")), "{said}");
 }
 
 #[test]
 fn a_node_that_cannot_be_asked_whether_it_is_ready() {
     let never = [("8000/status", "8001/status"), ("within: 30s", "within: 1s")];
     let said = said_without_verdict(&never);
-    assert!(said.contains("n1 was not ready within 1s"), "{said}");
+    unready_node(&said, "1s");
     assert!(said.contains("Connection refused"), "{said}");
 }
 
