@@ -125,7 +125,7 @@ fn a_server_that_is_started_again_is_cut_off_too() {
     world.until_cut_off(2);
     let server = world.cluster.servers[2].start_again(world.controller());
     let told = holds_within(GUARD, || run.stderr().contains("n3 was restarted at "));
-    assert!(told, "{}", run.stderr());
+    assert!(told, "{}\n{}", run.stderr(), server.log());
     let group = fs::read_to_string(format!("/proc/{}/cgroup", server.process())).unwrap();
     assert!(group.trim_end().ends_with("-n3"), "{group}");
     signal(&run, Signal::SIGINT);

@@ -7,6 +7,7 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
+use nix::sys::wait::{Id, WaitPidFlag, waitid};
 use nix::unistd::Pid;
 
 use crate::hosts::Hosts;
@@ -46,10 +47,13 @@ impl Server {
         Server { name: name.to_string(), child, log }
     }
 
-    /// Ends it and starts it again at once, as a supervisor does.
+    /// Kills it and restarts it as soon as it has exited, as a supervisor does.
     pub fn start_again(&self, namespace: &Namespace) -> Server {
         let start = self.how_to_start();
-        killpg(Pid::from_raw(self.process() as i32), Signal::SIGKILL).expect("it runs");
+        let process = Pid::from_raw(self.process() as i32);
+        killpg(process, Signal::SIGKILL).expect("it runs");
+        // Its ports stay bound until all its threads have exited, and one may be in a slow fsync.
+        waitid(Id::Pid(process), WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT).expect("our child");
         start(namespace)
     }
 
