@@ -48,6 +48,9 @@ pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) 
         }
         let start = bytes.len() - reader.rest().len();
         match reader.form() {
+            // A line of plain words is one problem.
+            Ok(form)
+                if is_atom(&form) && chunk.problems.last().is_some_and(|it| it.line == line) => {}
             Ok(form) => match entry(form, line, &mut chunk.names) {
                 Ok(entry) => chunk.entries.push(entry),
                 Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
@@ -66,6 +69,10 @@ pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) 
     }
     chunk.lines = reader.line;
     open
+}
+
+fn is_atom(form: &Edn) -> bool {
+    !matches!(form, Edn::Sequence(_) | Edn::Set(_) | Edn::Map(_) | Edn::Tagged(..))
 }
 
 /// Makes an event of a map.

@@ -57,6 +57,14 @@ fn edn_cut_off_or_broken() {
 }
 
 #[test]
+fn a_line_of_words_is_one_problem() {
+    let reading =
+        read_text("{:type :ok, :f :read}\nlost 3 \"more\" {:type :ok, :f :read}\nthe end\n");
+    assert_eq!(reading.problems.iter().map(|problem| problem.line).collect::<Vec<_>>(), [2, 3]);
+    assert_eq!((reading.history.operations.len(), reading.has_gaps()), (2, true));
+}
+
+#[test]
 fn records_with_tagged_tuples() {
     let text = "#jepsen.history.Op{:index 0, :time 5, :type :invoke, :process 0, :f :add, \
                 :value #jepsen.independent.Tuple[k 1]}
