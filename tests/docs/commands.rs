@@ -19,7 +19,15 @@ pub struct Example {
 
 pub fn documented(page: &Page) -> Vec<Example> {
     let blocks = page.blocks.iter().flat_map(shell_lines).map(|line| (line, false));
-    let inline = page.inline_code.iter().map(|line| (line.clone(), true));
+    let parser = splitbrain::cli::definition();
+    // Prose often omits the program's name, as in `hunt --collect`.
+    let completed = |text: &String| match text.split_once(' ') {
+        Some((first, _)) if text.contains(" -") && parser.find_subcommand(first).is_some() => {
+            format!("{PROGRAM} {text}")
+        }
+        _ => text.clone(),
+    };
+    let inline = page.inline_code.iter().map(|(line, text)| ((*line, completed(text)), true));
     let lines = blocks.chain(inline).filter(|((_, text), _)| text.contains(PROGRAM));
     lines.map(|((line, text), is_inline)| Example { line, text, is_inline }).collect()
 }
@@ -91,6 +99,7 @@ fn arguments(words: &[String]) -> Option<&[String]> {
             let arguments = &rest[rest.windows(2).position(is_image)? + 2..];
             (!rest.iter().any(|word| word.starts_with("--entrypoint"))).then_some(arguments)
         }
+        "tests/docker/engine" => arguments(rest.get(2..)?),
         "-u" | "timeout" => arguments(rest.get(1..)?),
         "sudo" | "env" | "time" | "nice" | "exec" | "do" | "then" | "if" | "!" | "-E" => {
             arguments(rest)
@@ -183,6 +192,8 @@ fn a_wrong_flag_is_reported_in_every_notation() {
         "1. Run it:\n   ```\n   splitbrain run register FLAG etcd\n   ```",
         "Run it:\n\n    splitbrain run register FLAG etcd -- pytest --wrong",
         "Use `splitbrain run WORKLOAD\nFLAG etcd`.",
+        "Use `run register FLAG etcd` for `up to 20/s`.",
+        "```console\n# tests/docker/engine exec mine splitbrain run register FLAG etcd\n```",
         "| `splitbrain hunt --seed SEED --for $TIME --plan=SCHEDULER FLAG etcd \\| sh` |",
     ] {
         assert_eq!(problems(&page.replace("FLAG", "--target")), [""; 0], "{page}");
