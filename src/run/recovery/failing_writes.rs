@@ -30,6 +30,9 @@ pub struct FailingWrites {
     working_kinds: BTreeSet<Name>,
     /// The locks that a client may hold, which explains their refusals.
     held: BTreeSet<Name>,
+    /// The locks with an acquire that may still be granted, whoever has released them since. The server's
+    /// own lease ends it, and may be longer than the deadline.
+    awaited: BTreeSet<Name>,
 }
 
 /// How a write ended.
@@ -60,7 +63,8 @@ impl FailingWrites {
             self.working_kinds.extend((kind == Kind::Ok).then_some(name));
         }
         match (workload.data_type.is_held(), is_plainest, kind) {
-            (true, true, Kind::Ok | Kind::Info) => drop(self.held.insert(request.key.clone())),
+            (true, true, Kind::Ok) => drop(self.held.insert(request.key.clone())),
+            (true, true, Kind::Info) => drop(self.awaited.insert(request.key.clone())),
             (true, false, Kind::Ok) => drop(self.held.remove(&request.key)),
             _ => {}
         }
@@ -72,7 +76,8 @@ impl FailingWrites {
     }
 
     pub fn suspects(&self) -> Vec<Stalled> {
-        let keys = self.keys.suspects().filter(|key| !self.held.contains(*key)).take(PROBED);
+        let is_free = |key: &&Name| !self.held.contains(*key) && !self.awaited.contains(*key);
+        let keys = self.keys.suspects().filter(is_free).take(PROBED);
         let kinds = self.kinds.suspects().filter(|kind| self.working_kinds.contains(*kind));
         keys.cloned().map(Stalled::Key).chain(kinds.cloned().map(Stalled::Operation)).collect()
     }
@@ -153,6 +158,7 @@ mod tests {
             ("acquire a ok, release a ok", true),
             ("acquire a ok, release a lost", false),
             ("acquire a lost", false),
+            ("acquire a ok, acquire a lost, release a ok", false),
         ] {
             let found =
                 suspects("lock", &format!("{before}, acquire a refused, acquire a refused"));
