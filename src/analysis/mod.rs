@@ -83,6 +83,7 @@ pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};
 pub use summary::{Side, Summary};
 pub use triggers::TriggerNote;
+pub(crate) use triggers::{has_fired, never_fired};
 pub use warnings::warnings;
 pub use window::faults_of;
 

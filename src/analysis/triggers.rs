@@ -7,6 +7,9 @@ use crate::faults::{Edge, Firing, TriggerRecord};
 use crate::store::{CRASH_POINTS, Ending};
 use crate::support::text;
 
+/// The most `file` triggers that never fired and get a sentence each.
+const NAMED_POINTS: usize = 3;
+
 /// A line for the fault window that contains `time`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TriggerNote {
@@ -37,24 +40,32 @@ pub fn notes(triggers: &[TriggerRecord]) -> Vec<TriggerNote> {
     triggers.iter().filter_map(note).collect()
 }
 
-/// One sentence for each fault of a complete run that was not injected because its `when` never fired.
+/// The faults of a complete run that were not injected because their `when` never fired. Each has a
+/// sentence, except that many crash points share one.
 pub fn never_fired(recorded: &Recorded) -> Vec<String> {
     let is_complete = recorded.record.ending == Some(Ending::Complete);
-    let mut sentences = Vec::new();
+    let (mut sentences, mut of_files) = (Vec::new(), Vec::new());
     for (phase, planned) in recorded.plan.workload.phases.iter().enumerate() {
         for (index, fault) in planned.faults().iter().enumerate() {
-            if is_complete && fault.timing.when.is_some() && !has_fired(recorded, phase, index) {
+            let Some(when) = &fault.timing.when else { continue };
+            if is_complete && !has_fired(recorded, phase, index) {
                 let number = phase + 1;
-                let mut sentence = format!(
+                let sentence = format!(
                     "the trigger of \"{fault}\" never fired in phase {number}, so it was not tested"
                 );
-                if fault.timing.when.iter().any(|when| when.event.breakpoint().is_some()) {
-                    sentence += &format!(" ({CRASH_POINTS} lists the calls of this run)");
+                match when.event.breakpoint() {
+                    Some(_) => of_files.push(sentence),
+                    None => sentences.push(sentence),
                 }
-                sentences.push(sentence);
             }
         }
     }
+    if of_files.len() > NAMED_POINTS {
+        let count = of_files.len();
+        of_files = vec![format!("{count} `file` triggers never fired, so they were not tested")];
+    }
+    let with_hint = |sentence| format!("{sentence} ({CRASH_POINTS} lists the calls of this run)");
+    sentences.extend(of_files.into_iter().map(with_hint));
     sentences
 }
 

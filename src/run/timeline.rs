@@ -301,6 +301,10 @@ impl<'a> Timeline<'a> {
                 () = schedule.finished_early() => {}
             }
             self.total = self.total.saturating_sub(limit.saturating_duration_since(Instant::now()));
+            if self.for_hunt && *stop.borrow() {
+                // The operations in flight end during the heal, which can take seconds.
+                session.clients.iter().for_each(NodeClients::pause);
+            }
             schedule.close().await
         };
         futures::future::try_join(schedule.play(), duration).await.map(drop)

@@ -39,8 +39,11 @@ fn a_failover_ends_one_fault_and_starts_another() {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_fault_that_was_not_injected_prevents_a_pass() {
+    let at_file = |file| format!("{{ kill: n1, when: {{ file: {file}, call: unlink }} }}");
+    let points = ["a", "b", "c", "d"].map(at_file).join(", ");
     for (faults, reason) in [
         ("{ kill: n1, when: { log: no such line } }", "never fired"),
+        (points.as_str(), "4 `file` triggers never fired"),
         (
             "{ pause: n1, for: 100ms }, { pause: n2, from: 1s, until: others-end }",
             "faults had ended",

@@ -34,7 +34,7 @@ pub struct Coverage {
     faults: BTreeMap<String, usize>,
     overlapping: usize,
     during_recovery: usize,
-    /// Faults that had no verified effect, or whose trigger never fired.
+    /// Faults that had no verified effect.
     unverified: usize,
     /// The distinct file operations that were seen, and the triggers on them that fired.
     crash_points: BTreeSet<String>,
@@ -42,6 +42,8 @@ pub struct Coverage {
     /// As `crashed_at`, each after its side: `before rename state`.
     crashed_at_sides: BTreeSet<String>,
     settings: BTreeMap<String, BTreeSet<String>>,
+    /// The settings that the hunt draws.
+    stress: BTreeSet<String>,
     /// Operations per second of all clients.
     rates: BTreeSet<u64>,
     keys: BTreeSet<usize>,
@@ -70,12 +72,14 @@ pub fn verified_faults(run: &Recorded, end: Time) -> Vec<(String, Range<Time>)> 
 }
 
 impl Coverage {
-    /// `faults` can be drawn.
+    /// `faults` and the settings `stress` can be drawn.
     pub fn new(
         faults: impl Iterator<Item = String>,
+        stress: BTreeSet<String>,
         skipped: BTreeMap<String, String>,
     ) -> Coverage {
-        Coverage { faults: faults.map(|name| (name, 0)).collect(), skipped, ..Coverage::default() }
+        let faults = faults.map(|name| (name, 0)).collect();
+        Coverage { faults, stress, skipped, ..Coverage::default() }
     }
 
     /// `faults` are those of its faults that count, and `unverified` is the number that had no effect.
@@ -151,6 +155,7 @@ impl Coverage {
         self.crash_points.extend(other.crash_points);
         self.crashed_at.extend(other.crashed_at);
         self.crashed_at_sides.extend(other.crashed_at_sides);
+        self.stress.extend(other.stress);
         self.rates.extend(other.rates);
         self.keys.extend(other.keys);
         self.value_sizes.extend(other.value_sizes);
@@ -215,11 +220,11 @@ impl Coverage {
         if !self.crash_points.is_empty() {
             rows.push(("crash points", self.crash_point_row()));
         }
-        let varied = self.settings.iter().filter(|(_, values)| values.len() > 1);
-        let varied = varied.map(|(name, values)| {
+        let drawn = self.settings.iter().filter(|it| it.1.len() > 1 || self.stress.contains(it.0));
+        let drawn = drawn.map(|(name, values)| {
             format!("{name}={}", values.iter().cloned().collect::<Vec<_>>().join("|"))
         });
-        rows.push(("settings", joined(varied)));
+        rows.push(("settings", joined(drawn)));
         let load = [
             range(&self.rates).map(|rates| format!("{rates} operations/s")),
             range(&self.keys).map(|keys| format!("keys: {keys}")),
@@ -279,7 +284,8 @@ mod tests {
         };
         let skipped = BTreeMap::from([("clock".to_string(), "no seccomp".to_string())]);
         let drawable = ["kill", "link", "pause"].map(String::from).into_iter();
-        let mut part = Coverage::new(drawable, skipped);
+        let mut part = Coverage::new(drawable, ["snapshots".into()].into(), skipped);
+        part.settings.extend(["n", "snapshots"].map(|name| (name.into(), ["3".into()].into())));
         part.add_faults(&[during("link", 0, 50), during("kill", 10, 20), during("kill", 55, 60)]);
         part.add_unknown("n1 was late by 3 s");
         part.add_unknown("n2 was late by 4 s");
@@ -291,6 +297,7 @@ mod tests {
             all.table(80),
             "faults        kill 4, link 2\n\
              timing        2 began during another fault, 2 within 1 s of a heal\n\
+             settings      snapshots=3\n\
              not covered   pause\n\
              skipped       clock: no seccomp\n\
              unknown       4 runs: n1 was late by 3 s\n"

@@ -1,7 +1,8 @@
 //! The file operations that runs have seen, and the episodes that crash a node at them.
 //!
 //! An episode arms many points on one node. Each crash is followed by a restart, in which the next point
-//! can fire, so one episode walks through the node's recovery.
+//! can fire, so one episode walks through the node's recovery. It is unknown what leads to a point, so
+//! every [`Cause`] is tried on all points without a crash.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +21,11 @@ use crate::store::CrashPoint;
 
 /// The load alone reaches a point that had this many calls in a run.
 const FREQUENT: u64 = 100;
-/// Points in one episode. Many do not occur in it.
+/// The most points without a crash in one episode. Few of them occur in it.
+const UNVISITED_AT_ONCE: usize = 150;
+/// After so many episodes, a cause is taken not to lead to a point. An earlier crash often cuts one short.
+const ATTEMPTS: u32 = 8;
+/// Points in an episode that crashes at visited ones again.
 const AT_ONCE: usize = 12;
 /// Points in an episode that relies on the load, and the repetitions of an admin operation.
 const TURNS: u32 = 3;
@@ -64,33 +69,70 @@ struct Visits {
     armed: BTreeMap<Cause, u32>,
 }
 
+impl Visits {
+    fn attempts(&self, cause: &Cause) -> u32 {
+        self.armed.get(cause).copied().unwrap_or(0)
+    }
+
+    fn is_open(&self, cause: &Cause) -> bool {
+        self.crashes == 0 && self.attempts(cause) < ATTEMPTS
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    NoneSeen,
+    /// A point without a crash has not been tried with all causes.
+    Exploring,
+    Explored,
+}
+
 #[derive(Debug, Default)]
-pub struct CrashPoints(BTreeMap<Point, Visits>);
+pub struct CrashPoints {
+    points: BTreeMap<Point, Visits>,
+    /// Those of the latest episode's target and faults, except the load.
+    causes: Vec<Cause>,
+}
 
 impl CrashPoints {
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub fn progress(&self) -> Progress {
+        match self.causes.is_empty() || self.causes.iter().any(|it| self.has_open(it)) {
+            _ if self.points.is_empty() => Progress::NoneSeen,
+            true => Progress::Exploring,
+            false => Progress::Explored,
+        }
+    }
+
+    fn has_open(&self, cause: &Cause) -> bool {
+        self.points.values().any(|it| it.is_open(cause))
     }
 
     pub fn observe(&mut self, seen: &[CrashPoint], triggers: &[TriggerRecord]) {
         for CrashPoint { file, call, count } in seen {
             for at in [At::Before, At::After] {
-                let visits = self.0.entry((file.clone(), *call, at)).or_default();
+                let visits = self.points.entry((file.clone(), *call, at)).or_default();
                 visits.is_frequent |= *count >= FREQUENT;
             }
         }
         for record in triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some()) {
             if let TriggerEvent::File { pattern, call, at, .. } = &record.trigger.event {
-                self.0.entry((pattern.clone(), *call, *at)).or_default().crashes += 1;
+                self.points.entry((pattern.clone(), *call, *at)).or_default().crashes += 1;
             }
         }
     }
 
-    /// The points to arm next: first those without a crash, and of these the least tried with this cause.
-    fn take(&mut self, cause: &Cause, count: usize, random: &mut impl Rng) -> Vec<Point> {
-        let mut points = Vec::from_iter(self.0.iter_mut().filter(|it| cause.reaches(it.1)));
+    /// The points to arm next: those without a crash that this cause may lead to, or else the least used.
+    fn take(&mut self, cause: &Cause, random: &mut impl Rng) -> Vec<Point> {
+        let is_exploring = *cause != Cause::Load && self.has_open(cause);
+        let count = match cause {
+            Cause::Load => TURNS as usize,
+            _ if is_exploring => UNVISITED_AT_ONCE,
+            _ => AT_ONCE,
+        };
+        let fits = |it: &Visits| if is_exploring { it.is_open(cause) } else { cause.reaches(it) };
+        let mut points = Vec::from_iter(self.points.iter_mut().filter(|it| fits(it.1)));
         points.shuffle(random);
-        points.sort_by_key(|(_, it)| 2 * it.crashes + it.armed.get(cause).copied().unwrap_or(0));
+        points.sort_by_key(|(_, it)| 2 * it.crashes + it.attempts(cause));
         let arm = |(point, visits): (&Point, &mut Visits)| {
             *visits.armed.entry(cause.clone()).or_default() += 1;
             point.clone()
@@ -107,8 +149,7 @@ impl Episodes<'_> {
         let database = self.topology.database().choose(self.random);
         let node = database.map_or("all".into(), |node| in_yaml(node));
         let turn = self.scale.steps(1.2, 1.5, self.random);
-        let count = if cause == Cause::Load { TURNS as usize } else { AT_ONCE };
-        let points = self.crash_points.take(&cause, count, self.random);
+        let points = self.crash_points.take(&cause, self.random);
         if points.is_empty() {
             return None;
         }
@@ -136,9 +177,15 @@ impl Episodes<'_> {
 
     fn cause(&mut self) -> Option<Cause> {
         let operations = self.operations();
-        let mut causes = vec![(Cause::Load, 2), (Cause::Recovery, 3), (Cause::CatchUp, 2)];
+        let mut causes = vec![(Cause::Recovery, 3), (Cause::CatchUp, 2)];
         causes.extend(self.menu.has("restart").then_some((Cause::Restart, 1)));
         causes.extend(operations.into_iter().map(|it| (Cause::Operation(it), 1)));
+        let points = &mut *self.crash_points;
+        points.causes = causes.iter().map(|(cause, _)| cause.clone()).collect();
+        if points.progress() == Progress::Exploring {
+            causes.retain(|(cause, _)| points.has_open(cause));
+        }
+        causes.push((Cause::Load, 2));
         let describe = |(cause, weight): &(Cause, u32)| (format!("cause {cause:?}"), *weight);
         Some(self.novelty.choose(&causes, describe, self.random)?.0.clone())
     }
@@ -204,17 +251,38 @@ mod tests {
         TriggerRecord { phase: 0, fault: 0, edge: Edge::When, trigger, armed: Time(0), fired }
     }
 
-    #[test]
-    fn both_sides_of_every_call_are_armed_and_those_without_a_crash_come_first() {
+    fn seen(files: u32) -> CrashPoints {
         let point = |n| CrashPoint { file: format!("file-{n}"), call: Call::Rename, count: 2 };
-        let (mut points, random) = (CrashPoints::default(), &mut Random::seed_from_u64(0));
-        points.observe(&Vec::from_iter((0..30).map(point)), &[]);
-        assert_eq!(points.take(&Cause::Load, 3, random), []);
-        let armed = (0..5).flat_map(|_| points.take(&Cause::Recovery, 12, random));
-        let mut armed = Vec::from_iter(BTreeSet::from_iter(armed));
-        assert_eq!(armed.len(), 60);
-        let missed = BTreeSet::from_iter(armed.split_off(48));
+        let causes = vec![Cause::Recovery, Cause::Restart];
+        let mut points = CrashPoints { causes, ..CrashPoints::default() };
+        points.observe(&Vec::from_iter((0..files).map(point)), &[]);
+        points
+    }
+
+    #[test]
+    fn both_sides_of_every_call_are_armed_until_they_have_had_a_crash() {
+        let (mut points, random) = (seen(30), &mut Random::seed_from_u64(0));
+        assert_eq!(points.take(&Cause::Load, random), []);
+        let mut armed = points.take(&Cause::Recovery, random);
+        assert_eq!(BTreeSet::from_iter(&armed).len(), 60);
+        let missed = BTreeSet::from_iter(armed.split_off(40));
         points.observe(&[], &Vec::from_iter(armed.into_iter().map(crash_at)));
-        assert_eq!(BTreeSet::from_iter(points.take(&Cause::Restart, 12, random)), missed);
+        assert_eq!(BTreeSet::from_iter(points.take(&Cause::Restart, random)), missed);
+        points.observe(&[], &Vec::from_iter(missed.into_iter().map(crash_at)));
+        assert_eq!(points.progress(), Progress::Explored);
+        assert_eq!(points.take(&Cause::Restart, random).len(), AT_ONCE);
+    }
+
+    #[test]
+    fn a_point_that_never_occurs_is_given_up_after_every_cause_was_tried() {
+        assert_eq!(seen(0).progress(), Progress::NoneSeen);
+        let (mut points, random) = (seen(30), &mut Random::seed_from_u64(0));
+        for cause in [Cause::Recovery, Cause::Restart] {
+            for _ in 0..ATTEMPTS {
+                assert_eq!(points.progress(), Progress::Exploring);
+                assert_eq!(points.take(&cause, random).len(), 60);
+            }
+        }
+        assert_eq!(points.progress(), Progress::Explored);
     }
 }

@@ -3,6 +3,7 @@
 //! The deck is dealt in rounds. The first, the opening, has every pattern that follows from the properties
 //! of the faults. Later rounds add crash points, the audit's schedules and all other pairs.
 
+use super::crash_points::Progress;
 use super::effects::{
     ADMINISTERS, CAUSES_RETRIES, DAMAGES_FILES, DEPOSES, DISTORTS_TIME, ENDS_PROCESS, Effect,
     LEAVES_BEHIND, Property, REWRITES_STATE,
@@ -142,7 +143,7 @@ pub struct Deck {
 
 impl Deck {
     /// `effects` can be injected, and `services` is the number of services, including the database.
-    pub fn new(effects: &[Effect], services: usize, has_crash_points: bool) -> Deck {
+    pub fn new(effects: &[Effect], services: usize, points: Progress) -> Deck {
         let mut cards = Vec::new();
         let mut add =
             |pattern, weight, first_round| cards.push(Card { pattern, weight, first_round });
@@ -156,8 +157,10 @@ impl Deck {
             if services > 1 {
                 add(Backlog(effect), 8 * services as u32, 0);
             }
-            if has_crash_points {
-                add(CrashPoints(effect), 12, 1);
+            match points {
+                Progress::NoneSeen => {}
+                Progress::Exploring => add(CrashPoints(effect), 48, 1),
+                Progress::Explored => add(CrashPoints(effect), 12, 1),
             }
         }
         for focus in [Focus::Consistency, Focus::Durability] {
@@ -219,7 +222,7 @@ mod tests {
 
     #[test]
     fn the_opening_comes_first_and_has_only_what_the_target_supports() {
-        let deck = Deck::new(&[Crash, Delay], 1, true);
+        let deck = Deck::new(&[Crash, Delay], 1, Progress::Explored);
         let opening = [
             Alone(Crash),
             Alone(Delay),
@@ -242,7 +245,7 @@ mod tests {
     #[test]
     fn no_pattern_is_in_the_deck_twice() {
         let effects = SINGLES.iter().flat_map(|it| it.1).chain(PAIRS.iter().flat_map(|it| it.1));
-        let deck = Deck::new(&Vec::from_iter(effects.copied()), 2, true);
+        let deck = Deck::new(&Vec::from_iter(effects.copied()), 2, Progress::Explored);
         let names =
             std::collections::BTreeSet::from_iter(deck.cards.iter().map(|it| it.pattern.name()));
         assert_eq!(names.len(), deck.cards.len());

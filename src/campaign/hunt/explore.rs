@@ -20,7 +20,7 @@ use super::services;
 use super::shrink::Case;
 use crate::analysis::Recorded;
 use crate::plan::search_space::SearchSpace;
-use crate::spec::{Check, PhaseSpec, RunSpec};
+use crate::spec::{Check, PhaseSpec, RunSpec, fail_fast};
 use crate::store::RunFolder;
 
 /// What was drawn may not fit the target. It is drawn again this many times.
@@ -87,7 +87,8 @@ impl<'a> Explorer<'a> {
     /// Nothing is covered yet, but it has the faults that can be drawn and those that are skipped.
     pub fn coverage(&self) -> Coverage {
         let menu = self.menu();
-        Coverage::new(menu.names(self.space).into_iter(), menu.skipped)
+        let stress = self.space.stress.keys().cloned().collect();
+        Coverage::new(menu.names(self.space).into_iter(), stress, menu.skipped)
     }
 
     /// A plan with an example of every fault that can be drawn.
@@ -183,11 +184,15 @@ impl<'a> Explorer<'a> {
         let topology = &space.plan.target.nodes.topology();
         let Explorer { novelty, scale, crash_points, command_length, .. } = self;
         let deck =
-            Deck::new(&menu.effects(), services::groups(topology).len(), !crash_points.is_empty());
+            Deck::new(&menu.effects(), services::groups(topology).len(), crash_points.progress());
         let mut focus = is_for_durability(space).then_some(Focus::Durability);
         let is_opening =
             deck.is_opening(novelty, &|it| focus.is_none_or(|focus| it.focus() == focus));
-        let mut least = SHORTEST + 2 * scale.failover() + space.plan.target.warm_up;
+        let mut least = SHORTEST + space.plan.target.warm_up;
+        // Without a live check, a violation shows only when the run ends.
+        if !is_opening || fail_fast::applies(&space.plan) {
+            least += 2 * scale.failover();
+        }
         // A command has a long setup, and some bugs need a history of earlier faults.
         if space.plan.command.is_some() || (!is_opening && random.random()) {
             least *= 2;

@@ -50,6 +50,19 @@ impl Case {
         }
     }
 
+    /// Removes the faults whose `when` trigger never fired, unless their phase has no other.
+    /// `has_fired` takes the positions of a phase and of a fault in it.
+    pub fn keep_fired(&mut self, has_fired: impl Fn(usize, usize) -> bool) {
+        for (number, phase) in self.workload.phases.iter_mut().enumerate() {
+            let faults = phase.faults().iter().enumerate();
+            let kept = faults.filter(|(at, it)| it.timing.when.is_none() || has_fired(number, *at));
+            let kept = Vec::from_iter(kept.map(|(_, fault)| fault.clone()));
+            if !kept.is_empty() && kept.len() < phase.faults().len() {
+                set_remaining(phase, kept);
+            }
+        }
+    }
+
     #[cfg(test)]
     pub fn new(workload: WorkloadSpec, nodes: Vec<Name>) -> Case {
         Case { workload, nodes, stress: Vec::new(), has_command: false }
@@ -245,6 +258,19 @@ mod tests {
     fn cut(node: &str) -> PhaseSpec {
         let fault = FaultSpec::partition(Partition::IsolateNode(node.into()));
         PhaseSpec::of_faults([fault], Duration::from_secs(8))
+    }
+
+    #[test]
+    fn crash_points_that_never_fired_are_removed() {
+        let fault = |text: &str| crate::plan::search_space::parse_fault(text).unwrap();
+        let at = |file| fault(&format!("kill: n1, when: {{ file: {file}, call: fsync }}"));
+        let phase = |faults: &[FaultSpec]| PhaseSpec::of_faults(faults.to_vec(), SHORTEST);
+        let mut case = Case::of(&synthetic::consistent().plan);
+        case.workload.phases =
+            vec![phase(&[at("a")]), phase(&[at("a"), at("b"), fault("pause: n2"), at("c")])];
+        case.keep_fired(|phase, fault| (phase, fault) == (1, 1));
+        let expected = [phase(&[at("a")]), phase(&[at("b"), fault("pause: n2")])];
+        assert_eq!(case.workload.phases, expected);
     }
 
     #[test]

@@ -142,7 +142,11 @@ fn written_phase(phase: &PhaseSpec, rate: Option<&f64>) -> String {
         return format!("  - {{ {fault}, for: {length} }}\n");
     }
     let faults = faults.iter().map(|fault| format!("{{ {fault} }}"));
-    format!("  - faults: [{}]\n    for: {length}\n{roles}{rate}", joined(faults))
+    let list = match faults.len() {
+        ..=2 => format!(" [{}]", joined(faults)),
+        _ => faults.map(|fault| format!("\n      - {fault}")).collect(),
+    };
+    format!("  - faults:{list}\n    for: {length}\n{roles}{rate}")
 }
 
 fn written_cut(cut: &Partition) -> String {
@@ -293,6 +297,7 @@ mod tests {
   - faults:
       - { kill: replicas, when: { log: 'a \"b\": c', node: n2, plus: 1s }, until: write-elsewhere }
       - { pause: n1, until: others-end }
+      - { link: { delay: 5ms } }
     for: 9s
   - settle: 10s",
         );

@@ -22,6 +22,9 @@ use crate::run::recovery::{Completion, Response, service_of};
 use crate::store::recovery::Service;
 use crate::support::error::HarnessFault;
 
+/// The longest that a lock is held in the warm-up, whose end waits for every release.
+const WARM_UP_HOLD: Duration = Duration::from_millis(100);
+
 /// Final reads in flight at a time, per node.
 const FINAL_READS_IN_FLIGHT: usize = 16;
 
@@ -73,7 +76,7 @@ impl Beside {
             self.carry_out(&mut process, &request, due, recorded).await;
         // A lock is released where it was acquired.
         while let Some((pause, request)) = next {
-            self.hold(pause).await;
+            self.hold(if recorded { pause } else { pause.min(WARM_UP_HOLD) }).await;
             next = self.carry_out(&mut process, &request, None, recorded).await.next;
         }
         if let Some(own) = own {

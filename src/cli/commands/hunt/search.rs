@@ -229,6 +229,7 @@ impl Search<'_> {
         let reasons = summary.outcome.as_ref().map_or(&[][..], |outcome| &outcome.reasons);
         let mut case = Case { stress, ..Case::of(&run.plan) };
         case.workload.phases = name_drawn_nodes(&case.workload.phases, &case.nodes);
+        case.keep_fired(|phase, fault| analysis::has_fired(&run, phase, fault));
         if summary.incomplete.is_some() {
             case.keep_played(&run.reading.history.nemesis);
         }
@@ -297,6 +298,8 @@ impl Search<'_> {
         }
         let reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
         let unverified = reasons.filter(|it| it.source == Source::Fault).count();
+        // Most armed crash points never occur, and the coverage has a row for them.
+        let unverified = unverified.saturating_sub(analysis::never_fired(run).len());
         let excused = summary.outcome.as_ref().map_or(&[][..], |it| &it.excused);
         self.coverage.add_run(run, &faults, points, unverified, excused);
         Ok(true)
