@@ -66,18 +66,23 @@ impl Evidence {
 
 /// The missing evidence that makes checks unknown. An unverified fault and errors before the first fault
 /// make only the outcome unknown.
+#[derive(Default)]
 pub struct Gaps {
     /// Why the recording is not the whole run, if it is not.
     pub incomplete: Option<String>,
     /// The summary of [`missing_work`].
     work: Option<String>,
+    /// Whether `--fail-fast` left out the rest of the schedule.
+    has_failed_fast: bool,
 }
 
 impl Gaps {
     pub(super) fn of(recorded: &Recorded, checks: &[&CheckDef]) -> Gaps {
         let Recorded { plan, reading, faults, .. } = recorded;
         let work = missing_work(checks, &plan.workload, &reading.history, faults);
-        Gaps { incomplete: incomplete(recorded), work: work.map(|it| it.summary) }
+        let has_failed_fast =
+            reading.history.nemesis.iter().any(|mark| mark.f.as_str() == fail_fast::MARK);
+        Gaps { incomplete: incomplete(recorded), work: work.map(|it| it.summary), has_failed_fast }
     }
 
     /// The likeliest cause of the others.
@@ -87,9 +92,15 @@ impl Gaps {
 
     /// Makes a finding of this check unknown if a gap concerns it. All checks that rely on the clients read
     /// the same history, so work that one of them misses concerns them all.
-    pub(super) fn weaken(&self, check: &CheckDef, finding: Finding) -> Finding {
+    pub(super) fn weaken(&self, check: &CheckDef, mut finding: Finding) -> Finding {
         let incomplete =
             self.incomplete.as_deref().filter(|_| Evidence::CompleteRun.is_required(&[check]));
+        // A check's own reason would only describe the missing final reads.
+        if let (Validity::Unknown { reason }, Some(ending), true) =
+            (&mut finding.validity, incomplete, self.has_failed_fast)
+        {
+            *reason = ending.into();
+        }
         let work = self.work.as_deref().filter(|_| check.evidence.iter().any(|it| it.is_work()));
         weaken(finding, incomplete.or(work))
     }

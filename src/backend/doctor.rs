@@ -30,6 +30,8 @@ use crate::support::screen::wrap_beside;
 
 const IPTABLES: &str =
     "install it: sudo apt-get install iptables (RHEL: sudo dnf install iptables-nft)";
+const NET_ADMIN: &str =
+    "the sandbox requires CAP_NET_ADMIN. In a container, see \"Docker\" in docs/install.md";
 const IPROUTE2: &str = "install it: sudo apt-get install iproute2 (RHEL: sudo dnf install iproute)";
 /// Loads what a user's sandbox may not load by itself.
 const MODULES: &str = "load the kernel modules: sudo modprobe -a nf_tables nft_compat xt_comment \
@@ -195,7 +197,7 @@ fn examine_inside(inside: &Inside) -> Vec<Check> {
     let ip = match version("ip") {
         Ok(version) => match attempt("ip", "link set lo up") {
             Ok(()) => Check::ok("ip", version),
-            Err(error) => Check::not(Status::Fail, "ip", error, IPROUTE2),
+            Err(error) => Check::not(Status::Fail, "ip", error, NET_ADMIN),
         },
         Err(error) => Check::not(Status::Fail, "ip", error.to_string(), IPROUTE2),
     };

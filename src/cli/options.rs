@@ -189,6 +189,7 @@ pub(crate) struct CostArgs {
 pub(crate) const COST_EXIT_CODES: &str = "\
 Exit codes:
   0  the cost was measured
+  1  the run failed, for example because a node crashed
   2  the cost could not be determined";
 
 #[derive(Debug, Args)]

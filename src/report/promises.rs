@@ -56,18 +56,24 @@ fn step(step: &Step) -> StepView {
 pub fn weaker_model(data: &RunData) -> Option<String> {
     let ladder = &data.promises.as_ref()?.ladder;
     let held = ladder.standing(Standing::NotRefuted).next();
-    let weakest = ladder.standing(Standing::Refuted).last()?.name();
+    let weakest = ladder.standing(Standing::Refuted).last()?;
+    let violated = format!("Weakest model violated: {}.", weakest.name());
     let strongest = match held {
         // Only the final reads are violated, and `convergent` reports that.
         Some(Model::Linearizable) => return None,
         Some(model) => {
             let open = undecided(ladder.steps.iter().map(|step| (step.model, step.standing)));
-            let open: Vec<&str> = open.into_iter().map(Model::name).collect();
-            format!(" Strongest that holds: {}.", at_least(model.name(), &open))
+            at_least(model.name(), &Vec::from_iter(open.into_iter().map(Model::name)))
         }
-        None => String::new(),
+        None => return Some(violated),
     };
-    Some(format!("Weakest model violated: {weakest}.{strongest}"))
+    Some(match weakest {
+        Model::Eventual => format!(
+            "Strongest model that holds: {strongest}. It does not imply eventual consistency, \
+             which is violated."
+        ),
+        _ => format!("{violated} Strongest that holds: {strongest}."),
+    })
 }
 
 /// `pram`, or `at least pram; sequential and causal-memory were not decided`.
@@ -123,6 +129,17 @@ mod tests {
         }
         let bound = "at least pram; sequential and causal-memory were not decided";
         assert_eq!(weaker_model(&data).unwrap(), format!("{violated} {bound}."));
+    }
+
+    #[test]
+    fn a_violation_of_eventual_is_not_presented_as_weaker_than_a_model_that_holds() {
+        let mut data = synthetic::stale_reads();
+        let steps = &mut data.promises.as_mut().unwrap().ladder.steps;
+        steps.iter_mut().find(|it| it.model == Model::Eventual).unwrap().standing =
+            Standing::Refuted;
+        let expected = "Strongest model that holds: sequential. It does not imply eventual \
+                        consistency, which is violated.";
+        assert_eq!(weaker_model(&data).unwrap(), expected);
     }
 
     #[test]

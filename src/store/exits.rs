@@ -118,10 +118,11 @@ impl fmt::Display for Exit {
             (Cause::Crash, None) => write!(f, "{subject} crashed ({status})"),
             (Cause::Restart, _) => write!(f, "{subject} exited ({status}) and was restarted"),
             (Cause::Fault(reason), _) => write!(f, "{subject} exited ({status}) after {reason}"),
-            (Cause::Unclear(why), failed) => {
-                let what = failed.unwrap_or_else(|| "exited".into());
-                write!(f, "{subject} {what} ({status}). {why}")
+            // This status quotes the readiness probe, and a terminal shows only the start of a long text.
+            (Cause::Unclear(why), Some(failed)) => {
+                write!(f, "{subject} {failed}. {why} ({status})")
             }
+            (Cause::Unclear(why), None) => write!(f, "{subject} exited ({status}). {why}"),
         }
     }
 }

@@ -131,7 +131,18 @@ fn a_gap_makes_only_the_checks_unknown_that_need_its_evidence() {
         ["linearizable", "available", "error-free"].map(holds)
     };
     let why = || Some("why".to_string());
-    assert_eq!(holds(&Gaps { incomplete: None, work: None }), [true; 3]);
-    assert_eq!(holds(&Gaps { incomplete: None, work: why() }), [false, false, true]);
-    assert_eq!(holds(&Gaps { incomplete: why(), work: None }), [false; 3]);
+    assert_eq!(holds(&Gaps::default()), [true; 3]);
+    assert_eq!(holds(&Gaps { work: why(), ..Gaps::default() }), [false, false, true]);
+    assert_eq!(holds(&Gaps { incomplete: why(), ..Gaps::default() }), [false; 3]);
+}
+
+#[test]
+fn after_fail_fast_an_undecided_check_names_only_that_cause() {
+    let mut finding = synthetic::consistent().findings.remove(0).finding;
+    finding.validity = Validity::Unknown { reason: "no final reads".into() };
+    let summary = |has_failed_fast| {
+        let gaps = Gaps { incomplete: Some("stopped".into()), has_failed_fast, work: None };
+        gaps.weaken(checks::find("convergent").unwrap(), finding.clone()).summary
+    };
+    assert_eq!([false, true].map(summary), ["stopped (no final reads)", "stopped"]);
 }
