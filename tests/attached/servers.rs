@@ -52,7 +52,7 @@ impl Server {
         let start = self.how_to_start();
         let process = Pid::from_raw(self.process() as i32);
         killpg(process, Signal::SIGKILL).expect("it runs");
-        // Its ports stay bound until all its threads have exited, and one may be in a slow fsync.
+        // Its ports stay bound until all its threads have exited.
         waitid(Id::Pid(process), WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT).expect("our child");
         start(namespace)
     }

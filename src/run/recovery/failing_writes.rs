@@ -30,8 +30,7 @@ pub struct FailingWrites {
     working_kinds: BTreeSet<Name>,
     /// The locks that a client may hold, which explains their refusals.
     held: BTreeSet<Name>,
-    /// The locks with an acquire that may still be granted, whoever has released them since. The server's
-    /// own lease ends it, and may be longer than the deadline.
+    /// The locks with an acquire that may still be granted, whoever has released them since.
     awaited: BTreeSet<Name>,
 }
 
@@ -64,7 +63,10 @@ impl FailingWrites {
         }
         match (workload.data_type.is_held(), is_plainest, kind) {
             (true, true, Kind::Ok) => drop(self.held.insert(request.key.clone())),
-            (true, true, Kind::Info) => drop(self.awaited.insert(request.key.clone())),
+            (true, true, Kind::Info) => {
+                self.held.insert(request.key.clone());
+                self.awaited.insert(request.key.clone());
+            }
             (true, false, Kind::Ok) => drop(self.held.remove(&request.key)),
             _ => {}
         }
@@ -75,9 +77,12 @@ impl FailingWrites {
         (self.keys, self.kinds) = Default::default();
     }
 
-    pub fn suspects(&self) -> Vec<Stalled> {
-        let is_free = |key: &&Name| !self.held.contains(*key) && !self.awaited.contains(*key);
-        let keys = self.keys.suspects().filter(is_free).take(PROBED);
+    /// The deadline covers the lease of an emulated lock. That of a native one is the server's, and may be
+    /// longer.
+    pub fn suspects(&self, is_native: bool) -> Vec<Stalled> {
+        let is_taken =
+            |key: &Name| self.held.contains(key) || (is_native && self.awaited.contains(key));
+        let keys = self.keys.suspects().filter(|key| !is_taken(key)).take(PROBED);
         let kinds = self.kinds.suspects().filter(|kind| self.working_kinds.contains(*kind));
         keys.cloned().map(Stalled::Key).chain(kinds.cloned().map(Stalled::Operation)).collect()
     }
@@ -116,8 +121,12 @@ mod tests {
     use crate::analysis::synthetic;
     use crate::workload;
 
-    /// `writes` are such as `cas a refused`.
     fn suspects(data_type: &str, writes: &str) -> Vec<Stalled> {
+        observed(data_type, writes).suspects(true)
+    }
+
+    /// `writes` are such as `cas a refused`.
+    fn observed(data_type: &str, writes: &str) -> FailingWrites {
         let data_type = workload::find(data_type).unwrap();
         let operations = data_type.functions().map(|f| (f, 1)).collect();
         let workload =
@@ -134,7 +143,7 @@ mod tests {
             let request = Request { f, key, value: Value::Nil };
             failing.observe(&workload, &request, Completion { kind, error, time: Time(time) });
         }
-        failing.suspects()
+        failing
     }
 
     #[test]
@@ -158,11 +167,18 @@ mod tests {
             ("acquire a ok, release a ok", true),
             ("acquire a ok, release a lost", false),
             ("acquire a lost", false),
-            ("acquire a ok, acquire a lost, release a ok", false),
         ] {
             let found =
                 suspects("lock", &format!("{before}, acquire a refused, acquire a refused"));
             assert_eq!(!found.is_empty(), is_suspect, "{before}");
         }
+    }
+
+    #[test]
+    fn a_native_lock_may_be_granted_to_a_lost_acquire_after_another_holders_release() {
+        let before = "acquire a ok, acquire a lost, release a ok";
+        let failing = observed("lock", &format!("{before}, acquire a refused, acquire a refused"));
+        assert_eq!(failing.suspects(true), []);
+        assert_eq!(failing.suspects(false), [Stalled::Key("a".into())]);
     }
 }

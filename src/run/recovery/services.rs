@@ -139,11 +139,12 @@ impl Services {
     }
 
     /// The keys and kinds of write whose latest attempts all failed, although a node serves writes.
-    pub fn failing_writes(&self) -> Vec<Stalled> {
+    /// `is_native` is whether the target itself implements the data type.
+    pub fn failing_writes(&self, is_native: bool) -> Vec<Stalled> {
         let state = self.state();
         let has_served = |cell: &Cell| cell.last_success >= Some(state.epoch);
         match state.of(Service::Writes).any(|(_, cell)| has_served(cell)) {
-            true => state.writes.suspects(),
+            true => state.writes.suspects(is_native),
             false => Vec::new(),
         }
     }

@@ -13,7 +13,8 @@ impl Prober<'_> {
     pub(super) async fn stalls(&self) -> Vec<Stall> {
         let clock = self.shared.clock;
         let since = clock.now();
-        let writes = self.services().failing_writes().into_iter();
+        let is_native = self.target.types.has(self.shared.workload.data_type);
+        let writes = self.services().failing_writes(is_native).into_iter();
         let subscriptions = self.nodes().cloned().map(Stalled::Subscription);
         let stall = |subject| Stall { subject, since, failures: 0, error: String::new() };
         let mut stalls: Vec<Stall> = writes.chain(subscriptions).map(stall).collect();
