@@ -37,7 +37,7 @@ start: exec nats-server-{version} --config {data}/nats.conf
 errors: ["panic: ", "fatal error: "]
 # Creates the bucket `registers`, as the NATS CLI would, using the text protocol.
 prepare: >
-  for attempt in $(seq 60); do
+  end=$(($(date +%s) + 60)); while [ "$(date +%s)" -lt "$end" ]; do
   for ip in {addresses}; do
   timeout 5 bash -c '
   bucket="{{\"name\":\"KV_registers\",\"subjects\":[\"\$KV.registers.>\"],\"num_replicas\":3,
