@@ -30,7 +30,7 @@ pub struct FailingWrites {
     working_kinds: BTreeSet<Name>,
     /// The locks that a client may hold, which explains their refusals.
     held: BTreeSet<Name>,
-    /// The locks with an acquire that may still be granted, whoever has released them since.
+    /// The locks with an indeterminate acquire. Another holder's release does not cancel it.
     awaited: BTreeSet<Name>,
 }
 
