@@ -9,7 +9,7 @@ use super::keeper::KeeperError;
 use super::supervisor::{self, Supervisor};
 use super::{leftovers, open_machines};
 use crate::faults::{Choice, FaultSpec, FaultTarget, RecoveredBy};
-use crate::spec::{NodeSpec, RunSpec};
+use crate::spec::{NodeSpec, RunSpec, Topology};
 
 /// How the nodes are restarted.
 pub(super) enum Supervision {
@@ -108,17 +108,43 @@ fn is_signalled(plan: &RunSpec, node: &NodeSpec) -> bool {
 
 /// The signals that the plan's faults may send to end a node.
 fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
-    let cluster = plan.target.nodes.all_names();
-    plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &cluster)).collect()
+    let topology = plan.target.nodes.topology();
+    plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &topology)).collect()
 }
 
 /// The signal by which a fault may end the processes of that node.
-fn ends(fault: &FaultSpec, node: &Name, cluster: &[Name]) -> Option<Signal> {
+fn ends(fault: &FaultSpec, node: &Name, topology: &Topology) -> Option<Signal> {
     let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
     let FaultTarget::Nodes(nodes) = &fault.target else { return None };
+    let is_random = !matches!(nodes, Choice::Nodes(_));
     // A trigger may steer a random choice to the node that fired it.
-    let is_steered = fault.timing.when.is_some() && !matches!(nodes, Choice::Nodes(_));
-    let may_hit =
-        fault.has_roles(cluster) || is_steered || nodes.pick(&fault.drawn, None).contains(node);
+    let is_steered = is_random && fault.timing.when.is_some();
+    // A hunt asks about its faults before it draws their nodes.
+    let may_be_drawn = is_random && fault.drawn.is_empty() && topology.is_selectable(node);
+    let may_hit = fault.has_roles(topology.all())
+        || is_steered
+        || may_be_drawn
+        || nodes.pick(&fault.drawn, None).contains(node);
     may_hit.then_some(signal)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_random_kill_may_hit_every_database_node_until_it_is_drawn() {
+        let topology = Topology::of_services("db* db* db* worker");
+        let victims = |fault: &FaultSpec| {
+            let is_hit = |node: &&Name| ends(fault, node, &topology).is_some();
+            Vec::from_iter(topology.all().iter().filter(is_hit).cloned())
+        };
+        let database = topology.database();
+        for (choice, count) in [(Choice::One, 1), (Choice::Majority, 2), (Choice::All, 3)] {
+            let mut kill = FaultSpec::on_nodes("kill", choice);
+            assert_eq!(victims(&kill), database);
+            kill.drawn = database.to_vec();
+            assert_eq!(victims(&kill), database[..count]);
+        }
+    }
 }
