@@ -263,7 +263,9 @@ fn up_records_a_restart_by_the_user_and_goes_on() {
 #[ignore = "long: make test-all"]
 fn a_link_fault_on_a_container_that_is_down_throughout_is_unverified() {
     let docker = Docker::start();
-    let shell = scripts(&docker, &[("a", "sleep 999", ""), ("b", "sleep 999", "")]);
+    // A link fault is verified only if the nodes' own traffic crosses it.
+    let pings = "while true; do ping -c 1 -W 1 b; sleep 0.1; done";
+    let shell = scripts(&docker, &[("a", pings, ""), ("b", "sleep 999", "")]);
     let run = |link: &str| {
         let faults =
             format!("[{{ kill: a, for: 5s }}, {{ link: {{ node: a, delay: 20ms }}, {link} }}]");

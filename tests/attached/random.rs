@@ -19,6 +19,8 @@ use crate::support::{ask, holds_within};
 
 /// Clusters that there are at a time for each way to reach them.
 const SIDE_BY_SIDE: usize = 2;
+/// The limit for creating all clusters.
+const SETUP: Duration = Duration::from_secs(120);
 /// By then a run has cut links for a while, and a node stands still.
 const LATEST: Duration = Duration::from_secs(20);
 /// Links are healed after half a minute; then the keys are deleted.
@@ -40,11 +42,15 @@ fn stop_at_random(
     let _groups = Groups::new();
     let (wrong, count) = (Mutex::new(Vec::new()), stops());
     let next = Access::ALL.map(|access| (access, AtomicUsize::new(0)));
+    let (lanes, ready) = (next.len() * count.min(SIDE_BY_SIDE), AtomicUsize::new(0));
     thread::scope(|scope| {
         for (access, next) in next.iter().flat_map(|next| vec![next; count.min(SIDE_BY_SIDE)]) {
-            let (wrong, stop) = (&wrong, &stop);
+            let (wrong, stop, ready) = (&wrong, &stop, &ready);
             scope.spawn(move || {
                 let world = Foreign::new(*access);
+                // Creating a cluster heals the whole host, so no run starts before all exist.
+                ready.fetch_add(1, Ordering::Relaxed);
+                assert!(holds_within(SETUP, || ready.load(Ordering::Relaxed) == lanes));
                 loop {
                     let number = next.fetch_add(1, Ordering::Relaxed);
                     if number >= count {

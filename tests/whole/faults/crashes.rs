@@ -83,7 +83,7 @@ fn a_crash_beside_the_server_during_the_warm_up_is_a_finding() {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_panic_on_a_disk_error_is_excused_but_a_later_one_is_not() {
-    let phases = [
+    let mut phases = [
         "healthy: 1s",
         "{ disk: { node: n2, full: true }, for: 2s }",
         "healthy: 5s",
@@ -96,6 +96,8 @@ fn a_panic_on_a_disk_error_is_excused_but_a_later_one_is_not() {
     assert!(passed.stdout().contains("n2 exited (exit code 2) after an injected disk error"));
     assert!(!passed.run().join("data").exists());
 
+    // The server does not read its files, so it survives this fault and responds after the heal.
+    phases[1] = "{ disk: { node: n2, errors: read }, for: 2s }";
     let scene = Scene::new();
     let healed = scene.results().join("short-mine/latest/faults.jsonl");
     let later =
