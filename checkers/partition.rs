@@ -93,10 +93,11 @@ impl Pulse {
 impl fmt::Display for Pulse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let late = self.wanted.saturating_sub(self.kept);
-        write!(f, "{late} of {} timer wakeups were late", self.wanted)?;
+        let wakeups = format!("{late} of {} timer wakeups were late", self.wanted);
         match self.idle_percent {
-            Some(idle) => write!(f, " and the CPUs were {idle} % idle"),
-            None => Ok(()),
+            Some(idle) if late == 0 => write!(f, "the CPUs were {idle} % idle"),
+            Some(idle) => write!(f, "{wakeups} and the CPUs were {idle} % idle"),
+            None => f.write_str(&wakeups),
         }
     }
 }

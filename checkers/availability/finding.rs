@@ -104,16 +104,18 @@ fn unknown(
 /// Why a row has too few operations to be rated. `busy` describes host overload, if there was any.
 pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<String>) -> String {
     let Availability { failover_allowance, latency_bound, .. } = *availability;
+    let shortage = format!(
+        "{} answered {} {}: too few to tell (available requires at least {ENOUGH_FOR_AVAILABLE} \
+         operations, unavailable at least {ENOUGH_FOR_UNAVAILABLE})",
+        row.node, row.answered, row.class
+    );
     if let Some(window) = availability.window(row.period) {
         let length = window.to.since(window.from);
         let measured = window.judged_to.since(window.judged_from);
         // Overload raises the latency bound. It is the cause only if the lowest bound would leave time.
         let is_long_enough = length >= failover_allowance + bound::LEAST + SHORTEST_MEASUREMENT;
         if let Some(busy) = busy.filter(|_| is_long_enough) {
-            return format!(
-                "{} answered {} {}: too few to tell, and the host was overloaded: {busy}",
-                row.node, row.answered, row.class
-            );
+            return format!("{shortage}, and the host was overloaded: {busy}");
         }
         if measured < SHORTEST_MEASUREMENT {
             let [failover, bound, measured] =
@@ -124,11 +126,7 @@ pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<Strin
             );
         }
     }
-    format!(
-        "{} answered {} {}: too few to tell (available requires at least {ENOUGH_FOR_AVAILABLE} \
-         operations, unavailable at least {ENOUGH_FOR_UNAVAILABLE})",
-        row.node, row.answered, row.class
-    )
+    shortage
 }
 
 /// The operation of the worst cell that waited longest.

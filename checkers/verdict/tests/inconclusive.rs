@@ -206,10 +206,11 @@ fn too_few_operations_on_a_busy_machine_are_the_machines_fault() {
         run.partitions[0].pulse = Some(Pulse { wanted: 800, kept: 800, idle_percent });
         run
     };
-    let verdict = inconclusive(run(12000, 0), "the host was overloaded: 0 of 800");
+    let verdict = inconclusive(run(12000, 0), "the host was overloaded: the CPUs were");
     let cause = "the CPUs were 0 % idle, and latency before the first partition reached \
                  1.5 s; rerun on an idle host";
     assert!(verdict.sentence.contains(cause), "{}", verdict.sentence);
+    assert!(verdict.sentence.contains("requires at least 381"), "{}", verdict.sentence);
     let verdict = inconclusive(run(12000, 50), "too few to tell");
     assert!(!verdict.sentence.contains("overloaded"), "{}", verdict.sentence);
     // No machine is idle enough for a cut that ends before anything can be judged.

@@ -5,7 +5,7 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
-use super::{command, consent, fault, now, refuse, runtime};
+use super::{command, consent, fault, now, refuse, runtime, unwritable};
 use crate::backend::attach;
 use crate::campaign::audit::{
     Audit, Planned, Schedule, Scorecard, Subject, Unsupported, battery, report,
@@ -78,7 +78,7 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
     let without_leader = &without_leader(&schedules)?;
     let folder = RunFolder::create_for_audit(&arguments.results, &target.name)
         .and_then(|folder| folder.become_latest().map(|()| folder))
-        .map_err(|error| refuse(format!("{}: {error}", arguments.results.display())))?;
+        .map_err(|error| refuse(unwritable(&arguments.results, &error)))?;
     let subject = Subject {
         target: target.name,
         version: None,

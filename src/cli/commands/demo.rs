@@ -9,7 +9,7 @@ use std::slice;
 
 use splitbrain_checkers::verdict::Kind as VerdictKind;
 
-use super::{fault, now, refuse};
+use super::{fault, now, refuse, unwritable};
 use crate::analysis::Summary;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
@@ -145,7 +145,7 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         .and_then(|()| arguments.results.canonicalize())
     {
         Ok(results) => results,
-        Err(error) => return refuse(format!("{}: {error}", arguments.results.display())),
+        Err(error) => return refuse(unwritable(&arguments.results, &error)),
     };
     let runs: Vec<ChildRun> = modes.iter().map(|mode| child_run(mode, seed, &results)).collect();
     let interrupt = match Interrupt::listen() {

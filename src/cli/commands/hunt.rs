@@ -17,7 +17,7 @@ use std::path::Path;
 
 use super::consent::{self, Faults};
 use super::loading::{programs_present, with_registry};
-use super::{command, fault, print_plan, refuse};
+use super::{command, fault, print_plan, refuse, unwritable};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
 use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Subject};
@@ -129,7 +129,7 @@ fn hunted(
     }
     let clusters = &Clusters::of(input.plan(), explorer.is_some());
     let shared = part.folder(&arguments.results.join("hunt"));
-    let unwritten = |error: io::Error| fault(format!("{}: {error}", shared.display()));
+    let unwritten = |error: io::Error| fault(unwritable(&shared, &error));
     let interrupt = &Interrupt::listen().map_err(fault)?;
     let directory = &HuntDirectory::create(&shared, subject(input.plan())).map_err(unwritten)?;
     if let Some(copy) = directory.keep_input(Path::new(&asked.workload)).map_err(unwritten)? {

@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::{is_left_out, left_out};
 
 use super::loading::{missing_programs, with_registry};
-use super::{fault, now, print_plan, refuse};
+use super::{fault, now, print_plan, refuse, unwritable};
 use crate::analysis::cost;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
@@ -49,7 +49,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
         .and_then(|()| arguments.results.canonicalize())
     {
         Ok(results) => results,
-        Err(error) => return refuse(format!("{}: {error}", arguments.results.display())),
+        Err(error) => return refuse(unwritable(&arguments.results, &error)),
     };
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let mut folders = vec![results.join("matrix")];

@@ -37,6 +37,8 @@ pub mod targets;
 pub mod up;
 
 use std::fmt::Display;
+use std::io;
+use std::path::Path;
 
 use tokio::runtime::{Builder, Runtime};
 
@@ -72,6 +74,12 @@ fn print_plan(planning: &Planning, commands: &[Vec<String>]) -> Exit {
 fn refuse(what: impl Display) -> Exit {
     say(format!("splitbrain: {what}"));
     Exit::BadArguments
+}
+
+/// The message for a results directory that cannot be created or written.
+fn unwritable(results: &Path, error: &io::Error) -> String {
+    let results = results.display();
+    format!("cannot write results to {results}: {error}. Choose another directory with `--results`")
 }
 
 /// Says that the harness or the cluster failed, on standard error.

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::{outlook, target_warnings};
-use super::{again, command, consent, fault, images, refuse};
+use super::{again, command, consent, fault, images, refuse, unwritable};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
@@ -100,7 +100,7 @@ pub(super) fn play(
         attach::preflight(&plan).map_err(refuse)?;
     }
     let folder = RunFolder::for_run(settings.results, &plan)
-        .map_err(|error| refuse(format!("{}: {error}", settings.results.display())))?;
+        .map_err(|error| refuse(unwritable(settings.results, &error)))?;
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
     }

@@ -108,9 +108,22 @@ impl Beside {
                 return Ok(());
             }
             if Instant::now() >= deadline {
-                return Err(format!("a write returned {written:?} and the next read {held:?}"));
+                let written = failure(written).unwrap_or("succeeded".into());
+                let held = failure(held).unwrap_or("found no value".into());
+                return Err(format!("a write {written}, and the next read {held}"));
             }
             sleep(PAUSE).await;
+        }
+    }
+}
+
+/// How a request failed, as the predicate of a sentence.
+fn failure(reply: Reply) -> Option<String> {
+    match reply {
+        Reply::Ok(_) => None,
+        Reply::Mismatch => Some("returned a mismatch".into()),
+        Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => {
+            Some(format!("failed ({error})"))
         }
     }
 }
