@@ -2,7 +2,7 @@
 
 Usage: store.py OWN_IP ALL_IPS...
 
-The first node is the primary and holds the data. The others forward every request to it and cache what they see.
+The first node is the leader and holds the data. The others forward every request to it and cache what they see.
 """
 import http.client
 import http.server
@@ -10,7 +10,7 @@ import sys
 import threading
 
 PORT = 8000
-own_ip, primary_ip = sys.argv[1:3]
+own_ip, leader_ip = sys.argv[1:3]
 data = {}
 connections = threading.local()
 
@@ -22,16 +22,16 @@ def serve_locally(method, key, value):
 
 
 def forward(method, key, value):
-    if not hasattr(connections, "primary"):
-        connections.primary = http.client.HTTPConnection(primary_ip, PORT, timeout=0.5)
+    if not hasattr(connections, "leader"):
+        connections.leader = http.client.HTTPConnection(leader_ip, PORT, timeout=0.5)
     try:
-        connections.primary.request(method, key, value)
-        response = connections.primary.getresponse()
+        connections.leader.request(method, key, value)
+        response = connections.leader.getresponse()
         status, body = response.status, response.read()
     except (OSError, http.client.HTTPException):
-        connections.primary.close()
+        connections.leader.close()
         if method == "GET": return serve_locally(method, key, value)  # BUG: the cache may be stale
-        return 503, b"the primary is unreachable"
+        return 503, b"the leader is unreachable"
     if status == 200:
         data[key] = body
     return status, body
@@ -43,7 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         value = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        serve = serve_locally if own_ip == primary_ip else forward
+        serve = serve_locally if own_ip == leader_ip else forward
         status, body = serve(self.command, self.path, value)
         self.wfile.write(b"HTTP/1.1 %d \r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body))
 

@@ -3,7 +3,7 @@ driver: http
 nodes: 3
 lists: { ips: { each: "{ip}", join: " " } }
 start: exec python3 {target-dir}/store.py {ip} {ips}
-failover-allowance: 500ms      # the store never elects a new primary
+failover-allowance: 500ms      # the store never elects a new leader
 http:
   port: 8000
   read: { method: GET, url: "http://{address}/{key}", missing: 404 }

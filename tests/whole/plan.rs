@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::manual::block;
 use crate::scene::{Scene, text, workload};
 use crate::support::{run, splitbrain};
 
@@ -23,6 +24,32 @@ pub fn say(arguments: &[&str]) -> Said {
         exit: output.status.code().unwrap(),
         stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
         stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+    }
+}
+
+#[test]
+fn the_workload_of_the_readme_can_get_a_cap_verdict() {
+    let scene = Scene::new();
+    let file = scene.file("readme.yaml", block(include_str!("../../README.md"), "yaml"));
+    let Said { exit, stdout, stderr } = say(&["plan", &file, "--target", "etcd"]);
+    let printed = stdout + &stderr;
+    assert_eq!(exit, 0, "{printed}");
+    assert!(!printed.contains("note:") && !printed.contains("warning:"), "{printed}");
+}
+
+#[test]
+fn an_unwritable_results_directory_is_named_with_the_remedy() {
+    let scene = Scene::new();
+    let results = scene.file("a-file", "");
+    for command in ["run register", "audit", "hunt", "demo"] {
+        let mut arguments = Vec::from_iter(command.split(' '));
+        if command != "demo" {
+            arguments.extend(["--target", "reference"]);
+        }
+        arguments.extend(["--results", &results]);
+        let Said { exit, stderr, .. } = say(&arguments);
+        assert!(exit > 2 && stderr.contains("cannot write results to"), "{command}: {stderr}");
+        assert!(stderr.contains("`--results`"), "{command}: {stderr}");
     }
 }
 
