@@ -29,6 +29,8 @@ pub struct Keys {
     updates: u32,
     /// The keys of so many slots, the first ones, never retire.
     lasting: usize,
+    /// Except after so many updates, for objects that grow.
+    lasting_updates: u32,
     /// Whether keys also retire when a fault begins or ends.
     is_auto: bool,
     /// Values count up from here.
@@ -61,6 +63,7 @@ impl Keys {
             names: Vec::new(),
             updates: updates.unwrap_or(u32::MAX),
             lasting: if active > 1 { active.div_ceil(ONE_LASTING_IN) } else { 0 },
+            lasting_updates: u32::MAX,
             is_auto: updates == Some(AUTO_WRITES_PER_KEY),
             base: 0,
             heard,
@@ -80,6 +83,7 @@ impl Keys {
             lasting: names.len(),
             names,
             updates: u32::MAX,
+            lasting_updates: u32::MAX,
             is_auto: false,
             base: 0,
             heard: None,
@@ -129,6 +133,11 @@ impl Keys {
         if self.is_auto {
             self.updates = updates;
         }
+    }
+
+    /// Retires the lasting keys too after this many updates, but no earlier than the others.
+    pub(super) fn limit_lasting(&mut self, updates: u32) {
+        self.lasting_updates = updates.max(self.updates);
     }
 
     /// With `writes-per-key: auto`, retires every key that was updated, except the lasting ones. Returns
@@ -186,7 +195,8 @@ impl Keys {
 
     /// Puts a fresh key into the slot if its key has taken all its updates; whether it did.
     pub fn retire(&mut self, slot: usize) -> bool {
-        let retires = slot >= self.lasting && self.active[slot].updates >= self.updates;
+        let limit = if slot < self.lasting { self.lasting_updates } else { self.updates };
+        let retires = self.active[slot].updates >= limit;
         if retires {
             self.active[slot] = Key::new(self.fresh());
         }
@@ -232,6 +242,16 @@ mod tests {
     fn a_fifth_of_the_keys_lasts_but_not_the_only_one() {
         let lasting = [1, 2, 5, 10, 11].map(|n| Keys::new("k", n, Some(50), None).lasting);
         assert_eq!(lasting, [0, 1, 1, 2, 3]);
+    }
+
+    #[test]
+    fn a_limited_lasting_key_retires_only_if_the_others_do() {
+        for (updates, retires_at) in [(Some(2), Some(5)), (Some(7), Some(7)), (None, None)] {
+            let mut keys = Keys::new("k", 2, updates, None);
+            keys.limit_lasting(5);
+            let mut is_last = |_: &u32| keys.update(0) > 0 && keys.retire(0);
+            assert_eq!((1..10).find(&mut is_last), retires_at, "{updates:?}");
+        }
     }
 
     #[test]

@@ -7,6 +7,9 @@ use super::audit::appends;
 use super::steps::{self, read_alone};
 use super::{DataType, Last, PLAIN, Properties, Table};
 
+/// Keeps the list of a lasting key under 10 kB. The MySQL recipes store values of up to 16 kB.
+const MOST_APPENDS: u32 = 2_000;
+
 pub static LIST_APPEND: Table = Table {
     info: &INFO,
     properties: Properties {
@@ -31,6 +34,9 @@ static INFO: DataType = DataType {
     promise: "transactions are {check}",
     model: "list-append",
     last: Some(Last { f: "txn", request: read_alone, until_nothing: false }),
-    request: |keys, asked, random| steps::request("append", keys, asked, random),
+    request: |keys, asked, random| {
+        keys.limit_lasting(MOST_APPENDS);
+        steps::request("append", keys, asked, random)
+    },
     ..PLAIN
 };
