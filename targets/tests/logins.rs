@@ -418,7 +418,9 @@ async fn cassandra_with_certificates() {
                  class_name: org.apache.cassandra.security.PEMBasedSslContextFactory\n"
             );
         }
-        std::fs::write(scene.file(name), text).unwrap();
+        let file = scene.file(name);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, text).unwrap();
     }
     scene.serve(&fill(recipe["start"].as_str().unwrap(), &values));
     let prepare = fill(recipe["prepare"].as_str().unwrap(), &values);
