@@ -405,7 +405,8 @@ async fn cassandra_with_certificates() {
     let data = scene.path().display().to_string();
     let ip = || scene.ip.clone();
     let values = [("ip", ip()), ("seeds", ip()), ("addresses", ip()), ("data", data.clone())];
-    let values = values.into_iter().chain([("hints", "true".to_string())]);
+    let single = [("hints", "true"), ("index", "1"), ("nodes", "1"), ("datacenters", "1")];
+    let values = values.into_iter().chain(single.map(|(name, value)| (name, value.to_string())));
     let values = values.map(|(name, value)| (name.to_string(), value)).collect();
     for (name, content) in recipe["files"].as_object().unwrap() {
         let mut text = fill(content.as_str().unwrap(), &values);
@@ -424,7 +425,6 @@ async fn cassandra_with_certificates() {
     }
     scene.serve(&fill(recipe["start"].as_str().unwrap(), &values));
     let prepare = fill(recipe["prepare"].as_str().unwrap(), &values);
-    let prepare = prepare.replace("'replication_factor': 3", "'replication_factor': 1");
     assert!(shell(&prepare, scene.path()).is_some(), "no table");
     let settings = [("read", "quorum"), ("write", "quorum"), ("hints", "true")];
     scene.check("cassandra", json!({ "tls": scene.identity() }), &settings).await;
