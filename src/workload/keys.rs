@@ -27,9 +27,9 @@ pub struct Keys {
     names: Vec<Name>,
     /// After so many updates a key retires.
     updates: u32,
-    /// The keys of so many slots, the first ones, never retire.
+    /// The keys of so many slots, the first ones, outlive the others.
     lasting: usize,
-    /// Except after so many updates, for objects that grow.
+    /// After so many updates a lasting key retires too. Only types whose objects grow set a limit.
     lasting_updates: u32,
     /// Whether keys also retire when a fault begins or ends.
     is_auto: bool,
