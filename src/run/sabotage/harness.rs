@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::json;
+use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Time, Value};
 use splitbrain_checkers::partition::Pulse;
 use tempfile::TempDir;
@@ -36,6 +37,8 @@ use crate::workload::{DataType, TYPES, WorkloadType};
 /// The deadline for what is known to happen, and for what is known not to.
 const LONG: Duration = Duration::from_secs(600);
 const SHORT: Duration = Duration::from_millis(300);
+/// The deadline for replicas that may never agree on the expected state.
+const POLLING: Duration = Duration::from_secs(1);
 
 const TARGET: &str = "\
 driver: memory
@@ -140,7 +143,11 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
     healthy().await;
     if settles {
         mark("settle");
-        final_reads(&clients, &shared, &folder.history(), limit).await.unwrap();
+        // The checker needs several polls, and a busy host may complete only one before a deadline.
+        let rounds = if limit == POLLING { convergence::Settings::default().polls } else { 1 };
+        for _ in 0..rounds {
+            final_reads(&clients, &shared, &folder.history(), limit).await.unwrap();
+        }
     }
     let end = mark("end");
 
@@ -178,9 +185,10 @@ fn settle_limit(data_type: &'static dyn WorkloadType, sabotage: Sabotage) -> Dur
     match data_type {
         it if it.needs_settle() && sabotage.must_pass(it.name) => LONG,
         it if it.copies.is_none() => Duration::ZERO,
+        it if sabotage.must_pass(it.name) => LONG,
         it if it.is_one_copy && sabotage != Sabotage::FreezesAReplica => LONG,
         // Replicas are polled until the deadline if they disagree, or if an eventual counter's sum is wrong.
-        _ => Duration::from_secs(10),
+        _ => POLLING,
     }
 }
 
