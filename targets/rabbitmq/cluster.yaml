@@ -77,10 +77,12 @@ start: >
   exec /usr/lib/rabbitmq/bin/rabbitmq-server
 # Not `crasher` or `BOOT FAILED`: partitions and simultaneous restarts cause those in normal operation.
 errors: ["^*(): Internal error: ", "^Segmentation fault", "leader_saw_append_entries_rpc_in_same_term"]
-# Ready when the node has joined all earlier nodes.
+# Ready when the node has joined all earlier nodes. With `ignore`, they still count as down after a
+# partition, although the queues work again, so membership is enough.
 ready:
   command: >
-    [ $(curl -s -u guest:guest http://{ip}:15672/api/nodes | grep -o '"running":true' | wc -l)
+    [ {partition-handling} = ignore ] && running= || running=true;
+    [ $(curl -s -u guest:guest http://{ip}:15672/api/nodes | grep -o '"running":'$running | wc -l)
     -ge {index} ] && echo joined
   contains: joined
   within: 150s

@@ -26,3 +26,13 @@ fn what_brokers_lose_is_kept_by_their_controls() {
         }
     }
 }
+
+/// The nodes count each other as down after the heal, which the recipe's `ready` probe must allow.
+#[test]
+#[ignore = "long: make test-all"]
+fn quorum_queues_recover_from_a_partition_that_rabbitmq_ignores() {
+    let scene = Scene::new();
+    let run =
+        run_as(&scene.results(), ["messages", "--target", "rabbitmq", "--seed", "3899289164"]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+}
