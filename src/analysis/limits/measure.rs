@@ -14,7 +14,7 @@ use super::elections::elections;
 use super::latency::latency;
 use super::propagation::propagation;
 use crate::analysis::evidence::missing_work;
-use crate::analysis::{Downtime, Role, RunData, downtime, durable};
+use crate::analysis::{Downtime, Role, RunData, downtime, durable, faults_of};
 use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
 use crate::support::text;
 
@@ -125,7 +125,8 @@ fn available(run: &RunData, part: &Part) -> Answer {
             return None;
         }
         let Row { node, answered, class, .. } = row;
-        let place = format!("{node} answered {answered} {class} in partition {}", partition + 1);
+        let place =
+            format!("{node} answered {answered} {class} in {} {}", run.stretch(), partition + 1);
         if row.level == Level::TooFew {
             return Some(Err(format!("{place}: too few operations")));
         }
@@ -145,7 +146,7 @@ fn until_answered(
     when: &str,
 ) -> Answer {
     let Recovery { node, class, partition, .. } = recovery;
-    let place = format!("{class} at {node} after partition {} {when}", partition + 1);
+    let place = format!("{class} at {node} after {} {} {when}", run.stretch(), partition + 1);
     match success {
         FirstSuccess::After { time } => Ok(Measured { amount: time.into(), place, open: None }),
         FirstSuccess::NotExercised => Err(format!("there were no {place}")),
@@ -165,7 +166,10 @@ fn failover(run: &RunData, part: &Part) -> Answer {
         part.side = part.side.or(Some(Side::Majority));
     }
     let of = run.availability.recoveries.iter().filter(|recovery| {
-        has_class(&part, recovery.class) && is_in(run, &part, recovery.partition, &recovery.node)
+        let mut faults = faults_of(&run.faults, &run.partitions[recovery.partition]);
+        has_class(&part, recovery.class)
+            && is_in(run, &part, recovery.partition, &recovery.node)
+            && !faults.any(|fault| fault.silences(&recovery.node))
     });
     let times = of.map(|recovery| {
         let period = Period::Cut { partition: recovery.partition };

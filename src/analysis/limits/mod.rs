@@ -115,6 +115,26 @@ mod tests {
         assert_eq!(judged("agreed<1s", &lossy).0, Held::Invalid);
     }
 
+    #[test]
+    fn failover_ignores_a_killed_node_but_not_the_survivors() {
+        let mut run = synthetic::stale_reads();
+        run.availability.recoveries.retain(|it| it.partition == 0);
+        for recovery in run.availability.recoveries.iter_mut().filter(|it| &*it.node == "n2") {
+            recovery.after_cut = FirstSuccess::Never { attempted: 12 };
+        }
+        let mut kill = crate::analysis::cost::tests::slow(0, 5);
+        (kill.fault, kill.began) = ("kill".into(), run.partitions[0].began);
+        run.faults.push(kill);
+        for (killed, expected) in [
+            (vec!["n2"], Held::Valid),
+            (vec!["n3"], Held::Invalid),
+            (vec!["n2", "n3"], Held::Unknown),
+        ] {
+            run.faults[0].nodes = killed.iter().map(|&node| node.into()).collect();
+            assert_eq!(judged("failover<1s", &run).0, expected, "{killed:?}");
+        }
+    }
+
     fn with_real_windows() -> RunData {
         let mut run = synthetic::consistent();
         let (nodes, settings) = (run.plan.target.nodes.database_names(), Default::default());
