@@ -16,6 +16,7 @@ use crate::campaign::audit::Scorecard;
 pub use crate::compat::cli::commands::report;
 use crate::plan::add_expectations;
 use crate::report::conclude::conclude;
+use crate::spec::expect::Expectation;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -28,7 +29,7 @@ pub(crate) struct ReportArgs {
     /// Directory of a run, an audit or a hunt; a directory above them for the newest in it; or `latest`
     #[arg(default_value = "latest")]
     pub run: PathBuf,
-    /// Also require this CAP verdict or limit, in addition to the run's own (repeatable)
+    /// Require this CAP verdict instead of the run's own, or add this limit (repeatable)
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
     /// Also estimate the yearly downtime caused by N such partitions
@@ -106,6 +107,10 @@ fn report_run(directory: &Path, arguments: &ReportArgs) -> Exit {
     let plan =
         folder.spec().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
     let plan = plan.and_then(|mut plan| {
+        // Any one verdict may match, so the recorded ones would let a run pass without the new one.
+        if arguments.expect.iter().any(|it| matches!(it.parse(), Ok(Expectation::Verdict(_)))) {
+            plan.workload.expect.retain(|it| matches!(it, Expectation::Limit(_)));
+        }
         with_registry(|_| add_expectations(&mut plan, &arguments.expect))?;
         Ok(plan)
     });

@@ -154,7 +154,7 @@ violation, and 2 that an audit is missing or incomplete.";
 pub struct ReportArguments {
     /// Run directory: results/WORKLOAD-TARGET/TIME, or `latest`
     pub run: PathBuf,
-    /// Also require this CAP verdict or limit, in addition to the run's own (repeatable)
+    /// Require this CAP verdict instead of the run's own, or add this limit (repeatable)
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
     /// Also estimate the yearly downtime caused by N such partitions
