@@ -44,6 +44,12 @@ fn derived_placeholders_follow_the_number_of_nodes() {
 }
 
 #[test]
+fn a_node_count_for_a_target_of_fixed_size_points_to_its_nodes() {
+    let errors = load_texts(WORKLOAD, TARGET, &["n=5"], None).unwrap_err();
+    assert!(errors.iter().any(|it| it.accepted.contains("change `nodes`")), "{errors}");
+}
+
+#[test]
 fn settings_lists_and_literal_braces_outrank_derived_placeholders() {
     let text = with(
         &with_setting("shared: [mine]"),
