@@ -143,7 +143,9 @@ impl Running {
         for (name, content) in recipe["files"].as_object().into_iter().flatten() {
             let path = data.join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, fill(content.as_str().unwrap(), &values)).unwrap();
+            // JMX listens on localhost, which these nodes share. Only admin operations use it.
+            let content = content.as_str().unwrap().replace("-Dcassandra.jmx.local.port=7199", "");
+            std::fs::write(path, fill(&content, &values)).unwrap();
         }
         let log = std::fs::File::create(data.join("log")).unwrap();
         // These nodes share a network namespace, so each needs its own localhost.
