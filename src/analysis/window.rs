@@ -47,6 +47,11 @@ pub fn faults_of<'a>(
     faults.iter().filter(|fault| (window.began..=window.heal_commanded).contains(&fault.began))
 }
 
+/// Whether a fault of this window keeps the node from responding.
+pub(super) fn is_silenced(faults: &[FaultRecord], window: &Partition, node: &Name) -> bool {
+    faults_of(faults, window).any(|fault| fault.silences(node))
+}
+
 /// When the first fault other than a partition of whole links began. From then on a violation or an
 /// outage has a second possible cause.
 pub fn first_other_fault(faults: &[FaultRecord]) -> Option<Time> {

@@ -5,7 +5,8 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::partition::Partition;
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
-use crate::analysis::{Recorded, faults_of};
+use crate::analysis::Recorded;
+use crate::analysis::window::is_silenced;
 use crate::spec::Check;
 
 pub(crate) static AVAILABLE: CheckDef = CheckDef {
@@ -43,9 +44,7 @@ pub fn measure(recorded: &Recorded, windows: &[Partition]) -> (Availability, Fin
         availability::check(&reading.history, windows, &nodes, &settings);
     // A node that a fault has stopped is not expected to respond.
     availability.rows.retain(|row| match row.period {
-        Period::Cut { partition } => {
-            !faults_of(faults, &windows[partition]).any(|fault| fault.silences(&row.node))
-        }
+        Period::Cut { partition } => !is_silenced(faults, &windows[partition], &row.node),
         _ => true,
     });
     (availability, finding)

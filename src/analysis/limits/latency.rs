@@ -7,7 +7,8 @@ use splitbrain_checkers::availability::{Class, FirstSuccess, Period, Row, Window
 use splitbrain_checkers::history::{Name, Operation, Time};
 
 use super::measure::{Answer, Measured, has_class, is_in, worst};
-use crate::analysis::{RunData, faults_of};
+use crate::analysis::RunData;
+use crate::analysis::window::is_silenced;
 use crate::spec::expect::{LatencyWindow, Part};
 use crate::support::text;
 
@@ -61,9 +62,7 @@ fn before_faults(run: &RunData, row: &Row, percent: usize) -> Answer {
 /// The times that the window covers for the row's node and class. A node that a fault has stopped has no
 /// latency.
 fn spans(run: &RunData, part: &Part, window: LatencyWindow, row: &Row) -> Vec<Range<Time>> {
-    let is_stopped = |fault: usize| {
-        faults_of(&run.faults, &run.partitions[fault]).any(|it| it.silences(&row.node))
-    };
+    let is_stopped = |fault: usize| is_silenced(&run.faults, &run.partitions[fault], &row.node);
     let span = |it: &Window| match (window, it.period) {
         (_, Period::Cut { partition }) if is_stopped(partition) => None,
         (LatencyWindow::WholeRun, _) => Some(it.from..it.to),

@@ -14,7 +14,8 @@ use super::elections::elections;
 use super::latency::latency;
 use super::propagation::propagation;
 use crate::analysis::evidence::missing_work;
-use crate::analysis::{Downtime, Role, RunData, downtime, durable, faults_of};
+use crate::analysis::window::is_silenced;
+use crate::analysis::{Downtime, Role, RunData, downtime, durable};
 use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
 use crate::support::text;
 
@@ -166,10 +167,9 @@ fn failover(run: &RunData, part: &Part) -> Answer {
         part.side = part.side.or(Some(Side::Majority));
     }
     let of = run.availability.recoveries.iter().filter(|recovery| {
-        let mut faults = faults_of(&run.faults, &run.partitions[recovery.partition]);
         has_class(&part, recovery.class)
             && is_in(run, &part, recovery.partition, &recovery.node)
-            && !faults.any(|fault| fault.silences(&recovery.node))
+            && !is_silenced(&run.faults, &run.partitions[recovery.partition], &recovery.node)
     });
     let times = of.map(|recovery| {
         let period = Period::Cut { partition: recovery.partition };
