@@ -13,8 +13,8 @@ use crate::support::text::assignments;
 /// Settings as a command line has them: `name=value` with the place of each.
 pub type Chosen = [(String, Range<usize>)];
 
-const FIXED_NODE_COUNT: &str = "remove `--node-count` or `n`: the target has a fixed number of \
-    nodes. In your own target file, change `nodes`";
+const NODE_COUNT_HINT: &str = "remove `--node-count` or `n`. In your own target file, change `nodes` \
+    or the setting that it names";
 
 impl Recipe {
     /// Every setting with its chosen value, else its default. What is chosen comes with the reader of the
@@ -48,7 +48,7 @@ impl Recipe {
                     bytes,
                     format!("unknown setting `{name}`"),
                     match self.settings.is_empty() {
-                        _ if name == "n" => FIXED_NODE_COUNT.into(),
+                        _ if name == "n" => NODE_COUNT_HINT.into(),
                         true => self.settings_accepted(),
                         false => instead_of(name, self.settings.keys().map(String::as_str)),
                     },
