@@ -89,8 +89,13 @@ impl Client {
 /// Has no timeout: the engine writes the whole archive to its disk before it responds.
 async fn download(socket: &Path, id: &str, file: &mut File) -> Result<(), Box<dyn Error>> {
     let client = client_builder(None).unix_socket(socket).build()?;
-    let request = client.get(format!("http://localhost/images/{id}/get"));
-    let mut response = request.send().await?.error_for_status()?;
+    // The containerd store rejects an ID without its algorithm.
+    let request = client.get(format!("http://localhost/images/sha256:{id}/get"));
+    let mut response = request.send().await?;
+    let status = response.status();
+    if !status.is_success() {
+        return Err(Engine::new(socket)?.complaint(status, &response.bytes().await?).into());
+    }
     while let Some(chunk) = response.chunk().await? {
         file.write_all(&chunk)?;
     }
