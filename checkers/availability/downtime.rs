@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::spans::{Request, SHORTEST, SILENT, spans};
 use super::{Availability, Class, Period};
 use crate::history::{History, Name, Time};
+use crate::partition::Partition;
 
 /// The start and end of an outage.
 pub(super) type Interval = (Time, Time);
@@ -15,7 +16,7 @@ pub(super) type Interval = (Time, Time);
 /// error or no response within the latency bound. Time in which a fault had stopped the node counts.
 #[derive(Debug)]
 pub struct Outages<'a> {
-    availability: &'a Availability,
+    pub(super) availability: &'a Availability,
     /// Only nodes that received operations of the class.
     cells: Vec<(&'a Name, Class, Vec<Interval>)>,
 }
@@ -35,9 +36,19 @@ pub struct Downtime {
 }
 
 impl<'a> Outages<'a> {
-    /// `availability` must have been computed from `history`.
+    /// As [`new`](Self::new) without partitions: a lock that was granted on the other side of a partition then
+    /// explains a node's refusals.
     pub fn of(history: &History, availability: &'a Availability) -> Outages<'a> {
-        let requests = Request::by_cell(history, availability);
+        Outages::new(history, &[], availability)
+    }
+
+    /// `availability` must have been computed from `history` and `partitions`.
+    pub fn new(
+        history: &History,
+        partitions: &[Partition],
+        availability: &'a Availability,
+    ) -> Outages<'a> {
+        let requests = Request::by_cell(history, partitions, availability);
         let mut cells = Vec::new();
         for node in &availability.nodes {
             for &class in &availability.classes {

@@ -22,7 +22,7 @@
 //! It is violated if a node was not, with enough operations in a verified partition, and unknown
 //! otherwise. A violation is not a defect in itself: a CP system is designed to reject requests.
 //!
-//! [`Outages`] gives the downtime per fault, and [`Availability::outages`] lists the outages.
+//! [`Outages`] gives the downtime per fault, and lists the outages.
 //!
 //! Cost: one sort of each node's operations and one pass over them per period.
 //!
@@ -254,14 +254,8 @@ pub fn check(
     };
     availability.rows = periods::rows(history, partitions, &availability);
     let standard = Standard::of(history, partitions, &availability);
-    for (index, partition) in partitions.iter().enumerate() {
-        let rows =
-            availability.rows.iter_mut().filter(|it| it.period == Period::Cut { partition: index });
-        for (row, cell) in
-            rows.zip(standard.cells(&history.operations, partition, &availability.classes))
-        {
-            (row.answered, row.level) = (cell.whole.answered, cell.whole.level);
-        }
+    for row in availability.rows.iter_mut().filter(|it| matches!(it.period, Period::Cut { .. })) {
+        row.level = standard.level(&row.node, row.class, row.answered);
     }
     availability.recoveries = recovery::recoveries(history, partitions, &availability);
     let finding = finding::finding(history, partitions, &availability);

@@ -62,18 +62,17 @@ impl Outage {
     }
 }
 
-impl Availability {
+impl Outages<'_> {
     /// The outages of the run in time order, without the fault windows in which the node is rated
     /// unavailable: those are in [`Availability::rows`].
     ///
     /// Outages of the whole cluster are those of [`Outages::cluster`]. Among the others, nodes and
     /// classes with nearly the same interval share an entry.
-    pub fn outages(&self, history: &History) -> Vec<Outage> {
-        let all = Outages::of(history, self);
+    pub fn list(&self) -> Vec<Outage> {
         let mut outages: Vec<Outage> = Vec::new();
-        for &class in &self.classes {
-            let is_total = |outage: &Outage| outage.nodes.len() == all.of_nodes(class).count();
-            for outage in self.of_class(class, &all) {
+        for &class in &self.availability.classes {
+            let is_total = |outage: &Outage| outage.nodes.len() == self.of_nodes(class).count();
+            for outage in self.availability.of_class(class, self) {
                 let interval = (outage.from, outage.to);
                 let same = outages.iter_mut().find(|other| {
                     let is_same = match is_total(&outage) {
@@ -90,6 +89,13 @@ impl Availability {
         }
         outages.sort_by_key(|outage| outage.from);
         outages
+    }
+}
+
+impl Availability {
+    /// The [list](Outages::list) of [`Outages::of`].
+    pub fn outages(&self, history: &History) -> Vec<Outage> {
+        Outages::of(history, self).list()
     }
 
     fn of_class(&self, class: Class, all: &Outages<'_>) -> Vec<Outage> {

@@ -98,10 +98,7 @@ pub(super) fn rows(
     partitions: &[Partition],
     availability: &Availability,
 ) -> Vec<Row> {
-    let mut refused = refusals::unexplained(&history.operations, None);
-    refused.extend(
-        partitions.iter().flat_map(|it| refusals::unexplained(&history.operations, Some(it))),
-    );
+    let refused = refusals::unexplained(&history.operations, partitions);
     let is_served = |it: &Operation| {
         answered_within(it, availability.latency_bound) && !refused.contains(&it.index)
     };

@@ -55,7 +55,7 @@ pub(super) fn recoveries(
     partitions: &[Partition],
     availability: &Availability,
 ) -> Vec<Recovery> {
-    let requests = Request::by_cell(history, availability);
+    let requests = Request::by_cell(history, partitions, availability);
     let mut recoveries = Vec::new();
     for (index, cut) in partitions.iter().enumerate() {
         let healed = cut.heal_commanded;

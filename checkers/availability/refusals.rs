@@ -14,15 +14,11 @@ use crate::partition::Partition;
 /// A key, and the item of a `take` or `claim`.
 type Object<'a> = (Option<&'a Name>, Option<&'a Value>);
 
-/// The indexes of the refusals that the data does not explain, during the partition or else in the whole run.
-/// `operations` are in the order of their invocation.
-pub(super) fn unexplained(
-    operations: &[Operation],
-    partition: Option<&Partition>,
-) -> FxHashSet<u64> {
+/// The indexes of the refusals that the data does not explain. Only the partition in which a refusal was
+/// invoked affects it. `operations` are in the order of their invocation.
+pub(super) fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<u64> {
     let mut writes: FxHashMap<&Name, Vec<&Operation>> = FxHashMap::default();
-    let span = partition.map_or(Time(0)..Time::MAX, |it| it.began..it.heal_commanded);
-    for operation in operations.iter().filter(|it| span.contains(&it.invoke) && is_write(it)) {
+    for operation in operations.iter().filter(|it| is_write(it)) {
         if let Some(node) = &operation.node {
             writes.entry(node).or_default().push(operation);
         }
@@ -31,10 +27,15 @@ pub(super) fn unexplained(
     for (node, writes) in writes {
         let streaks = writes.split(|it| it.outcome == Outcome::Ok);
         let long = streaks.filter(|streak| streak.len() >= ENOUGH_FOR_UNAVAILABLE).flatten();
-        let mut known = None;
+        let mut known = FxHashMap::default();
         // The rules of a user's SQL transaction may refuse for ever, and the history does not show why.
         for refusal in long.filter(|it| it.answered() && it.f.as_str() != "transaction") {
-            let causes = known.get_or_insert_with(|| causes(operations, partition, node));
+            let partition = partitions
+                .iter()
+                .find(|it| (it.began..it.heal_commanded).contains(&refusal.invoke));
+            let causes = known
+                .entry(partition.map(|it| it.began))
+                .or_insert_with(|| causes(operations, partition, node));
             let spans = causes.get(&object(refusal)).map_or(&[][..], Vec::as_slice);
             let begun = spans.partition_point(|(from, _)| Some(*from) <= refusal.complete);
             if spans[..begun].last().is_none_or(|(_, to)| *to < refusal.invoke) {
@@ -95,6 +96,7 @@ fn causes<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::availability::{Level, Outages, Period, check};
     use crate::history::Function;
     use crate::synthetic::{Ends, Synthetic, partition};
 
@@ -112,7 +114,7 @@ mod tests {
         for operation in &mut operations {
             operation.f = Function::from_name(&operation.key.take().unwrap());
         }
-        unexplained(&operations, Some(&partition(&[&["n2", "n3"], &["n1"]], 1000, 4000))).len()
+        unexplained(&operations, &[partition(&[&["n2", "n3"], &["n1"]], 1000, 4000)]).len()
     }
 
     #[test]
@@ -136,11 +138,29 @@ mod tests {
             if is_granted {
                 history.operations[0].outcome = Outcome::Info;
             }
-            let (found, _) =
-                crate::availability::check(&history, &[], &["n1".into()], &Default::default());
+            let (found, _) = check(&history, &[], &["n1".into()], &Default::default());
             assert_eq!(found.rows[0].downtime.as_secs(), seconds);
-            let requests = crate::availability::spans::Request::by_cell(&history, &found);
+            let requests = crate::availability::spans::Request::by_cell(&history, &[], &found);
             assert_eq!(requests.values().flatten().any(|it| it.response.is_some()), is_granted);
+        }
+    }
+
+    #[test]
+    fn uptime_and_outages_agree_on_a_lock_granted_during_a_partition() {
+        for (holder, seconds) in [("n1", 2), ("n3", 0)] {
+            let mut run = Synthetic::new();
+            run.write(holder, "k", 1, (1100, 1110), Ends::Ok);
+            for at in (1500..4000).step_by(10) {
+                run.write("n2", "k", 1, (at, at + 2), Ends::Mismatch);
+            }
+            let mut history = run.finish();
+            history.operations.iter_mut().for_each(|it| it.f = Function::from_name("acquire"));
+            let partitions = [partition(&[&["n2", "n3"], &["n1"]], 1000, 4000)];
+            let (found, _) = check(&history, &partitions, &["n2".into()], &Default::default());
+            let row = found.row(Period::Cut { partition: 0 }, "n2", Class::Write).unwrap();
+            let outage = Outages::new(&history, &partitions, &found).node("n2", Class::Write)[0];
+            assert_eq!((row.downtime.as_secs(), outage.total.as_secs()), (seconds, seconds));
+            assert_eq!(row.level == Level::Unavailable, seconds > 0);
         }
     }
 

@@ -15,6 +15,7 @@ use rustc_hash::FxHashMap;
 
 use super::{Availability, Class, answered_within, refusals};
 use crate::history::{History, Name, Operation, Time};
+use crate::partition::Partition;
 
 /// The minimum length of an outage.
 pub(super) const SHORTEST: Duration = Duration::from_millis(100);
@@ -46,9 +47,13 @@ impl Request {
     }
 
     /// All requests whose result is known.
-    pub fn by_cell<'h>(history: &'h History, availability: &Availability) -> ByCell<'h> {
+    pub fn by_cell<'h>(
+        history: &'h History,
+        partitions: &[Partition],
+        availability: &Availability,
+    ) -> ByCell<'h> {
         let mut cells: ByCell<'h> = FxHashMap::default();
-        let refused = refusals::unexplained(&history.operations, None);
+        let refused = refusals::unexplained(&history.operations, partitions);
         for operation in &history.operations {
             if let (Some(node), Some(class)) = (&operation.node, Class::of(&operation.f)) {
                 let request = Request::of(

@@ -97,6 +97,11 @@ impl Standard {
         own.find(|own| own.share() < all.share()).unwrap_or(all)
     }
 
+    /// The level of a node's reads or writes in a partition.
+    pub(super) fn level(&self, node: &Name, class: Class, answered: Answered) -> Level {
+        rate(answered, self.baseline(node, class)).level
+    }
+
     /// The cells of a partition, by node and then by class.
     pub(crate) fn cells(
         &self,
@@ -107,7 +112,7 @@ impl Standard {
         let from = partition.began + self.failover_allowance;
         let to = partition.heal_commanded - self.latency_bound;
         let judged = Vec::from_iter(operations.iter().filter(|it| (from..to).contains(&it.due())));
-        let refused = refusals::unexplained(operations, Some(partition));
+        let refused = refusals::unexplained(operations, std::slice::from_ref(partition));
         let is_served = |it: &&Operation| {
             answered_within(it, self.latency_bound) && !refused.contains(&it.index)
         };

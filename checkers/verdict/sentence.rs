@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::exercise::{Exercise, Exercised, exercised};
 use super::{Decision, Evidence, Inputs, Kind, PartitionVerdict, Served};
 use crate::availability::standard::Cell;
-use crate::availability::{Answered, Class, Level};
+use crate::availability::{Answered, Class, Level, Outages};
 use crate::convergence::{Agreement, Convergence};
 use crate::finding::{Finding, Validity};
 use crate::history::Name;
@@ -113,7 +113,7 @@ const OUTAGES_TOLD: usize = 2;
 /// `no node answered for 0.899 s after the heal of cut 1 (at 11.141 s)`: the worst outages that
 /// no cut explains, in the order of time.
 fn outages(inputs: &Inputs) -> Option<String> {
-    let mut outages = inputs.availability.outages(inputs.history);
+    let mut outages = Outages::new(inputs.history, inputs.partitions, inputs.availability).list();
     outages.sort_by_key(|outage| Reverse(outage.length() * outage.nodes.len() as u32));
     let others = outages.len().saturating_sub(OUTAGES_TOLD);
     outages.truncate(OUTAGES_TOLD);

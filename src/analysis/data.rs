@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::availability::Availability;
+use splitbrain_checkers::availability::{Availability, Outages};
 use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{History, Time};
@@ -82,6 +82,10 @@ pub struct RunData {
 }
 
 impl RunData {
+    pub(crate) fn outages(&self) -> Outages<'_> {
+        Outages::new(&self.history, &self.partitions, &self.availability)
+    }
+
     /// The word for a fault window in this run.
     pub fn stretch(&self) -> &'static str {
         if self.faults.is_empty() { "partition" } else { "fault" }

@@ -291,7 +291,7 @@ fn recovery_cell(data: &RunData, rows: &[&Recovery]) -> RecoveryCell {
 /// write outages of the same nodes share a row.
 pub fn outages(data: &RunData) -> (Vec<OutageRow>, usize) {
     let availability = &data.availability;
-    let outages = availability.outages(&data.history);
+    let outages = data.outages().list();
     let mut groups: Vec<Vec<&Outage>> = Vec::new();
     for outage in &outages {
         let is_other_class = |group: &&mut Vec<&Outage>| {

@@ -1,11 +1,11 @@
 //! Downtime per fault, of the cluster, each side and each node, and its projection to a year. All
-//! figures come from [`Outages`].
+//! figures come from [`RunData::outages`].
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Class, Downtime, Outages};
+use splitbrain_checkers::availability::{Class, Downtime};
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
@@ -45,7 +45,7 @@ pub struct DowntimeRow {
 /// For each fault window, how long no node served reads and how long none served writes. `-` if there
 /// were too few operations to tell.
 pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let classes = [Class::Read, Class::Write].map(|class| (class, outages.cluster(class)));
     let row = |(fault, window): (usize, &Partition)| {
         classes.each_ref().map(|(class, all)| {
@@ -60,7 +60,7 @@ pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
 /// The sides of each fault window. Within a side of a partition, the nodes that a fault stopped and those that
 /// were down for most of the window are listed apart.
 pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let of_window = |(fault, window): (usize, &Partition)| {
         let classes = [Class::Read, Class::Write].map(|it| (it, serving(data, window, it)));
         let half = window.heal_commanded.since(window.began) / 2;
@@ -124,7 +124,7 @@ fn total(downtime: &Downtime) -> String {
 
 /// One row for each fault, node and class that had an outage.
 pub fn rows(data: &RunData) -> Vec<DowntimeRow> {
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let mut rows = Vec::new();
     for node in &data.availability.nodes {
         for &class in &data.availability.classes {
@@ -160,7 +160,7 @@ fn longest(data: &RunData, of: impl Fn(Class) -> Vec<Downtime>) -> Option<(Downt
 /// How many of the run's longest cluster downtime fit into a year's error budget. Empty if the
 /// cluster was never down.
 pub fn a_year(data: &RunData) -> String {
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let longest = longest(data, |class| outages.cluster(class));
     let Some((downtime, class)) = longest.filter(|(downtime, _)| downtime.outages > 0) else {
         return String::new();
@@ -178,7 +178,7 @@ pub fn a_year(data: &RunData) -> String {
 pub fn of_cuts_a_year(data: &RunData, faults: u32) -> String {
     let kind = data.stretch();
     let such = text::count(faults as usize, &format!("such {kind}"), &format!("such {kind}s"));
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let nodes = &data.availability.nodes;
     let of_nodes = |class| nodes.iter().flat_map(|node| outages.node(node, class)).collect();
     let cluster = longest(data, |class| outages.cluster(class));

@@ -3,7 +3,7 @@
 use std::cmp::Ordering::Less;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Outage, Outages, Period};
+use splitbrain_checkers::availability::{Outage, Period};
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, covers, worst};
@@ -15,7 +15,7 @@ pub(super) fn outage(run: &RunData, part: &Part, delays: &Delays) -> Answer {
     if run.availability.rows.iter().all(|row| row.answered.attempted == 0) {
         return Err("the run had no operations".into());
     }
-    let mut outages = run.availability.outages(&run.history);
+    let mut outages = run.outages().list();
     outages.retain(|it| {
         it.nodes.iter().any(|node| it.classes.iter().any(|class| covers(part, node, *class)))
     });
@@ -46,7 +46,7 @@ pub(super) fn uptime(run: &RunData, part: &Part, delays: &Delays) -> Answer {
 
 /// Describes an outage that had not ended when clients stopped.
 fn ongoing(run: &RunData, part: &Part) -> Option<String> {
-    let outages = Outages::of(&run.history, &run.availability);
+    let outages = run.outages();
     let (node, class) = outages.ongoing().find(|(node, class)| covers(part, node, *class))?;
     Some(format!("{class} at {node} were still down at the end; add a longer `healthy` phase"))
 }

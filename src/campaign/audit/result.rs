@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::availability::{Class, Outages};
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
 
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
@@ -396,7 +396,7 @@ fn is_moot(data: &RunData, reason: &Reason) -> bool {
 /// A store with tight timeouts cannot operate with a slow leader at all, and no retry changes that. Zero
 /// unless this explains every unverified fault and another episode was verified.
 fn refused_episodes(data: &RunData) -> usize {
-    let writes = Outages::of(&data.history, &data.availability).cluster(Class::Write);
+    let writes = data.outages().cluster(Class::Write);
     let episodes = data.partitions.iter().zip(writes).map(|(window, downtime)| {
         let mut faults = faults_of(&data.faults, window);
         let is_refused = faults.any(|it| it.fault == "admin" && it.unverified().is_some());
@@ -467,7 +467,7 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let agreement_suffices = durable.is_none_or(|it| outcome.excuse(&it.check).is_some());
     let nothing_is_lost = durable.map(held) == Some(Held::Valid)
         || agreement_suffices && data.result(Role::Convergence).map(held) == Some(Held::Valid);
-    let outages = Outages::of(&data.history, &data.availability);
+    let outages = data.outages();
     let outages = [Class::Read, Class::Write].into_iter().flat_map(|class| outages.cluster(class));
     let outages = outages
         .map(|it| Outage { milliseconds: it.total.as_millis() as u64, is_lower_bound: it.ongoing });
