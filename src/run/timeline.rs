@@ -35,15 +35,14 @@ const WELL_WITHIN: Duration = Duration::from_secs(10);
 /// How often a hunt's run checks whether a wait is over. Other runs check when they report progress.
 const HUNT_INTERVAL: Duration = Duration::from_millis(50);
 const AWAITING_COMMAND: &str = "waiting for the command";
-const FAULTS: &str = "between faults";
 const RECOVERY: &str = "waiting for recovery";
 
 /// A run that is ready to be played.
 pub struct Timeline<'a> {
     phases: Vec<PhaseSpec>,
     total: Duration,
-    /// How far partitions may still be extended beyond `total`.
-    reserve: Duration,
+    /// The index of the current phase.
+    phase: usize,
     target: &'a TargetSpec,
     session: &'a Session,
     began: Instant,
@@ -71,10 +70,29 @@ pub struct Timeline<'a> {
 
 /// How long something lasts: until enough was seen, but no less and no more than this.
 struct Stretch {
-    /// Shown while no fault is in effect.
-    name: &'static str,
+    purpose: Purpose,
     least: Duration,
     most: Duration,
+}
+
+#[derive(Clone, Copy)]
+enum Purpose {
+    Healthy,
+    Faults,
+    Recovery,
+    Command,
+}
+
+impl Purpose {
+    /// Shown while no fault is in effect.
+    fn label(self) -> &'static str {
+        match self {
+            Purpose::Healthy => "healthy",
+            Purpose::Faults => "between faults",
+            Purpose::Recovery => RECOVERY,
+            Purpose::Command => AWAITING_COMMAND,
+        }
+    }
 }
 
 /// How much longer a phase may last while evidence is missing.
@@ -95,7 +113,7 @@ impl<'a> Timeline<'a> {
         Timeline {
             phases: plan.workload.phases.clone(),
             total: plan.workload.phases.iter().map(PhaseSpec::length).sum(),
-            reserve: plan.workload.phases.iter().map(extension).sum(),
+            phase: 0,
             target: &plan.target,
             session,
             began: Instant::now(),
@@ -138,6 +156,7 @@ impl<'a> Timeline<'a> {
         let phases = self.phases.clone();
         let first_cut = phases.iter().position(PhaseSpec::is_fault);
         for (number, phase) in phases.iter().enumerate() {
+            self.phase = number;
             self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
@@ -161,7 +180,8 @@ impl<'a> Timeline<'a> {
                         false if is_after_fault => self.recovery,
                         false => Duration::ZERO,
                     };
-                    let stretch = Stretch { name: "healthy", least: *length, most: *length + more };
+                    let stretch =
+                        Stretch { purpose: Purpose::Healthy, least: *length, most: *length + more };
                     let services = &self.session.shared.tally.seen.services;
                     // A hunt's first phase is shorter than the latency bound.
                     let awaits_service =
@@ -187,6 +207,7 @@ impl<'a> Timeline<'a> {
                 break;
             }
         }
+        self.phase = phases.len();
         self.finish_command(progress, &stop).await?;
         let degraded = self.extend_last_phase(progress, &stop).await?;
         if let Some(PhaseSpec::Settle { limit }) = phases.last().filter(|_| !*stop.borrow()) {
@@ -264,7 +285,7 @@ impl<'a> Timeline<'a> {
             }
             // The command's time limit comes first.
             let (least, most) = (Duration::ZERO, 2 * duration::LONGEST);
-            let stretch = Stretch { name: AWAITING_COMMAND, least, most };
+            let stretch = Stretch { purpose: Purpose::Command, least, most };
             self.wait(
                 stretch,
                 |_| (!command.has_ended()).then_some(AWAITING_COMMAND),
@@ -290,7 +311,6 @@ impl<'a> Timeline<'a> {
         let session = self.session;
         let schedule = Schedule::new(session, (number, phase), stop);
         let most = phase.length() + extension(phase);
-        let later = self.reserve.saturating_sub(extension(phase));
         self.controller.faults_begin(most > phase.length());
         let awaited = |controller: &Controller| {
             controller.missing().map(|missing| match missing {
@@ -299,7 +319,7 @@ impl<'a> Timeline<'a> {
                 _ => "waiting for more operations",
             })
         };
-        let stretch = Stretch { name: FAULTS, least: phase.length(), most };
+        let stretch = Stretch { purpose: Purpose::Faults, least: phase.length(), most };
         let duration = async {
             schedule.opened().await;
             let limit = Instant::now() + stretch.least;
@@ -307,7 +327,6 @@ impl<'a> Timeline<'a> {
                 waited = self.wait(stretch, awaited, progress, stop) => waited?,
                 () = schedule.finished_early() => {}
             }
-            self.reserve = later;
             self.total = self.total.saturating_sub(limit.saturating_duration_since(Instant::now()));
             if self.for_hunt && *stop.borrow() {
                 // The operations in flight end during the heal, which can take seconds.
@@ -343,12 +362,12 @@ impl<'a> Timeline<'a> {
     /// Waits for the least time, and then while `awaited` names something. Ends early when `stop` turns true.
     async fn wait(
         &mut self,
-        Stretch { name, least, most }: Stretch,
+        Stretch { purpose, least, most }: Stretch,
         awaited: impl Fn(&Controller) -> Option<&'static str>,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
-        let (began, planned, reserve) = (Instant::now(), self.total, self.reserve);
+        let (began, planned) = (Instant::now(), self.total);
         let mut until = began + least;
         self.controller.update()?;
         while !*stop.borrow() {
@@ -361,15 +380,15 @@ impl<'a> Timeline<'a> {
                 let interval = if self.for_hunt { HUNT_INTERVAL } else { INTERVAL };
                 until =
                     (Instant::now() + interval.max((until - began - least) / 20)).min(began + most);
-                if name == FAULTS {
-                    self.reserve = reserve.saturating_sub(most - least);
-                }
-                // A command has no useful maximum.
-                self.total =
-                    planned + if name == AWAITING_COMMAND { until - began } else { most } - least;
+                let longest = match purpose {
+                    // A command has no useful maximum.
+                    Purpose::Command => until - began,
+                    _ => most,
+                };
+                self.total = planned + longest - least;
             }
             let labels = self.session.labels().join(", ");
-            self.report(if labels.is_empty() { name } else { &labels }, progress);
+            self.report(if labels.is_empty() { purpose.label() } else { &labels }, progress);
             tokio::select! {
                 () = sleep_until(until.min(Instant::now() + self.controller.interval())) => {}
                 () = stopped(stop) => {}
@@ -378,6 +397,15 @@ impl<'a> Timeline<'a> {
         }
         (self.total, self.awaited) = (planned + began.elapsed().saturating_sub(least), None);
         Ok(())
+    }
+
+    /// How far partitions may still be extended beyond `total`, which includes an extension in progress.
+    fn reserve(&self) -> Duration {
+        self.phases
+            .iter()
+            .skip(self.phase + usize::from(self.awaited.is_some()))
+            .map(extension)
+            .sum()
     }
 
     fn report(&self, phase: &str, progress: &Progress) {
@@ -393,7 +421,7 @@ impl<'a> Timeline<'a> {
         };
         match &self.status {
             Some(status) => {
-                status.borrow_mut().show(&update, self.reserve, self.awaited, self.session)
+                status.borrow_mut().show(&update, self.reserve(), self.awaited, self.session)
             }
             None => progress.show(&update),
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Time;
 use tokio::sync::watch;
 
-use super::{RECOVERY, Stretch, Timeline};
+use super::{Purpose, RECOVERY, Stretch, Timeline};
 use crate::run::clients::NodeClients;
 use crate::run::controller::Controller;
 use crate::run::{recovery, stopped};
@@ -79,7 +79,7 @@ impl Timeline<'_> {
         let (deadline, elapsed) =
             (recovery::deadline(self.target, session), session.shared.clock.now().since(since));
         let stretch = Stretch {
-            name: RECOVERY,
+            purpose: Purpose::Recovery,
             least,
             most: deadline.saturating_sub(elapsed).max(deadline / 2),
         };

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::{RECOVERY, Stretch, Timeline};
+use super::{Purpose, RECOVERY, Stretch, Timeline};
 use crate::run::clients::NodeClients;
 use crate::run::controller::Controller;
 use crate::run::{recovery, stopped};
@@ -85,7 +85,7 @@ impl Timeline<'_> {
         };
         let is_over = || !is_ready || is_hopeless() || recovery::serves_clients(session);
         let awaited = |_: &Controller| (!is_over()).then_some(RECOVERY);
-        let stretch = Stretch { name: "healthy", least: length, most: length + half };
+        let stretch = Stretch { purpose: Purpose::Healthy, least: length, most: length + half };
         self.wait(stretch, awaited, progress, stop).await?;
         if !half.is_zero() && !is_over() && !*stop.borrow() {
             let half_way = text::duration(half);
@@ -93,7 +93,7 @@ impl Timeline<'_> {
                 "the cluster has not recovered after {half_way}. It gets {half_way} more under light load"
             )));
             self.set_light_load(true);
-            let stretch = Stretch { name: RECOVERY, least: Duration::ZERO, most: half };
+            let stretch = Stretch { purpose: Purpose::Recovery, least: Duration::ZERO, most: half };
             self.wait(stretch, awaited, progress, stop).await?;
             if recovery::serves_clients(session) {
                 session.mark(LIGHT_LOAD_MARK, Value::Nil)?;

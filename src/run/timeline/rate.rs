@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
 
-use super::{RECOVERY, Stretch, Timeline};
+use super::{Purpose, RECOVERY, Stretch, Timeline};
 use crate::run::controller::Controller;
 use crate::spec::{RATE_MARK, RunSpec};
 use crate::support::error::HarnessFault;
@@ -34,18 +34,21 @@ impl<'a> Timeline<'a> {
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
-        let Stretch { name, least, most } = stretch;
+        let Stretch { purpose, least, most } = stretch;
         if most > least && self.spiking().is_some() {
-            self.wait(Stretch { name, least, most: least }, |_| None, progress, stop).await?;
+            self.wait(Stretch { purpose, least, most: least }, |_| None, progress, stop).await?;
 
             if *stop.borrow() || is_well(&self.controller) {
                 return Ok(());
             }
             self.end_spike()?;
 
-            stretch = Stretch { name, least: Duration::ZERO, most: most - least };
+            stretch = Stretch { purpose, least: Duration::ZERO, most: most - least };
         }
-        let awaited = if name == RECOVERY { name } else { "waiting for all nodes to serve" };
+        let awaited = match purpose {
+            Purpose::Recovery => RECOVERY,
+            _ => "waiting for all nodes to serve",
+        };
         self.wait(stretch, |it| (!is_well(it)).then_some(awaited), progress, stop).await
     }
 
