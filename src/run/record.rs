@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use splitbrain_checkers::format::{write_content, write_place};
-use splitbrain_checkers::history::{Event, Function, Kind, Name, Process, Time, Value};
+use splitbrain_checkers::history::{Event, Function, Kind, Name, Outcome, Process, Time, Value};
 
 use super::feed::{self, Feed};
 use super::masking::mask_error;
@@ -52,6 +52,15 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The outcome of the operation that this entry completes.
+    pub(super) fn outcome(&self) -> Outcome {
+        match self.kind {
+            Kind::Ok => Outcome::Ok,
+            Kind::Fail => Outcome::Fail,
+            Kind::Invoke | Kind::Info => Outcome::Info,
+        }
+    }
+
     /// What the nemesis does: `f` names it, `value` says it.
     pub fn nemesis(f: &str, value: Value) -> Entry {
         Entry {

@@ -28,8 +28,7 @@ fn a_built_in_workload_adapts_to_a_slow_store_and_its_replay_keeps_the_rate() {
     let run = assert_exit(results.path(), &arguments, 0);
     let said = String::from_utf8_lossy(&run.output.stdout);
     assert!(said.contains("at a rate lowered from 250 to"), "{said}");
-    // The controller probes one step of 25 % beyond the capacity.
-    assert!(5.0 * planned_rate(&run) <= 62.5, "{said}");
+    assert!(5.0 * planned_rate(&run) < 50.0, "{said}");
     let replay = assert_exit(results.path(), &[run.folder.to_str().unwrap()], 0);
     assert_eq!(planned_rate(&replay), planned_rate(&run));
 

@@ -302,12 +302,10 @@ impl Beside {
         self.record(entry.clone());
         let reply = self.ask(&self.shared.driver, process, &request).await;
         let (kind, output, error) = completion(&request, reply);
-        self.record(Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() });
-        let outcome = match kind {
-            Kind::Ok => Outcome::Ok,
-            Kind::Fail => Outcome::Fail,
-            _ => Outcome::Info,
-        };
+        let completed =
+            Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() };
+        let outcome = completed.outcome();
+        self.record(completed);
         Operation {
             // Only the recorder knows the index.
             index: u64::MAX,

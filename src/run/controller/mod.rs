@@ -4,11 +4,13 @@
 //!
 //! - `seen`: how the clients report them
 //! - `sample`, `rate`: the rate that the store serves
+//! - `load`: the mean rate, for reports and replays
 //! - `health`: the success rates before the first fault and after the last
 //!
 //! A partition is rated by [`verdict::missing`], with the code that later judges the history.
 
 mod health;
+mod load;
 mod rate;
 mod sample;
 mod seen;
@@ -22,6 +24,7 @@ use splitbrain_checkers::verdict::{self, Missing};
 use tokio::time::{Instant, sleep};
 
 use self::health::Health;
+use self::load::Load;
 use self::rate::RateControl;
 pub use self::seen::Seen;
 use super::clients::NodeClients;
@@ -41,8 +44,6 @@ const SEARCH_INTERVAL: Duration = Duration::from_millis(25);
 const RETAINED: Duration = Duration::from_secs(15);
 /// A heal comes at most this long after the decision for it.
 const HEAL_DELAY: Duration = Duration::from_millis(250);
-/// A run with a smaller share of its planned rate has lowered it.
-const NEARLY: f64 = 0.9;
 
 /// The reads or the writes of one node.
 type Cell = (Name, Class);
@@ -58,8 +59,7 @@ pub(super) struct Controller<'a> {
     applied: (f64, Time),
     /// `None` once the first rate is found.
     search_ends: Option<Instant>,
-    /// The seconds and the scheduled operations, without faults and with them.
-    offered: [(f64, f64); 2],
+    load: Load,
     stage: Stage,
     health: Health,
     /// `None` before the first fault.
@@ -92,7 +92,7 @@ impl<'a> Controller<'a> {
     }
 
     pub fn with_fixed_rate(plan: &'a RunSpec, session: &'a Session) -> Controller<'a> {
-        let (log, control, applied, search_ends, offered, health, standard) = Default::default();
+        let (log, control, applied, search_ends, load, health, standard) = Default::default();
         Controller {
             plan,
             session,
@@ -100,7 +100,7 @@ impl<'a> Controller<'a> {
             control,
             applied,
             search_ends,
-            offered,
+            load,
             stage: Stage::Unrecorded,
             health,
             standard,
@@ -166,11 +166,14 @@ impl<'a> Controller<'a> {
             self.search_ends.take_if(|end| control.is_found() || Instant::now() >= *end).is_some();
         let (previous, has_changed) = (self.applied.0, self.apply_rate());
         let share = rate / self.planned_rate();
-        if !is_recorded || self.search_ends.is_some() {
+        let is_measured = is_recorded && self.search_ends.is_none();
+        let nodes = session.topology.database().iter();
+        let completed = nodes.map(|node| session.shared.tally.seen.total(node).attempted).sum();
+        if !is_measured {
+            self.load.skip(completed);
             return Ok(());
         }
-        let offered = &mut self.offered[usize::from(self.stage != Stage::Healthy)];
-        *offered = (offered.0 + seconds, offered.1 + seconds * previous);
+        self.load.add(seconds, previous, completed, self.stage == Stage::Healthy);
         match is_first {
             true if share < 1.0 => session.mark(RATE_MARK, Value::Int(rate.round() as i64)),
             false if has_changed => {
@@ -245,21 +248,15 @@ impl<'a> Controller<'a> {
 
     /// Call at the end of the history.
     ///
-    /// Stores the mean rate in `plan.yaml`, for reports and replays. A store may serve more while some
-    /// clients are cut off, so the mean without faults counts if it is lower.
+    /// Stores the mean rate in `plan.yaml`, for reports and replays.
     ///
     /// # Errors
     /// If the plan cannot be written.
     pub fn finish(&mut self) -> Result<(), HarnessFault> {
         self.stage = Stage::Unrecorded;
         let Some(control) = &self.control else { return Ok(()) };
-        let [healthy, faulty] = self.offered;
-        let spans = [healthy, (healthy.0 + faulty.0, healthy.1 + faulty.1)];
-        let means =
-            spans.into_iter().filter(|it| it.0 > 0.0).map(|(seconds, count)| count / seconds);
-        let mean = means.reduce(f64::min).unwrap_or(control.rate);
-        let lowered = (mean < NEARLY * self.planned_rate())
-            .then(|| two_digits(mean / self.plan.total_rate(1.0)));
+        let lowered = self.load.lowered_rate(self.planned_rate(), control.rate);
+        let lowered = lowered.map(|rate| two_digits(rate / self.plan.total_rate(1.0)));
         let yaml =
             plan_file::to_yaml(&self.plan.with_served_rate(lowered)).map_err(std::io::Error::other);
         yaml.and_then(|it| self.session.folder.write(PLAN, it.as_bytes()))
@@ -289,7 +286,8 @@ fn invoked_since(operations: &[Operation], time: Time) -> &[Operation] {
     &operations[operations.partition_point(|it| it.invoke < time)..]
 }
 
-/// Rounds to two significant digits.
+/// Rounds down to two significant digits.
 fn two_digits(rate: f64) -> f64 {
-    format!("{rate:.1e}").parse().unwrap_or(rate)
+    let exponent = rate.log10().floor() as i32 - 1;
+    format!("{}e{exponent}", (rate / 10f64.powi(exponent)).floor()).parse().unwrap_or(rate)
 }

@@ -63,7 +63,7 @@ impl Seen {
             totals.entry(node.clone()).or_default().count(is_answered);
         }
         let Some(reports) = reports else { return };
-        let outcome = if entry.kind == Kind::Ok { Outcome::Ok } else { Outcome::Fail };
+        let outcome = entry.outcome();
         // Only an empty queue matters for availability, and other results can be large.
         let output = if entry.f.as_str() == "dequeue" { entry.value.clone() } else { Value::Nil };
         reports.push(Report::Completed {
@@ -112,5 +112,24 @@ impl Seen {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// An indeterminate `acquire` may hold the lock, which explains later refusals.
+    #[test]
+    fn an_operation_has_the_outcome_that_the_history_gives_it() {
+        let (seen, mut operations) = (Seen::default(), Vec::new());
+        seen.collect(&mut operations);
+        for kind in [Kind::Ok, Kind::Fail, Kind::Info] {
+            let entry = Entry { kind, ..Entry::nemesis("acquire", Value::Nil) };
+            seen.completed(seen.invoked(&entry, Time(1)), &entry, Time(2));
+        }
+        seen.collect(&mut operations);
+        let outcomes = Vec::from_iter(operations.iter().map(|it| it.outcome));
+        assert_eq!(outcomes, [Outcome::Ok, Outcome::Fail, Outcome::Info]);
     }
 }
