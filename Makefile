@@ -1,11 +1,11 @@
-# `make demo` and `make test` work on a fresh Debian 12 with a Rust toolchain. For other hosts, see docs/install.md.
+# `make demo` and `make test` work on a fresh Debian 12 or 13 with Rust. For other hosts, see docs/install.md.
 
 BUILT := $(or $(CARGO_TARGET_DIR),target)
 QUICK := $(BUILT)/quick/splitbrain
 BINARY := $(BUILT)/release/splitbrain
 PREFIX ?= /usr/local
 
-.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole whole-faults whole-rest attached bugs matrix bench fuzz clean
 
 # Windows has no uname.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -58,7 +58,7 @@ test test-all:
 	scripts/check-host $(QUICK)
 	$(MAKE) $(if $(LONG),build) targets TARGETS="$(TARGETS)" FEATURES=--all-features
 	$(MAKE) unit docs LONG=$(LONG)
-	$(MAKE) whole parts attached oracles --jobs=2 --keep-going --output-sync SKIP="$(SKIP)" LONG=$(LONG)
+	$(MAKE) whole-rest parts attached whole-faults oracles --jobs=2 --keep-going --output-sync SKIP="$(SKIP)" LONG=$(LONG)
 	$(if $(LONG),$(MAKE) msrv semver)
 
 # Every test command selects the same packages and features, so that they share one build.
@@ -108,9 +108,14 @@ quick:
 oracles:
 	nice $(TEST) --test oracles
 
-# End-to-end tests run one at a time, because they share the CPUs with their clusters.
-whole:
-	$(TEST) --test whole -- --test-threads=1 $(SKIP) $(LONG)
+# End-to-end tests run one at a time, because they share the CPUs with their clusters. `make test` runs them in two
+# groups, so that its two jobs take about equally long.
+FAULT_TESTS := faults:: disks:: clocks:: crash_points:: command::
+whole-faults: GROUP = $(FAULT_TESTS)
+whole-rest: GROUP = $(addprefix --skip ,$(FAULT_TESTS))
+
+whole whole-faults whole-rest:
+	$(TEST) --test whole -- --test-threads=1 $(GROUP) $(SKIP) $(LONG)
 
 # Tests of single components: the released API, drivers against real servers, the sandbox and the fault injectors.
 parts:
