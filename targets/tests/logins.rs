@@ -240,7 +240,7 @@ async fn mariadb_with_an_account_and_certificates() {
     std::fs::write(
         scene.file("my.cnf"),
         format!(
-            "[mariadbd]\nuser=root\ndatadir={0}/data\nsocket={0}/socket\npid-file={0}/pid\n\
+            "[mariadbd]\ndatadir={0}/data\nsocket={0}/socket\npid-file={0}/pid\n\
              bind-address={1}\nskip-name-resolve\nrequire-secure-transport=ON\n\
              ssl-cert={0}/cert.pem\nssl-key={0}/key.pem\nssl-ca={0}/ca.pem\n",
             scene.path().display(),
@@ -258,7 +258,7 @@ async fn mariadb_with_an_account_and_certificates() {
     .unwrap();
     // A copy is not confined by the packaged AppArmor profile.
     scene.serve(
-        "cp /usr/sbin/mariadbd . &&
+        "cp /usr/sbin/mariadbd . && echo user=$(id -un) >> my.cnf &&
          MYSQLD_BOOTSTRAP=./mariadbd mariadb-install-db --defaults-file=my.cnf --skip-test-db > install.log &&
          exec ./mariadbd --defaults-file=my.cnf --init-file=$PWD/begin.sql",
     );

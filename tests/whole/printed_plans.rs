@@ -29,6 +29,10 @@ fn printed_plans_are_unchanged() {
         let output = command.output().unwrap();
         let text = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
         assert!(output.status.success(), "{line}: {text}");
+        // Only root runs the node agent without sudo.
+        let agent = "  sh -c KEEPER";
+        assert!(nix::unistd::geteuid().is_root() || !text.contains(agent), "{text}");
+        let text = text.replace("  sudo -n sh -c KEEPER", agent);
         // The plan for an existing cluster ends with the source of the node agent.
         insta::assert_snapshot!(name, text.split("KEEPER, the node agent").next().unwrap(), line);
     }

@@ -140,11 +140,14 @@ impl Running {
         let values = self.values(recipe, Some(index));
         let data = Path::new(&values["data"]).to_path_buf();
         std::fs::create_dir_all(&data).unwrap();
+        let user = shell("id -un", &data).unwrap();
         for (name, content) in recipe["files"].as_object().into_iter().flatten() {
             let path = data.join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             // JMX listens on localhost, which these nodes share. Only admin operations use it.
             let content = content.as_str().unwrap().replace("-Dcassandra.jmx.local.port=7199", "");
+            // Recipes are written for the sandbox, where every user is root.
+            let content = content.replace("user = root", &format!("user = {}", user.trim()));
             std::fs::write(path, fill(&content, &values)).unwrap();
         }
         let log = std::fs::File::create(data.join("log")).unwrap();
