@@ -1,9 +1,14 @@
 # `make demo` and `make test` work on a fresh Debian 12 or 13 with Rust. For other hosts, see docs/install.md.
 
-BUILT := $(or $(CARGO_TARGET_DIR),target)
-QUICK := $(BUILT)/quick/splitbrain
-BINARY := $(BUILT)/release/splitbrain
+BUILT := $(or $(CARGO_TARGET_DIR),$(CARGO_BUILD_TARGET_DIR),target)
+QUICK := "$(BUILT)/quick/splitbrain"
+BINARY := "$(BUILT)/release/splitbrain"
 PREFIX ?= /usr/local
+# Most shells do not expand the tilde in `PREFIX=~/.local`.
+expand = $(patsubst ~,$(HOME),$(patsubst ~/%,$(HOME)/%,$(1)))
+BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
+# Without Rust nothing is installed, and the host check that follows fails.
+DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
 
 .PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole whole-faults whole-rest attached bugs matrix bench fuzz clean
 
@@ -12,10 +17,10 @@ SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
 
 ifeq ($(SYSTEM),Linux)
 demo:
-	scripts/install-dependencies run
-	scripts/check-host $(QUICK)
+	$(DEPENDENCIES) run
+	@scripts/check-host demo $(QUICK)
 	cargo build --profile quick --locked $(FEATURES)
-	@scripts/link-quick-build $(BUILT)
+	@scripts/link-quick-build "$(BUILT)"
 	$(QUICK) demo
 else
 demo:
@@ -24,12 +29,17 @@ endif
 
 # The optimised program with the default drivers. FEATURES=--all-features includes all.
 build:
-	scripts/install-dependencies run
+	$(DEPENDENCIES) run
+	@scripts/check-host build $(BINARY)
 	cargo build --release --locked $(FEATURES)
 
-install: build
-	@if mkdir -p "$(DESTDIR)$(PREFIX)/bin" 2>/dev/null && [ -w "$(DESTDIR)$(PREFIX)/bin" ]; then sudo=; else sudo=sudo; fi; \
-		set -x; $$sudo mkdir -p "$(DESTDIR)$(PREFIX)/bin" && $$sudo install $(BINARY) "$(DESTDIR)$(PREFIX)/bin/splitbrain"
+IS_WRITABLE = mkdir -p $(BINDIR) 2>/dev/null && [ -w $(BINDIR) ]
+
+install:
+	@$(IS_WRITABLE) || command -v sudo >/dev/null || { \
+		printf 'error: cannot write to %s, and sudo is missing.\n  Run: make install PREFIX=~/.local\n' $(BINDIR) >&2; exit 254; }
+	$(MAKE) build
+	@if $(IS_WRITABLE); then sudo=; else sudo=sudo; fi; set -x; $$sudo install -D $(BINARY) $(BINDIR)/splitbrain
 
 # The databases that the tests use. `make targets TARGETS="etcd redis"` installs only those named.
 # SAMPLE has Debian and npm packages, which install quickly.
@@ -50,13 +60,14 @@ HAS_MONGODB := $(strip $(foreach program,$(GETS_MONGODB),$(shell command -v $(pr
 test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb)
 test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with)
 test-all: LONG = --include-ignored
-test-all bugs: export SPLITBRAIN = $(abspath $(BINARY))
+test-all bugs: export SPLITBRAIN = $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)/release/splitbrain
 
 # Cluster tests mostly wait, so two groups run at a time. Each group's output is printed when it ends.
 test test-all:
-	scripts/install-dependencies $@
-	scripts/check-host $(QUICK)
-	$(MAKE) $(if $(LONG),build) targets TARGETS="$(TARGETS)" FEATURES=--all-features
+	$(DEPENDENCIES) $@
+	@scripts/check-host test $(QUICK)
+	$(MAKE) targets TARGETS="$(TARGETS)"
+	$(if $(LONG),$(MAKE) build FEATURES=--all-features)
 	$(MAKE) unit docs LONG=$(LONG)
 	$(MAKE) whole-rest parts attached whole-faults oracles --jobs=2 --keep-going --output-sync SKIP="$(SKIP)" LONG=$(LONG)
 	$(if $(LONG),$(MAKE) msrv semver)
@@ -68,7 +79,7 @@ TEST := scripts/with-apparmor-profile cargo test --workspace --all-features --pr
 tested:
 	scripts/install-dependencies run
 	$(TEST) --lib --bins --examples --test '*' --no-run
-	@scripts/link-quick-build $(BUILT)
+	@scripts/link-quick-build "$(BUILT)"
 
 style:
 	cargo fmt --all --check
@@ -164,9 +175,9 @@ package:
 	scripts/install-dependencies package
 	! command -v rustup >/dev/null || rustup target add $(MUSL)
 	cargo build --release --locked --all-features --target $(MUSL) --bin splitbrain --example manual
-	scripts/package $(BUILT)/$(MUSL)/release $(BUILT)/packages
+	scripts/package "$(BUILT)/$(MUSL)/release" "$(BUILT)/packages"
 
 # The Docker image `splitbrain`. `make image BASE=IMAGE` selects another base.
 .PHONY: image
 image: package
-	docker build --tag splitbrain $(if $(BASE),--build-arg BASE=$(BASE)) --file Dockerfile $(BUILT)/packages
+	docker build --tag splitbrain $(if $(BASE),--build-arg BASE=$(BASE)) --file Dockerfile "$(BUILT)/packages"

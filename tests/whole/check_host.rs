@@ -51,10 +51,17 @@ impl FakeHost {
     /// Returns standard error.
     #[track_caller]
     fn check(&self, exit: i32, expected: &[&str]) -> String {
-        let output = self.script("check-host").arg(self.0.path().join("binary")).output().unwrap();
+        self.check_goal("demo", exit, expected)
+    }
+
+    #[track_caller]
+    fn check_goal(&self, goal: &str, exit: i32, expected: &[&str]) -> String {
+        let output =
+            self.script("check-host").arg(goal).arg(self.0.path().join("binary")).output().unwrap();
         let text = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(exit), "{text}");
         assert!(expected.iter().all(|part| text.contains(*part)), "{expected:?}: {text}");
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
         text
     }
 }
@@ -93,9 +100,42 @@ fn ubuntu_is_offered_the_profile_and_accepted_with_it() {
     let host = FakeHost::new();
     host.deny("*");
     host.file(RESTRICTION, "1\n");
-    host.check(254, &["docs/splitbrain.apparmor", "gains user namespaces", "apparmor_parser -R"]);
+    host.check(254, &["docs/splitbrain.apparmor", "gains user namespaces", "apparmor_parser -r"]);
     host.file(PROFILE, include_str!("../../docs/splitbrain.apparmor"));
+    // The file alone does nothing until it is loaded.
+    host.check(254, &["apparmor_parser -r"]);
+    host.deny("nothing");
     host.check(0, &[]);
+}
+
+#[test]
+fn a_build_needs_no_sandbox_and_the_tests_need_fuse() {
+    let host = FakeHost::new();
+    host.program("sudo", "true");
+    host.check_goal("test", 254, &["/dev/fuse"]);
+    host.file("dev/fuse", "");
+    host.check_goal("test", 0, &[]);
+    host.deny("*");
+    host.check_goal("build", 0, &["minutes on 2 CPUs"]);
+}
+
+#[test]
+fn the_quick_build_replaces_only_an_outdated_release_build() {
+    let host = FakeHost::new();
+    let (release, source) =
+        (host.0.path().join("release/splitbrain"), host.0.path().join("main.rs"));
+    host.file("main.rs", "");
+    host.file("quick/splitbrain", "quick");
+    host.file("release/splitbrain", "release");
+    host.file("release/splitbrain.d", &format!("{}: {}\n", release.display(), source.display()));
+    let linked = || {
+        let output = host.script("link-quick-build").arg(host.0.path()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        fs::read_to_string(&release).unwrap()
+    };
+    assert_eq!(linked(), "release");
+    fs::File::open(&release).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert_eq!(linked(), "quick");
 }
 
 #[test]
