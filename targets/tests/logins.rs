@@ -269,7 +269,10 @@ async fn mariadb_with_an_account_and_certificates() {
     let wrong = scene.ask("mysql", login("app", "wrong", &identity), &[]).await;
     refused(&wrong, "Access denied");
     refused(&scene.ask("mysql", login("app", "hush", &ca), &[]).await, "Access denied");
-    refused(&scene.ask("mysql", login("bare", "hush", &json!(false)), &[]).await, "Access denied");
+    let plain = scene.ask("mysql", login("bare", "hush", &json!(false)), &[]).await;
+    // MariaDB 10.11 denies access, whereas 11.8 has its own error.
+    let has_own_error = format!("{plain:?}").contains("ERROR 3159");
+    refused(&plain, if has_own_error { "insecure transport" } else { "Access denied" });
     let system = scene.ask("mysql", login("bare", "hush", &json!(true)), &[]).await;
     refused(&system, "UnknownIssuer");
 }
