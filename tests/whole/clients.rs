@@ -1,9 +1,10 @@
 //! The load and the clients: an adapted rate, a load spike, moving clients and a paused lock holder.
 
 use std::path::Path;
+use std::process::Command;
 
 use crate::scene::{faults, text};
-use crate::support::{Run, run_as};
+use crate::support::{Run, run_as, splitbrain};
 
 /// Serves 50 requests per second.
 const SLOW_STORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/whole/clients/store.yaml");
@@ -111,4 +112,14 @@ fn mongodb_keeps_read_your_writes_at_secondaries_only_in_causal_sessions() {
             assert_exit(results.path(), &[&arguments[..], &settings, &schedule].concat(), exit);
         assert_eq!(run.finding("read-your-writes"), ["valid", "invalid"][exit as usize]);
     }
+}
+
+#[test]
+fn a_low_soft_limit_on_open_files_does_not_limit_the_clients() {
+    let results = tempfile::tempdir().unwrap();
+    let script = r#"ulimit -Sn 16 && exec "$0" run single -t reference --time 2s --results "$1""#;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]).arg(splitbrain().get_program()).arg(results.path());
+    let output = shell.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
 }
